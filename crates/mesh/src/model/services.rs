@@ -302,3 +302,24 @@ impl Group {
         self.meshed || !self.key.service_account.is_empty()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn protocols_are_selected_as_istio_does() {
+        let cases = [
+            (Some("http-web"), None, Protocol::Http),
+            (Some("grpc"), None, Protocol::Grpc),
+            (Some("http"), Some("grpc"), Protocol::Grpc),
+            (Some("web"), None, Protocol::Auto),
+            (None, None, Protocol::Auto),
+            (Some("mysql-main"), None, Protocol::TcpServerFirst),
+            (None, Some("kubernetes.io/h2c"), Protocol::Http2),
+        ];
+        for (name, app_protocol, expected) in cases {
+            assert_eq!(Protocol::declared(name, app_protocol), expected, "{name:?} {app_protocol:?}");
+        }
+    }
+}

@@ -1,22 +1,10 @@
-//! Unmeshed pods that the gateways of their cluster serve to remote clusters.
+//! How the gateways of a cluster serve its unmeshed pods to remote clusters.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use serde::Serialize;
-
-use crate::model::{View, Workload};
-
-/// An unmeshed pod, for which a gateway terminates the inner mTLS as the pod's sidecar would. The last hop, from the
-/// gateway to the pod, is plain text.
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct UnmeshedWorkload {
-    /// The pod's address.
-    pub address: IpAddr,
-    /// The pod's ports and configuration, as its sidecar would have them.
-    pub workload: Workload,
-}
+use crate::model::{UnmeshedWorkload, View};
 
 /// Whether a gateway may dial an address that is given as a pod's. Users of a namespace write EndpointSlices, which
 /// must not expose what only the gateway's own host reaches: its admin listener, or a cloud's metadata. Loopback

@@ -2,27 +2,21 @@
 //!
 //! Values are valid by construction: `api::wire` converts wire messages to these types, or rejects them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::trust::{FederatedBundle, Revocations};
 use super::{
-    AddressEntry, ClusterName, ExportPolicy, Host, HostEntry, MeshId, Namespace, PathNormalization, Protocol, Service,
-    ServiceName, SpiffeId, TrustDomain, UnmeshedWorkload, WorkloadConfig, canonical_host,
+    AddressEntry, ClusterName, HostEntry, MeshId, PathNormalization, Service, ServiceName, SpiffeId, TrustDomain,
+    UnmeshedWorkload, Workload,
 };
 
 /// The port on which every sidecar accepts mTLS from peers and gateways.
 pub const MTLS_PORT: u16 = 15008;
-
-/// The label with the node's name. The agent adds it to workloads, and to the endpoints of node-local services.
-pub const NODE_LABEL: &str = "kubernetes.io/hostname";
-
-/// Labels of a workload, a group or an object.
-pub type Labels = BTreeMap<String, String>;
 
 /// Everything that decisions are made on. Readers hold an `Arc` of one view and never see half an update.
 ///
@@ -178,114 +172,4 @@ pub struct LocalGateway {
     pub hbone_address: SocketAddr,
     /// Its expected identity.
     pub identity: SpiffeId,
-}
-
-/// Which transport is accepted (Istio's PeerAuthentication modes).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum MtlsMode {
-    /// Both.
-    #[default]
-    Permissive,
-    /// mTLS only.
-    Strict,
-    /// Plain text only.
-    Disable,
-}
-
-/// The workload in a sidecar's pod.
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct Workload {
-    /// Namespace of the pod.
-    pub namespace: Namespace,
-    /// Pod name.
-    pub name: String,
-    /// Service account of the pod.
-    pub service_account: String,
-    /// Labels of the pod.
-    pub labels: Labels,
-    /// The ports that it offers.
-    pub ports: Vec<WorkloadPort>,
-    /// Whether plain text is accepted, where [`WorkloadConfig::inbound`] does not set it.
-    pub mtls: MtlsMode,
-    /// `region/zone/subzone`, or empty.
-    pub locality: String,
-    /// Compiled configuration of the workload.
-    pub config: Arc<WorkloadConfig>,
-}
-
-impl Workload {
-    /// Parses a host as this workload's application names it.
-    pub fn parse_host(&self, host: &str) -> Host {
-        Host::parse(&canonical_host(host, self.config.cluster_domain.as_deref()), &self.namespace)
-    }
-
-    /// The TCP port for `number`: a port of the workload, else the target of a service port.
-    pub fn port(&self, number: u16) -> Option<&WorkloadPort> {
-        self.port_over(number, false)
-    }
-
-    /// Looks up a UDP or TCP port by its number.
-    pub fn port_over(&self, number: u16, udp: bool) -> Option<&WorkloadPort> {
-        let mut own = self.ports_over(udp).filter(|port| port.number == number);
-        own.next().or_else(|| self.ports_over(udp).find(|port| port.service_ports.contains(&number)))
-    }
-
-    /// The UDP or TCP port that a peer of another cluster requests by `number`: it knows service ports only, and may
-    /// use those that are exported to it.
-    pub fn exported_port(&self, number: u16, udp: bool, cluster: &ClusterName) -> Option<&WorkloadPort> {
-        self.ports_over(udp).find(|port| port.exports.get(&number).is_some_and(|export| export.allows(cluster)))
-    }
-
-    /// The service that owns a port. The client chooses `authority`, so it only selects among several owners.
-    pub fn service_of<'a>(&self, port: &'a WorkloadPort, authority: &str) -> Option<&'a ServiceName> {
-        let named = || {
-            let host = authority.rsplit_once(':').map_or(authority, |(host, _)| host);
-            port.services.get(self.parse_host(host).service()?)
-        };
-        (port.services.len() > 1).then(named).flatten().or(port.services.first())
-    }
-
-    fn ports_over(&self, udp: bool) -> impl Iterator<Item = &WorkloadPort> {
-        self.ports.iter().filter(move |port| port.protocol.is_udp() == udp)
-    }
-}
-
-/// A port of a workload.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct WorkloadPort {
-    /// The number that the sidecar owns.
-    pub number: u16,
-    /// Its name; may be empty.
-    pub name: String,
-    /// Protocol of the port.
-    pub protocol: Protocol,
-    /// Service ports that map to it.
-    pub service_ports: BTreeSet<u16>,
-    /// The exported ones among them, with the clusters that may use them.
-    pub exports: BTreeMap<u16, ExportPolicy>,
-    /// The services that send traffic to it.
-    #[serde(skip)]
-    pub services: BTreeSet<ServiceName>,
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn protocols_are_selected_as_istio_does() {
-        let cases = [
-            (Some("http-web"), None, Protocol::Http),
-            (Some("grpc"), None, Protocol::Grpc),
-            (Some("http"), Some("grpc"), Protocol::Grpc),
-            (Some("web"), None, Protocol::Auto),
-            (None, None, Protocol::Auto),
-            (Some("mysql-main"), None, Protocol::TcpServerFirst),
-            (None, Some("kubernetes.io/h2c"), Protocol::Http2),
-        ];
-        for (name, app_protocol, expected) in cases {
-            assert_eq!(Protocol::declared(name, app_protocol), expected, "{name:?} {app_protocol:?}");
-        }
-    }
 }

@@ -9,6 +9,7 @@ mod federated;
 mod inbound;
 mod path;
 mod principal;
+mod request;
 mod rule;
 
 use std::sync::Arc;
@@ -17,9 +18,8 @@ use serde::Serialize;
 
 use crate::model::{
     AuthorizationAction, AuthorizationRules, Denial, ExternalAuthorizer, ExternalAuthorizerProtocol, InboundPolicy,
-    Origin, Reason, SpiffeId,
+    Origin, Reason,
 };
-use crate::request::{Claims, ConnectionFacts, HttpRequest};
 
 use attributes::RequestAttributes;
 use rule::{InDoubt, matching_rule};
@@ -28,21 +28,7 @@ pub use federated::policy_for_peer;
 pub use inbound::{
     InboundDecision, InboundPeer, PortScope, authorize_inbound, authorize_inbound_udp, reauthorize_inbound,
 };
-
-/// The input of [`authorize`].
-#[derive(Debug, Clone, Copy, Default)]
-pub struct AccessRequest<'a> {
-    /// The client's identity by mTLS, across clusters that of the workload itself; `None`: not authenticated.
-    pub peer: Option<&'a SpiffeId>,
-    /// The port of the workload (for a gateway: of the listener).
-    pub port: u16,
-    /// The request; `None` for a connection whose bytes are opaque.
-    pub http: Option<&'a HttpRequest<'a>>,
-    /// The claims of a verified token.
-    pub claims: Option<&'a Claims>,
-    /// What is known about the connection that carries the request.
-    pub connection: ConnectionFacts<'a>,
-}
+pub use request::AccessRequest;
 
 /// The result of the authorization policies.
 #[derive(Debug, Clone, PartialEq, Serialize)]

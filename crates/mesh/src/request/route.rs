@@ -2,9 +2,9 @@
 //!
 //! The steps, each in a file of its own: find the service of the host ([`lookup`]) and whether the client may reach it
 //! ([`scope`]); at a gateway the server and its routes ([`gateway`]); find the rule ([`rules`], [`matching`],
-//! [`opaque`]) and choose one of its destinations ([`draw`]); find its traffic policy and its targets ([`destination`],
-//! [`targets`], [`clusters`], [`locality`], [`affinity`]). The rule's changes are applied when the request is forwarded
-//! ([`rewrite`], [`apply_headers`], [`cors`]).
+//! [`opaque`]) and choose one of its destinations ([`weighted`], [`draw`]); find its traffic policy and its targets
+//! ([`destination`], [`targets`], [`clusters`], [`locality`], [`affinity`]). The rule's changes are applied when the
+//! request is forwarded ([`rewrite`], [`apply_headers`], [`cors`]).
 
 mod affinity;
 mod call;
@@ -23,17 +23,16 @@ mod matching;
 mod newer_view;
 mod opaque;
 mod redirect;
+mod request;
 mod request_overrides;
 mod rules;
 mod scope;
 mod targets;
 mod unanswered;
+mod weighted;
 mod withdrawn;
 
-use serde::Serialize;
-
 use crate::model::{Destination, Host, Reason, View};
-use crate::request::{Claims, ConnectionFacts, HttpRequest};
 use context::Context;
 use lookup::LookupResult;
 
@@ -46,44 +45,8 @@ pub use decision::{
 pub use edits::{RequestEdits, apply_headers, rewrite};
 pub use index::has_address;
 pub use newer_view::{must_reroute, retarget};
+pub use request::{EntryPoint, RouteRequest};
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
-
-/// The request or connection to route.
-#[derive(Debug, Clone, Copy)]
-pub struct RouteRequest<'a> {
-    /// The host that the client named.
-    pub host: &'a Host,
-    /// The port that it named.
-    pub port: u16,
-    /// The request; `None` for a connection whose bytes are opaque.
-    pub http: Option<&'a HttpRequest<'a>>,
-    /// The connection that it arrived on.
-    pub connection: ConnectionFacts<'a>,
-    /// The claims of a verified token; `None` without one, and wherever tokens are verified after routing.
-    pub claims: Option<&'a Claims>,
-    /// Where it entered the mesh.
-    pub entry_point: EntryPoint,
-    /// The only randomness: for weights, faults and mirrors.
-    pub entropy: u64,
-}
-
-impl<'a> RouteRequest<'a> {
-    /// A connection of the local workload, with unknown content.
-    pub fn to(host: &'a Host, port: u16) -> Self {
-        let (http, connection) = (None, ConnectionFacts::default());
-        Self { host, port, http, connection, claims: None, entry_point: EntryPoint::Workload, entropy: 0 }
-    }
-}
-
-/// Where a request entered the mesh.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum EntryPoint {
-    /// From the sidecar's own workload (gateway `mesh`).
-    Workload,
-    /// At the listener of an ingress or egress gateway that has this service port.
-    Gateway(u16),
-}
 
 /// Decides where a request may go. Ignores load and health: [`crate::request::pick`] chooses among the targets.
 pub fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
@@ -137,7 +100,7 @@ fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
         }
         LookupResult::Service(_) => {
             decision.reasons.push(Reason::Note { text: scope::not_listed_message(context) });
-            scope::route_unknown_host(context, decision);
+            destination::route_unknown_host(context, decision);
         }
         LookupResult::Missing(service) => {
             decision.note_missing_service(context.view, Some(&service));
@@ -151,7 +114,7 @@ fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
                 let services = known.iter().flat_map(|entry| &entry.services);
                 services.for_each(|service| decision.note_missing_service(context.view, Some(service)));
             }
-            scope::route_unknown_host(context, decision);
+            destination::route_unknown_host(context, decision);
         }
     }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::host_index::HostIndex;
 use super::{HostPattern, HostRoutes, Origin, TlsMaterial};
-use crate::model::{Derived, Namespace, Workload};
+use crate::model::{Derived, Namespace};
 
 /// All listeners of one gateway workload.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -98,13 +98,6 @@ impl Listener {
             let server = self.servers.get(*position).filter(|server| !server.excludes(host))?;
             Some(ServerMatch { server, position: *position, pattern: &server.hosts.get(*pattern)?.host })
         })
-    }
-
-    /// Whether a pod that cannot bind this port must not be ready. Another namespace can add any port or address, and must
-    /// not be able to take the whole gateway out of service that way.
-    pub fn is_essential_to(&self, workload: &Workload) -> bool {
-        let is_exposed = self.bind.is_none() && workload.ports.iter().any(|it| it.number == self.target_port);
-        is_exposed || self.servers.iter().any(|it| it.origin.object.namespace == workload.namespace.as_str())
     }
 
     /// Whether gRPC-Web is translated for a host, which is in lower case and has no port.

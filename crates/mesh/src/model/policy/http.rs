@@ -6,8 +6,11 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ClaimMatch, ObjectRef, Origin, OriginateTls, Pattern, StringMatch, TcpRule, TlsRule, Visibility};
-use crate::model::{BackendScope, Host, Labels, Namespace, RetryPolicy, ServiceName};
+use super::{
+    ClaimMatch, Destination, HeaderEdits, HeaderOperations, ObjectRef, Origin, Pattern, StringMatch, TcpRule, TlsRule,
+    Visibility, WeightedDestination,
+};
+use crate::model::{Labels, Namespace, RetryPolicy};
 
 /// The gateway name for sidecars.
 pub const MESH_GATEWAY: &str = "mesh";
@@ -204,92 +207,6 @@ pub enum HttpAction {
     Redirect(Redirect),
     /// A response of the proxy itself.
     Direct(DirectResponse),
-}
-
-/// A destination and its weight.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct WeightedDestination {
-    /// Where this share of the requests goes.
-    pub destination: Destination,
-    /// Share of the sum of weights. A single destination may have 0, which means all.
-    pub weight: u32,
-    /// Header operations of this destination.
-    #[serde(default, skip_serializing_if = "HeaderOperations::is_empty")]
-    pub headers: HeaderOperations,
-}
-
-/// A service, or a subset of one.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Destination {
-    /// The service's host: [`Host::Cluster`], [`Host::Clusterset`] or [`Host::External`].
-    pub host: Host,
-    /// A subset of a DestinationRule.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub subset: Option<String>,
-    /// The service port; `None` = the requested one, or the service's only port.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub port: Option<u16>,
-    /// TLS that a BackendTLSPolicy requires, whatever a DestinationRule says. Only endpoints of this cluster are used
-    /// then. Only servers of the Gateway API have it, so no proxy that would ignore it gets it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tls: Option<Arc<OriginateTls>>,
-    /// What it may lead to. At a listener of the Gateway API, `None` means the default scope; elsewhere, anything.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub scope: Option<Arc<BackendScope>>,
-}
-
-impl Destination {
-    /// A port of a host, without a subset.
-    pub fn new(host: Host, port: Option<u16>) -> Self {
-        Self { host, subset: None, port, tls: None, scope: None }
-    }
-
-    /// The Service, or the host of a ServiceEntry if the destination names its namespace.
-    pub fn service_or_entry(&self) -> Option<&ServiceName> {
-        self.host.service().or_else(|| self.scope.as_ref()?.entry.as_ref())
-    }
-}
-
-/// Header operations; names are lower case and valid.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct HeaderOperations {
-    /// Edits to the request headers.
-    #[serde(default)]
-    pub request: HeaderEdits,
-    /// Edits to the response headers.
-    #[serde(default)]
-    pub response: HeaderEdits,
-}
-
-impl HeaderOperations {
-    /// Nothing to do.
-    pub fn is_empty(&self) -> bool {
-        self.request.is_empty() && self.response.is_empty()
-    }
-}
-
-/// Removed first, then set, then added, in Envoy's order. Setting `host` or `:authority` changes the authority.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct HeaderEdits {
-    /// Replaced.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub set: BTreeMap<String, String>,
-    /// Appended.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub add: BTreeMap<String, String>,
-    /// Removed.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub remove: Vec<String>,
-    /// The edits as parsed headers, cached on first use.
-    #[serde(skip)]
-    pub derived: crate::model::Derived,
-}
-
-impl HeaderEdits {
-    /// Nothing to do.
-    pub fn is_empty(&self) -> bool {
-        self.set.is_empty() && self.add.is_empty() && self.remove.is_empty()
-    }
 }
 
 /// Changes of path and authority.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::limit::millis;
 use super::{BodyLimit, ConnectionPool, InboundListener, ObjectRef, Origin, RateLimit, StringMatch};
-use crate::model::{CallTarget, MtlsMode, ProviderAddress};
+use crate::model::{CallTarget, ProviderAddress};
 
 /// All inbound policies of a workload or gateway.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -45,6 +45,28 @@ pub struct InboundPolicy {
     /// Number of trusted hops in `x-forwarded-for` (MeshConfig `gatewayTopology.numTrustedProxies`).
     #[serde(default)]
     pub trusted_hops: u32,
+}
+
+impl InboundPolicy {
+    /// The limits of a port: its own, else the workload's; with the port if they are its own, because they are then
+    /// counted separately.
+    pub fn pool_of(&self, port: u16) -> Option<(&ConnectionPool, Option<u16>)> {
+        let own = self.listeners.get(&port).and_then(|listener| listener.pool.as_ref());
+        own.map(|own| (own, Some(port))).or(self.pool.as_ref().map(|pool| (pool, None)))
+    }
+}
+
+/// Which transport is accepted (Istio's PeerAuthentication modes).
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum MtlsMode {
+    /// Both.
+    #[default]
+    Permissive,
+    /// mTLS only.
+    Strict,
+    /// Plain text only.
+    Disable,
 }
 
 /// A PeerAuthentication mode and its origin.

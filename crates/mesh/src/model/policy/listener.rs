@@ -2,17 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ConnectionPool, InboundPolicy};
+use super::ConnectionPool;
 use crate::model::Protocol;
-
-impl InboundPolicy {
-    /// The limits of a port: its own, else the workload's; with the port if they are its own, because they are then
-    /// counted separately.
-    pub fn pool_of(&self, port: u16) -> Option<(&ConnectionPool, Option<u16>)> {
-        let own = self.listeners.get(&port).and_then(|listener| listener.pool.as_ref());
-        own.map(|own| (own, Some(port))).or(self.pool.as_ref().map(|pool| (pool, None)))
-    }
-}
 
 /// One `ingress` listener of a Sidecar.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,7 +13,7 @@ pub struct InboundListener {
     /// Where the application listens; `None`: on the port itself.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<AppEndpoint>,
-    /// Limits of this port instead of [`InboundPolicy::pool`].
+    /// Limits of this port instead of [`InboundPolicy::pool`](super::InboundPolicy::pool).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<ConnectionPool>,
 }

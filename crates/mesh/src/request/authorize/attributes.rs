@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use crate::request::{Claims, HttpRequest};
 
-use super::AccessRequest;
+use super::request::AccessRequest;
 
 /// The attributes that rules compare.
 pub(super) struct RequestAttributes<'a> {

@@ -22,6 +22,7 @@ use serde_json::{Map, Value};
 use super::*;
 use crate::model::Host;
 use crate::model::*;
+use crate::request::{Claims, ConnectionFacts, HttpRequest};
 
 /// Runs a table of `(policies, request, decision)`.
 fn check_all(cases: &[(&str, &str, &str)]) {

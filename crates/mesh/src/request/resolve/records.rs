@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::ops::Bound;
 
-use super::{
-    DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind, VERSION_TTL, Zone,
-};
+use super::{DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind, Zone};
 use crate::model::{HostEntry, HostPod, HostPort, Namespace, PortTransport, ServiceName, View};
+
+/// TTL in seconds of the schema version.
+const VERSION_TTL: u32 = 28_800;
 
 /// A query inside a zone.
 pub(super) struct ZoneQuery<'a> {

@@ -1,4 +1,5 @@
 //! The test helper is `check(zones, table)`, where a line is `name type -> answer`.
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use super::*;

@@ -9,7 +9,7 @@ use super::lookup::{self, LookupResult, ResolvedService};
 use super::{scope, targets};
 use crate::model::{
     Balancer, ClientTls, ClusterName, Denial, Destination, DestinationRules, HashKey, HashTable, Host, Labels,
-    Protocol, Reason, Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy,
+    Protocol, Reason, Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy, UnknownHosts,
 };
 
 /// Points of the hash ring for `sessionAffinity` (Istio's default for consistent hashing).
@@ -65,9 +65,24 @@ pub(super) fn by_default(context: &Context<'_>, resolved: &ResolvedService<'_>, 
     // A ServiceEntry applies to its ports only; at others the host is like any that the mesh does not know.
     if resolved.entry().is_some() && protocol(resolved.service, port, context.request.connection.udp).is_none() {
         decision.reasons.push(Reason::Note { text: format!("{} has no port {port}", resolved.service.name.name()) });
-        return scope::route_unknown_host(context, decision);
+        return route_unknown_host(context, decision);
     }
     route_to_service(context, resolved, None, port, decision);
+}
+
+/// Decides for a host that the mesh does not know, or that the Sidecar does not list.
+pub(super) fn route_unknown_host(context: &Context<'_>, decision: &mut RouteDecision) {
+    decision.service = None;
+    decision.reasons.push(Reason::NotInMesh);
+    match context.outbound().map(|outbound| &outbound.unknown) {
+        None | Some(UnknownHosts::Allow) => decision.outcome = scope::passthrough(context, decision),
+        Some(UnknownHosts::Refuse) => {
+            let text = format!("{} allows only hosts that are registered in the mesh", scope::policy_source(context));
+            decision.reasons.push(Reason::Note { text });
+            decision.refuse(Reason::Denied { denial: Denial::UnknownHost });
+        }
+        Some(UnknownHosts::Through(proxy)) => decide(context, proxy, None, decision),
+    }
 }
 
 /// Decides for a probe: only the targets in one other cluster, and no route rules, which could answer without that

@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome};
-use super::matching::is_met_by_all;
-use super::rules::{self, SelectedRule};
-use super::{destination, opaque};
+use super::matching::{self, SelectedRule, is_met_by_all};
+use super::{destination, opaque, rules};
 use crate::model::{
     Destination, Host, HostPattern, HostRoutes, Listener, Namespace, Reason, Server, ServerProtocol, ServerTlsMode,
     VirtualHost,
@@ -82,7 +81,7 @@ fn decide_isolated(
     decision: &mut RouteDecision,
 ) -> bool {
     let selected =
-        server.routes_for(host).find_map(|it| rules::select(context, &server.gateway, http, &it.routes.http));
+        server.routes_for(host).find_map(|it| matching::select(context, &server.gateway, http, &it.routes.http));
     match &selected {
         Some(selected) => rules::apply(&context.at(server), selected, None, decision),
         None => decision.reasons.push(Reason::Note { text: format!("no route of {} matches", server.origin) }),
@@ -159,7 +158,7 @@ fn select<'a>(
 ) -> Option<(&'a Server, SelectedRule<'a>)> {
     let mut last = None;
     for (server, routes) in bound.iter().copied() {
-        let Some(selected) = rules::select(context, &server.gateway, http, &routes.http) else { continue };
+        let Some(selected) = matching::select(context, &server.gateway, http, &routes.http) else { continue };
         let condition = selected.matched.and_then(|index| selected.rule.matches.get(index));
         if condition.is_some_and(|condition| !is_met_by_all(condition)) {
             return Some((server, selected));

@@ -1,13 +1,36 @@
-//! Whether a condition of a rule holds.
+//! Whether a condition of a rule holds, and which HTTP rule is the first to match.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::EntryPoint;
 use super::context::Context;
 use super::edits::split_path;
-use crate::model::{ClaimMatch, HttpMatch, Labels, Namespace, StringMatch};
+use crate::model::{ClaimMatch, HttpMatch, HttpRule, Labels, Namespace, StringMatch};
 use crate::request::{Claims, HttpRequest};
+
+/// The rule that applies, and the index of its match.
+pub(super) struct SelectedRule<'a> {
+    pub(super) rule: &'a Arc<HttpRule>,
+    pub(super) matched: Option<usize>,
+}
+
+/// The first rule that matches the request.
+pub(super) fn select<'a>(
+    context: &Context<'_>,
+    gateway: &str,
+    http: &HttpRequest<'_>,
+    rules: &'a [Arc<HttpRule>],
+) -> Option<SelectedRule<'a>> {
+    rules.iter().find_map(|rule| {
+        if rule.matches.is_empty() {
+            return Some(SelectedRule { rule, matched: None });
+        }
+        let met = |condition| is_for_client(context, gateway, condition) && is_met(context, condition, http);
+        rule.matches.iter().position(met).map(|index| SelectedRule { rule, matched: Some(index) })
+    })
+}
 
 /// Conditions that are the same for every request of a client to a port: Istio ignores rules that do not meet them.
 pub(super) fn is_for_client(context: &Context<'_>, gateway: &str, condition: &HttpMatch) -> bool {

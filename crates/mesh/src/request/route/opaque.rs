@@ -9,7 +9,7 @@ use super::context::Context;
 use super::decision::RouteDecision;
 use super::lookup::ResolvedService;
 use super::matching::{is_gateway, is_source};
-use super::rules;
+use super::weighted::route_to_weighted_destination;
 use crate::model::{HostRoutes, MESH_GATEWAY, Reason, TcpMatch, TcpRule, TlsMatch, TlsRule, UnknownHosts};
 
 /// Decides by the rules of a service's host; `false` when none matches the connection, which then goes to the service.
@@ -76,7 +76,7 @@ pub(super) fn apply_tls(
     decision: &mut RouteDecision,
 ) {
     decision.reasons.push(Reason::Rule { origin: rule.origin.clone() });
-    rules::route_to_weighted_destination(context, &rule.destinations, requested_service, decision);
+    route_to_weighted_destination(context, &rule.destinations, requested_service, decision);
 }
 
 pub(super) fn apply_tcp(
@@ -86,7 +86,7 @@ pub(super) fn apply_tcp(
     decision: &mut RouteDecision,
 ) {
     decision.reasons.push(Reason::Rule { origin: rule.origin.clone() });
-    rules::route_to_weighted_destination(context, &rule.destinations, requested_service, decision);
+    route_to_weighted_destination(context, &rule.destinations, requested_service, decision);
 }
 
 fn concerns(context: &Context<'_>, gateway: &str, rule: &TlsRule) -> bool {

@@ -2,7 +2,7 @@
 
 use super::context::Context;
 use super::edits::{replace_matched, split_path};
-use super::rules::SelectedRule;
+use super::matching::SelectedRule;
 use crate::model::{Redirect, RedirectPort};
 use crate::request::HttpRequest;
 

@@ -6,18 +6,11 @@ use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome};
 use super::draw::{self, DrawPurpose};
 use super::lookup::ResolvedService;
-use super::matching::{is_for_client, is_met};
+use super::matching::{SelectedRule, is_for_client, select};
+use super::weighted::route_to_weighted_destination;
 use super::{EntryPoint, destination, opaque, redirect, scope};
-use crate::model::{
-    Destination, FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason, WeightedDestination,
-};
+use crate::model::{Destination, FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason};
 use crate::request::HttpRequest;
-
-/// The rule that applies, and the index of its match.
-pub(super) struct SelectedRule<'a> {
-    pub(super) rule: &'a Arc<HttpRule>,
-    pub(super) matched: Option<usize>,
-}
 
 /// Decides for a client's own requests: by its mesh routes, else by the first VirtualService, else by the service alone.
 pub(super) fn decide(context: &Context<'_>, resolved: &ResolvedService<'_>, decision: &mut RouteDecision) {
@@ -75,22 +68,6 @@ fn concerns(context: &Context<'_>, rule: &HttpRule) -> bool {
     rule.matches.is_empty() || rule.matches.iter().any(|matched| is_for_client(context, MESH_GATEWAY, matched))
 }
 
-/// The first rule that matches the request.
-pub(super) fn select<'a>(
-    context: &Context<'_>,
-    gateway: &str,
-    http: &HttpRequest<'_>,
-    rules: &'a [Arc<HttpRule>],
-) -> Option<SelectedRule<'a>> {
-    rules.iter().find_map(|rule| {
-        if rule.matches.is_empty() {
-            return Some(SelectedRule { rule, matched: None });
-        }
-        let met = |condition| is_for_client(context, gateway, condition) && is_met(context, condition, http);
-        rule.matches.iter().position(met).map(|index| SelectedRule { rule, matched: Some(index) })
-    })
-}
-
 /// Applies a rule. `requested_service` is the service that the client requested, which a gateway does not know.
 pub(super) fn apply(
     context: &Context<'_>,
@@ -136,27 +113,6 @@ pub(super) fn apply(
         }
         HttpAction::Direct(_) => decision.outcome = RouteOutcome::Direct,
     }
-}
-
-/// Chooses one of the destinations by weight and decides on its targets; returns its index.
-pub(super) fn route_to_weighted_destination(
-    context: &Context<'_>,
-    destinations: &[WeightedDestination],
-    requested_service: Option<&ResolvedService<'_>>,
-    decision: &mut RouteDecision,
-) -> Option<usize> {
-    let drawn = draw::destination(destinations, context.request.entropy);
-    let Some((index, chosen, of)) = drawn.and_then(|(index, of)| Some((index, destinations.get(index)?, of))) else {
-        decision.refuse(Reason::NoRoute);
-        return None;
-    };
-    if destinations.len() > 1 {
-        let destination = destination::describe(&chosen.destination);
-        let of = u32::try_from(of).unwrap_or(u32::MAX);
-        decision.reasons.push(Reason::Weighted { destination, weight: chosen.weight, of });
-    }
-    destination::decide(context, &chosen.destination, requested_service, decision);
-    Some(index)
 }
 
 fn inject_fault(fault: &FaultInjection, entropy: u64, decision: &mut RouteDecision) {

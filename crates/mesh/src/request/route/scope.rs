@@ -4,9 +4,8 @@ use std::net::SocketAddr;
 
 use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome, Target, Tier};
-use super::destination;
 use super::lookup::{ResolvedService, meshed_pod};
-use crate::model::{Denial, EgressHost, Host, HostPattern, HostRoutes, OutboundPolicy, Reason, UnknownHosts};
+use crate::model::{EgressHost, Host, HostPattern, HostRoutes, OutboundPolicy, Reason};
 
 /// Whether the client's Sidecar lists the host. Without a list everything that is visible can be reached.
 pub(super) fn reaches(context: &Context<'_>, resolved: &ResolvedService<'_>) -> bool {
@@ -25,21 +24,6 @@ pub(super) fn imports(context: &Context<'_>, routes: &HostRoutes, resolved: &Res
     let Some(hosts) = egress_hosts(context) else { return true };
     let host = host_of(resolved);
     hosts.iter().any(|egress| includes(egress, &routes.origin.namespace, |pattern| pattern.matches(&host)))
-}
-
-/// Decides for a host that the mesh does not know, or that the Sidecar does not list.
-pub(super) fn route_unknown_host(context: &Context<'_>, decision: &mut RouteDecision) {
-    decision.service = None;
-    decision.reasons.push(Reason::NotInMesh);
-    match context.outbound().map(|outbound| &outbound.unknown) {
-        None | Some(UnknownHosts::Allow) => decision.outcome = passthrough(context, decision),
-        Some(UnknownHosts::Refuse) => {
-            let text = format!("{} allows only hosts that are registered in the mesh", policy_source(context));
-            decision.reasons.push(Reason::Note { text });
-            decision.refuse(Reason::Denied { denial: Denial::UnknownHost });
-        }
-        Some(UnknownHosts::Through(proxy)) => destination::decide(context, proxy, None, decision),
-    }
 }
 
 /// To the original destination. A pod of the cluster with a sidecar must authenticate, also at ports that no service
@@ -61,7 +45,8 @@ pub(super) fn not_listed_message(context: &Context<'_>) -> String {
     format!("{} does not list the host", policy_source(context))
 }
 
-fn policy_source(context: &Context<'_>) -> String {
+/// What configured the client's outbound policy, for messages.
+pub(super) fn policy_source(context: &Context<'_>) -> String {
     let origin = context.outbound().and_then(|outbound| outbound.origin.as_ref());
     origin.map_or_else(|| "the mesh's configuration".to_owned(), ToString::to_string)
 }

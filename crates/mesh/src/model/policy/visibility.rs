@@ -1,0 +1,33 @@
+//! Which namespaces see an object.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::Namespace;
+
+/// The namespaces that an object is visible to (`exportTo`).
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Visibility {
+    /// Every namespace: `"*"`, and the default.
+    #[default]
+    Everywhere,
+    /// These only; `"."` is resolved by the compiler. Empty: none (`"~"`).
+    Namespaces(BTreeSet<Namespace>),
+}
+
+impl Visibility {
+    /// Whether every namespace sees the object.
+    pub fn is_everywhere(&self) -> bool {
+        *self == Self::Everywhere
+    }
+
+    /// Whether a client of this namespace sees the object.
+    pub fn includes(&self, namespace: &Namespace) -> bool {
+        match self {
+            Self::Everywhere => true,
+            Self::Namespaces(namespaces) => namespaces.contains(namespace),
+        }
+    }
+}
