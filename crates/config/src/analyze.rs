@@ -9,7 +9,6 @@ mod candidate;
 mod captures;
 mod checks;
 mod clusters;
-pub mod codes;
 mod credentials;
 mod effect;
 mod entries;
@@ -27,6 +26,7 @@ mod rules;
 mod selectors;
 mod subsets;
 
+pub use crate::finding::codes;
 pub use candidate::of_candidate;
 pub use clusters::{ClusterManifests, analyze_mesh, imports};
 pub use credentials::{check_key_pairs, of_running_cluster};

@@ -1,11 +1,25 @@
 //! The single entry point: compiles all manifests of a cluster into the configuration of its proxies.
+//!
+//! `istio`, [`gateway_api`] and `responses` each compile their own kinds and do not import each other. The other modules
+//! hold what they share, and the limits on the result.
 
-use crate::compiled::Compiled;
-use crate::gateways::{Bindings, Party};
-use crate::input::Input;
-use crate::memo::Memo;
+pub(crate) mod compiled;
+pub mod gateway_api;
+pub(crate) mod istio;
+mod json_size;
+mod memo;
+mod pod_listeners;
+mod proxy_protocol;
+mod responses;
+pub(crate) mod secrets;
+mod size_limit;
+
 use crate::resolve::Resolved;
-use crate::{gateway_api, gateways, pod_listeners, responses, security, size_limit, telemetry, traffic};
+use crate::resolve::input::Input;
+use compiled::Compiled;
+use istio::gateways::{self, Bindings, Party};
+use istio::{security, telemetry, traffic};
+use memo::Memo;
 
 /// The compiled routes of one compilation. They are valid for the next if it has the same other objects and services.
 #[derive(Debug, Default)]

@@ -1,4 +1,6 @@
-//! Findings of analysis: errors and warnings about objects that are valid by themselves.
+//! Findings of every stage: errors and warnings about objects that are valid by themselves.
+
+pub mod codes;
 
 use std::fmt;
 

@@ -9,13 +9,13 @@ use federation_crds::{Kind, Manifest};
 use mesh::model::{Endpoint, ServiceName, Workload, changed_shared_keys};
 
 use crate::compile::compile_sidecars;
-use crate::compiled::Compiled;
-use crate::input::Input;
+use crate::compile::compiled::Compiled;
 use crate::inventory::SharedInventory;
 use crate::inventory::slices::{Mention, as_slice, service_of};
-use crate::local::LocalCluster;
 use crate::object::{self, has_labels};
 use crate::resolve::Resolved;
+use crate::resolve::input::Input;
+use crate::resolve::local::LocalCluster;
 use crate::resolve::owners::Owners;
 
 pub use routes::{RouteCompiler, RouteUpdate};

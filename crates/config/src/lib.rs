@@ -1,10 +1,15 @@
 //! Compiles the manifests of one cluster into the configuration of its proxies.
 //!
-//! All functions are pure. [`local::build`] reads the cluster's services, endpoints, workloads and exports, [`resolve`]
-//! follows the references between objects, [`compile()`]
-//! compiles the users' configuration (the kinds of Istio, the Gateway API and Isthmus) into the neutral model of `mesh`, and
-//! [`analyze`] checks a set of manifests as a whole. The agent compiles; `hubctl analyze` and `hubctl fleet apply` use the
-//! same functions.
+//! The crate is a pipeline of pure functions. Each stage depends only on the stages before it:
+//!
+//! 1. [`Inventory`] holds the objects and pods of a cluster, as a source hands them over.
+//! 2. [`resolve`] builds the cluster's services, endpoints, workloads and exports ([`local::build`]), and follows the
+//!    references between objects.
+//! 3. [`compile()`] compiles the users' configuration (the kinds of Istio, the Gateway API and Isthmus) into the neutral
+//!    model of `mesh`. [`incremental`] repeats only the steps that a change affects.
+//! 4. [`analyze`] checks a set of manifests as a whole.
+//!
+//! The agent compiles; `hubctl analyze` and `hubctl fleet apply` use the same functions.
 //!
 //! It does not parse manifests (`federation_crds` reads and validates single objects) and does not fetch them.
 //!
@@ -16,37 +21,31 @@
 //!
 //! Start reading at [`compile()`].
 
-pub mod analyze;
+// These modules depend on no stage.
 mod auto_addresses;
-pub mod compile;
-mod compiled;
 pub mod finding;
-pub mod gateway_api;
 mod gateway_status;
-pub mod gateways;
-pub mod incremental;
-mod input;
-mod inventory;
-mod json_size;
-pub mod local;
-mod memo;
 pub mod mesh_config;
 mod object;
-mod pod_listeners;
-pub mod resolve;
-mod responses;
-mod security;
-mod size_limit;
 pub mod support;
-mod telemetry;
-mod traffic;
 pub mod typed_field;
 
-pub use compile::compile;
-pub use compiled::{Compiled, SharedSecret};
+// The stages, in order.
+mod inventory;
+
+pub mod resolve;
+
+pub mod compile;
+pub mod incremental;
+
+pub mod analyze;
+
+pub use compile::compiled::{Compiled, SharedSecret};
+pub use compile::secrets::read_secret;
+pub use compile::{compile, gateway_api};
 pub use finding::{Code, Finding, Severity};
-pub use input::{ImportedGroup, ImportedService, Input};
 pub use inventory::{Configuration, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, Unread, is_route};
-pub use local::{InvalidExport, LocalCluster, LocalExport, LocalService};
 pub use object::{key_of, reference_of};
 pub use resolve::gateways::GATEWAY_ROLE_LABEL;
+pub use resolve::input::{ImportedGroup, ImportedService, Input};
+pub use resolve::local::{self, InvalidExport, LocalCluster, LocalExport, LocalService};

@@ -4,8 +4,7 @@ use federation_crds::{Kind, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::{Labels, Namespace, ObjectRef, ServiceName};
 
-use crate::analyze::codes;
-use crate::finding::{Code, Finding, Severity};
+use crate::finding::{Code, Finding, Severity, codes};
 
 /// The reference to an object in findings and origins.
 pub(crate) fn reference(kind: Kind, metadata: &ObjectMeta) -> ObjectRef {

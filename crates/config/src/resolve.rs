@@ -1,5 +1,8 @@
 //! Resolves the references between the objects of a cluster, each to its outcome or to the reason why it has none.
 //!
+//! [`local`] comes first: it joins Services, EndpointSlices and pods by the rules of [`addresses`] and [`scoping`]. The
+//! other references are resolved against its result, which the caller keeps and passes in the [`Input`].
+//!
 //! **Invariant:** the rules about what may cross a namespace are here and nowhere else. The compiler, the analyzer, the
 //! agent's Secret watch and `hubctl` read the result.
 //!
@@ -25,6 +28,8 @@ pub(crate) mod gateway_names;
 pub(crate) mod gateway_ports;
 pub(crate) mod gateways;
 pub(crate) mod hosts;
+pub(crate) mod input;
+pub mod local;
 pub mod lost;
 pub(crate) mod owners;
 pub(crate) mod policies;
@@ -37,10 +42,7 @@ use std::collections::BTreeMap;
 use federation_crds::{CostlyPattern, Kind, Manifest, costly_pattern};
 use mesh::model::{Labels, MeshInfo, ServiceName};
 
-use crate::analyze::codes;
-use crate::finding::Finding;
-use crate::input::{ImportedService, Input};
-use crate::local::LocalCluster;
+use crate::finding::{Finding, codes};
 use crate::mesh_config::MeshConfig;
 use crate::object::{self, has_labels, namespace_of_key};
 use calls::Calls;
@@ -48,6 +50,8 @@ use gateway_api::GatewayApi;
 use gateway_ports::GatewayPorts;
 use gateways::{Gateways, Proxy};
 use hosts::Hosts;
+use input::{ImportedService, Input};
+use local::LocalCluster;
 use owners::Owners;
 use policies::Policies;
 use scoping::Scoping;

@@ -56,7 +56,7 @@ impl Settings {
         let config = MeshConfig::read(manifests, &mut Vec::new());
         let own = config.federation.endpoint?;
         let key = own.credential_name.as_ref().map(|name| format!("{}/{name}", config.root_namespace));
-        Some(Self { own, credential: key.and_then(|key| config::gateways::read_secret(manifests, &key)) })
+        Some(Self { own, credential: key.and_then(|key| config::read_secret(manifests, &key)) })
     }
 }
 

@@ -3,8 +3,8 @@
 use federation_crds::{Manifest, Service};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
+use crate::finding::codes;
 use crate::resolve::Resolved;
 
 pub(super) fn check(resolved: &Resolved<'_>, findings: &mut Findings) {

@@ -6,8 +6,8 @@ use federation_crds::Manifest;
 use federation_crds::istio::request_authentication::JwtRule;
 use mesh::model::{CallTarget, Namespace, UrlServer, has_top_level_domain};
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
+use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::calls::Problem;
 use crate::resolve::policies::Policy;

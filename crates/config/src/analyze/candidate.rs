@@ -8,9 +8,9 @@ use mesh::model::{MeshInfo, ServiceName};
 use super::checks;
 use super::excerpt::Gaps;
 use crate::finding::Finding;
-use crate::input::{ImportedService, Input};
 use crate::inventory::{Inventory, SharedInventory};
-use crate::local::{self, LocalCluster};
+use crate::resolve::input::{ImportedService, Input};
+use crate::resolve::local::{self, LocalCluster};
 
 /// The findings of `candidate` in a cluster; `local` is compiled from `inventory`. Those about its Secrets are left out:
 /// an agent reads a Secret only once an object names it.

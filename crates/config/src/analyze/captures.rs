@@ -9,8 +9,8 @@ use federation_crds::Manifest;
 use ipnet::IpNet;
 use mesh::model::{HostPattern, MESH_GATEWAY, Namespace, Visibility};
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
+use crate::finding::codes;
 use crate::object::age;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};

@@ -8,8 +8,8 @@ use super::{
 };
 use crate::compile::compile_resolved;
 use crate::finding::Finding;
-use crate::input::Input;
 use crate::resolve::Resolved;
+use crate::resolve::input::Input;
 
 /// All findings about the manifests of one cluster, sorted, including those of compilation.
 pub(super) fn run(input: &Input<'_>, gaps: &Gaps) -> Vec<Finding> {

@@ -6,15 +6,14 @@ use federation_crds::{Manifest, ManifestKey};
 use mesh::model::{ClusterName, Host, MeshInfo, Namespace, ObjectRef, ServiceName, ServicePort};
 
 use super::checks;
-use super::codes;
 use super::excerpt::{self, Gaps};
 use super::findings::{FindingDetails, Findings};
 use crate::finding::Finding;
-use crate::input::Input;
-use crate::input::{ImportedGroup, ImportedService};
+use crate::finding::codes;
 use crate::inventory::Inventory;
-use crate::local::{LocalCluster, LocalService};
 use crate::resolve::Resolved;
+use crate::resolve::input::{ImportedGroup, ImportedService, Input};
+use crate::resolve::local::{LocalCluster, LocalService};
 
 /// One cluster of a mesh, as its manifests describe it.
 #[derive(Debug, Clone)]
@@ -35,14 +34,14 @@ impl ClusterManifests {
     /// Reads the cluster's services and workloads from its manifests.
     pub fn new(mesh: MeshInfo, manifests: Vec<Manifest>) -> Self {
         let inventory = Inventory::from_manifests(manifests);
-        let local = crate::local::build(&inventory, &mesh.trust_domain);
+        let local = crate::resolve::local::build(&inventory, &mesh.trust_domain);
         Self { mesh, manifests: inventory.manifests, local, gaps: Gaps::default(), found: Vec::new() }
     }
 
     /// The cluster that a chart or a dump describes. `others` are its objects of other kinds, among them pods and workloads.
     pub fn of_files(mesh: MeshInfo, manifests: Vec<Manifest>, others: &[serde_json::Value]) -> Self {
         let (inventory, gaps) = excerpt::inventory(manifests, others);
-        let local = crate::local::build(&inventory, &mesh.trust_domain);
+        let local = crate::resolve::local::build(&inventory, &mesh.trust_domain);
         Self { mesh, manifests: inventory.manifests, local, gaps, found: Vec::new() }
     }
 

@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use mesh::model::Secret;
 
+use super::checks;
 use super::clusters::ClusterManifests;
 use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
-use super::{checks, codes};
-use crate::finding::Finding;
-use crate::gateway_api::presented_certificates;
-use crate::gateways::material;
-use crate::input::Input;
+use crate::compile::gateway_api::presented_certificates;
+use crate::compile::secrets::material;
+use crate::finding::{Finding, codes};
 use crate::resolve::Resolved;
+use crate::resolve::input::Input;
 use crate::resolve::secrets::SecretReference;
 
 /// All findings that need no other cluster's objects. `check` is as for [`check_key_pairs`].

@@ -4,8 +4,7 @@ use federation_crds::ManifestError;
 use mesh::model::ObjectRef;
 use serde_json::Value;
 
-use super::codes;
-use crate::finding::Finding;
+use crate::finding::{Finding, codes};
 use crate::object::finding;
 
 /// Reasons of a false condition that are no fault of the object, or that are found by reading it.

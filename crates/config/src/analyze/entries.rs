@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use federation_crds::Manifest;
 use mesh::model::Visibility;
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
+use crate::compile::istio::traffic::objects::overlap;
+use crate::finding::codes;
 use crate::object;
 use crate::resolve::Resolved;
-use crate::traffic::objects::overlap;
 
 /// What one ServiceEntry says of a port.
 struct Declared<'a> {

@@ -12,8 +12,8 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::model::Labels;
 use serde_json::Value;
 
-use super::codes;
 use super::pods::{DescribedPod, described};
+use crate::finding::codes;
 use crate::finding::{Finding, Severity};
 use crate::inventory::{Inventory, Pod};
 use crate::object::namespace;

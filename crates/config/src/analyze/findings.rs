@@ -3,8 +3,7 @@
 use federation_crds::Manifest;
 use mesh::model::ObjectRef;
 
-use super::codes;
-use crate::finding::{Code, Finding, Severity};
+use crate::finding::{Code, Finding, Severity, codes};
 use crate::object::reference_of;
 
 /// All findings so far.

@@ -7,10 +7,10 @@ use federation_crds::istio::gateway::{Server, TlsMode};
 use federation_crds::istio::virtual_service::VirtualServiceSpec;
 use mesh::model::MESH_GATEWAY;
 
-use super::codes;
 use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
-use crate::compiled::Compiled;
+use crate::compile::compiled::Compiled;
+use crate::finding::codes;
 use crate::object::has_labels;
 use crate::resolve::Resolved;
 use crate::resolve::gateways::ResolvedGateway;

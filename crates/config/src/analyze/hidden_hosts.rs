@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use mesh::model::{HttpMatch, Listener, ObjectRef, Origin, Server, StringMatch, VirtualHost};
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
-use crate::compiled::Compiled;
+use crate::compile::compiled::Compiled;
+use crate::finding::codes;
 
 pub(super) fn check(compiled: &Compiled, findings: &mut Findings) {
     for listener in compiled.workloads.values().flat_map(|it| &it.gateway).flat_map(|it| &it.listeners) {

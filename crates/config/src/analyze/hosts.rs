@@ -2,8 +2,8 @@
 
 use mesh::model::HostPattern;
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
+use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::routes::{Route, attach, server_host};
 

@@ -4,9 +4,9 @@ use federation_crds::Manifest;
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::{Action, Operation, PolicyRule, Source};
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
-use crate::compiled::Compiled;
+use crate::compile::compiled::Compiled;
+use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::policies::{Level, Policy, Selection};
 

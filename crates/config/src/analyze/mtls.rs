@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use mesh::model::{AuthorizationRules, ClientTls, DestinationRules, Endpoint, MtlsMode, ServiceName};
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
-use crate::compiled::Compiled;
+use crate::compile::compiled::Compiled;
+use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::addresses::workload_key;
 

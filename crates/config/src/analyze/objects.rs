@@ -4,17 +4,17 @@ use federation_crds::{Kind, Manifest, SERVICE_EXPORT_TO_ANNOTATION, Service, TRA
 use mesh::model::{ClusterName, Endpoint, Labels, Protocol, TopologyLabels};
 use serde_json::{Map, Value};
 
-use super::codes;
 use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
-use crate::input::ImportedGroup;
+use crate::finding::codes;
 use crate::inventory::PROXY_CONFIG_ANNOTATION;
-use crate::local::distribution::{self, TrafficDistribution};
 use crate::mesh_config::ROOT_NAMESPACE;
 use crate::object::service_name;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::SERVICE_TYPE_ANNOTATION;
 use crate::resolve::gateways::MANAGED_LABEL;
+use crate::resolve::input::ImportedGroup;
+use crate::resolve::local::distribution::{self, TrafficDistribution};
 
 /// The namespaces of the components of Kubernetes and of the mesh.
 const SYSTEM_NAMESPACES: [&str; 6] = [

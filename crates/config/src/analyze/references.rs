@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use federation_crds::Manifest;
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
 use super::subsets::Subsets;
+use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::routes::{Backend, Route};
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use federation_crds::Manifest;
 use federation_crds::istio::virtual_service::{HttpMatchRequest, L4MatchAttributes, StringMatch, TlsMatchAttributes};
 
-use super::codes;
 use super::findings::{FindingDetails, Findings};
+use crate::finding::codes;
 
 pub(super) fn check(manifests: &[&Manifest], findings: &mut Findings) {
     for manifest in manifests {

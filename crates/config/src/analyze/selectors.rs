@@ -3,9 +3,9 @@
 use federation_crds::Kind;
 use mesh::model::{Labels, Workload};
 
-use super::codes;
 use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
+use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::gateways::GATEWAY_LABEL;
 use crate::resolve::policies::{Level, Policy, Selection};

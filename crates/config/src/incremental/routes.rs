@@ -9,15 +9,14 @@ use std::sync::Arc;
 
 use mesh::model::{ServiceConfig, ServiceName, WorkloadConfig, changed_keys};
 
-use crate::analyze::codes;
+use crate::compile::compiled::Compiled;
 use crate::compile::{RouteMemo, compile_remembering, compile_routes};
-use crate::compiled::Compiled;
-use crate::finding::Finding;
+use crate::finding::{Finding, codes};
 use crate::gateway_status::Status;
-use crate::input::Input;
 use crate::inventory::is_route;
 use crate::object::key_of;
 use crate::resolve::Resolved;
+use crate::resolve::input::Input;
 
 /// Follows the routes of a cluster for as long as its other objects stay the same.
 #[derive(Debug, Default)]

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use federation_crds::{EndpointSlice, Manifest, SERVICE_NAME_LABEL};
 use imbl::{OrdMap, OrdSet};
+use k8s_openapi::api::discovery::v1::Endpoint;
 use mesh::model::changed_shared_keys;
 
 use crate::object::namespace;
-use crate::resolve::addresses::{address_of, named_pod};
 
 /// EndpointSlices by `<namespace>/<name>`. Clones share the maps.
 #[derive(Debug, Clone, Default)]
@@ -122,6 +122,18 @@ pub(crate) fn as_slice(manifest: &Manifest) -> Option<&EndpointSlice> {
 pub(crate) fn service_of(slice: &EndpointSlice) -> (&str, &str) {
     let name = slice.metadata.labels.as_ref().and_then(|labels| labels.get(SERVICE_NAME_LABEL));
     (namespace(&slice.metadata), name.map_or("", String::as_str))
+}
+
+/// The name in an endpoint's `targetRef`, if that is a pod of the slice's namespace.
+pub(crate) fn named_pod<'a>(endpoint: &'a Endpoint, namespace: &str) -> Option<&'a str> {
+    let target = endpoint.target_ref.as_ref()?;
+    let own = target.namespace.as_deref().is_none_or(|other| other == namespace);
+    target.name.as_deref().filter(|_| own && target.kind.as_deref() == Some("Pod"))
+}
+
+/// The address that proxies use of an endpoint.
+pub(crate) fn address_of(endpoint: &Endpoint) -> Option<IpAddr> {
+    endpoint.addresses.first()?.parse().ok()
 }
 
 fn mentions_of(slice: &EndpointSlice) -> BTreeSet<Mention> {

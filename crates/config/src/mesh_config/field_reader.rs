@@ -7,8 +7,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
-use crate::analyze::codes;
-use crate::finding::Finding;
+use crate::finding::{Finding, codes};
 use crate::{object, typed_field};
 
 /// Field, what is wrong with it, and what to write instead.

@@ -10,6 +10,7 @@ use k8s_openapi::api::discovery::v1::{Endpoint, EndpointSlice};
 use mesh::model::{Namespace, changed_shared_keys};
 
 use crate::inventory::Pod;
+use crate::inventory::slices::named_pod;
 use crate::object::{namespace, namespace_of_key};
 
 /// The label of the slices that Kubernetes writes for a Service with a selector.
@@ -113,18 +114,6 @@ impl PodAddresses {
             self.0.extend((!claims.is_empty()).then_some((*address, claims)));
         }
     }
-}
-
-/// The name in an endpoint's `targetRef`, if that is a pod of the slice's namespace.
-pub(crate) fn named_pod<'a>(endpoint: &'a Endpoint, namespace: &str) -> Option<&'a str> {
-    let target = endpoint.target_ref.as_ref()?;
-    let own = target.namespace.as_deref().is_none_or(|other| other == namespace);
-    target.name.as_deref().filter(|_| own && target.kind.as_deref() == Some("Pod"))
-}
-
-/// The address that proxies use of an endpoint.
-pub(crate) fn address_of(endpoint: &Endpoint) -> Option<IpAddr> {
-    endpoint.addresses.first()?.parse().ok()
 }
 
 /// The name of a pod (`<namespace>/<name>`) as an endpoint of a Service in `namespace`. A pod of another namespace keeps

@@ -12,11 +12,10 @@ use mesh::model::{
 };
 
 use super::hosts::{Hosts, alias_target, normal};
-use crate::analyze::codes;
-use crate::finding::{Code, Finding};
-use crate::local::LocalCluster;
+use crate::finding::{Code, Finding, codes};
 use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object;
+use crate::resolve::local::LocalCluster;
 
 /// Resolves the hosts of calls.
 #[derive(Clone, Copy)]

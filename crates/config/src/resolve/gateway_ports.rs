@@ -7,8 +7,8 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::model::{ServiceName, Workload, WorkloadPort};
 
 use crate::gateway_status::{Port, Proxies};
-use crate::local::LocalCluster;
 use crate::object::has_labels;
+use crate::resolve::local::LocalCluster;
 
 /// The ports on which a gateway process listens for itself.
 pub(crate) const RESERVED_PORTS: [u16; 4] = [15000, 15008, 15020, 15021];

@@ -9,8 +9,8 @@ use federation_crds::{Kind, Manifest};
 use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility, canonical_host};
 
 use super::scoping::Scoping;
-use crate::input::ImportedService;
-use crate::local::LocalCluster;
+use crate::resolve::input::ImportedService;
+use crate::resolve::local::LocalCluster;
 
 pub(crate) use lookup::{HostLookupError, KnownHost};
 

@@ -11,11 +11,11 @@ use super::gateways::{Gateways, Proxy};
 use super::hosts::Hosts;
 use super::policies::{Selection, TargetResolver, Targets};
 use super::scoping::Scoping;
-use crate::input::ImportedService;
 use crate::inventory::{LostObject, Outline, SharedInventory};
-use crate::local::LocalCluster;
 use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object::{has_labels, namespace_of_key, reference_of};
+use crate::resolve::input::ImportedService;
+use crate::resolve::local::LocalCluster;
 
 static NO_IMPORTS: BTreeMap<ServiceName, ImportedService> = BTreeMap::new();
 

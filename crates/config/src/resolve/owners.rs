@@ -6,7 +6,7 @@ use std::net::IpAddr;
 
 use mesh::model::{CLUSTER_ZONE, Endpoint, Host, Namespace, ServiceName, canonical_host, is_node_local};
 
-use crate::local::LocalCluster;
+use crate::resolve::local::LocalCluster;
 
 /// Whom an endpoint belongs to, if not to its own namespace or the world outside the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

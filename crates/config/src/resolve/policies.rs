@@ -10,10 +10,9 @@ use mesh::model::{Labels, Workload};
 use super::addresses::own_workload_key;
 use super::gateway_api::GATEWAY_NAME_LABEL;
 use super::gateways::Gateways;
-use crate::analyze::codes;
-use crate::finding::Finding;
-use crate::local::LocalCluster;
+use crate::finding::{Finding, codes};
 use crate::object::{self, has_labels, namespace_of_key, reference_of};
+use crate::resolve::local::LocalCluster;
 
 /// The workloads that a policy applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -11,7 +11,8 @@ use federation_crds::parse_manifests;
 use mesh::model::{ClusterName, MeshInfo, TrustDomain};
 
 use super::secrets::{may_want_others, wanted};
-use crate::{Compiled, Input, Inventory, Pod, SharedInventory, compile, local};
+use crate::resolve::local;
+use crate::{Compiled, Input, Inventory, Pod, SharedInventory, compile};
 
 fn mesh() -> MeshInfo {
     let (cluster, mesh_id) = (ClusterName::new("east").unwrap(), "demo".parse().unwrap());

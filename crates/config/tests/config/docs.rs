@@ -113,7 +113,7 @@ fn the_table_of_codes_is_that_of_the_code() {
          Codes that start with `IST` are Istio's and keep Istio's names. Codes that start with `ISM` \
          are\nspecific to Isthmus.\n\nSome Istio codes do not apply to Isthmus: IST0134 (a ServiceEntry without \
          addresses is assigned one automatically), and\nIST0102, IST0103 and the other codes about \
-         injection.\n\n<!-- Generated from crates/config/src/analyze/codes.rs. To \
+         injection.\n\n<!-- Generated from crates/config/src/finding/codes.rs. To \
          regenerate:\nISTHMUS_WRITE_DOCS=1 cargo test --workspace --test config -->\n\n| Code | Name | Severity \
          | Description |\n|---|---|---|---|\n",
     );

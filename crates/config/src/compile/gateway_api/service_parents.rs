@@ -1,0 +1,209 @@
+//! Attaches routes to the Services and ServiceImports that they name as parents (GEP-1294, GEP-1748).
+//!
+//! A route in the parent's namespace is for all clients. A route in another namespace is only for the clients there, and
+//! for them replaces the former.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use federation_crds::gateway_api::ParentReference;
+use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::model::{AttachedRoutes, Host, MESH_GATEWAY, Namespace, Protocol, ServiceConfig, ServiceName};
+
+use super::attach::PARENT_HINT;
+use super::backends::Caller;
+use super::hidden;
+use super::problem::{Problem, overridden, without_effect};
+use super::room::Room;
+use super::route::{CompiledRoute, Route};
+use super::rules::merge;
+use crate::compile::compiled::Compiled;
+use crate::finding::{Finding, codes};
+use crate::object::{self, reference_of};
+use crate::resolve::Resolved;
+use crate::resolve::gateway_api::{CONTROLLER, parent_key};
+
+/// The kinds that can attach to a service. On one port, only routes of the first kind that has any are accepted.
+const KINDS: [Kind; 3] = [Kind::GrpcRoute, Kind::HttpRoute, Kind::TcpRoute];
+
+/// Whose calls a route is for. Consumers sort first, so that a proxy finds their routes before the producer's.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Audience {
+    service: ServiceName,
+    is_producer: bool,
+    namespace: Namespace,
+    clusterset: bool,
+}
+
+struct Attached<'a> {
+    manifest: &'a Manifest,
+    compiled: Arc<CompiledRoute>,
+}
+
+#[derive(Default)]
+struct Attachments<'a> {
+    routes: Vec<Attached<'a>>,
+    /// Indexes into `routes` for each port.
+    ports: BTreeMap<Audience, BTreeMap<u16, BTreeSet<usize>>>,
+    /// The producer has a room of its own, which consumers cannot fill.
+    rooms: BTreeMap<(ServiceName, bool), Room<'a>>,
+}
+
+/// `routes` must come oldest first.
+pub(super) fn attach<'a>(resolved: &Resolved<'_>, routes: &mut [Route<'a>], compiled: &mut Compiled) {
+    let mut routes: Vec<&mut Route<'a>> = routes.iter_mut().filter(|it| parents_of(it).next().is_some()).collect();
+    routes.sort_by_key(|route| KINDS.iter().position(|kind| *kind == route.manifest.kind()));
+    let mut all = Attachments::default();
+    for route in routes {
+        let (manifest, rules) = (route.manifest, route.compiled(Caller::Sidecars));
+        all.routes.push(Attached { manifest, compiled: Arc::clone(&rules) });
+        let parents: Vec<_> = parents_of(route).collect();
+        if parents.len() == route.parents.len() && rules.hosts.iter().any(|host| host.as_str() != "*") {
+            compiled.findings.push(without_effect(
+                manifest,
+                "spec.hostnames",
+                "a service's routes are for all of its names",
+            ));
+        }
+        for (index, key) in parents {
+            let path = format!("spec.parentRefs[{index}]");
+            let selected = rules
+                .rejection
+                .clone()
+                .map_or_else(|| select(resolved, manifest, (&key, &route.parents[index]), &path), Err);
+            let outcome = selected.and_then(|(audience, ports)| {
+                let mut findings = all.add(&audience, ports, &path)?;
+                findings.extend(
+                    compiled
+                        .services
+                        .get(&audience.service)
+                        .into_iter()
+                        .flat_map(|it| replaced(it, &audience, manifest, &path)),
+                );
+                compiled.findings.extend(findings);
+                Ok(())
+            });
+            route.set_status((index, CONTROLLER), &rules, outcome.err());
+        }
+    }
+    all.write(compiled);
+}
+
+fn parents_of<'a>(route: &Route<'a>) -> impl Iterator<Item = (usize, ManifestKey)> + use<'a> {
+    let manifest = route.manifest;
+    let named = route.parents.iter().enumerate().filter(|(_, parent)| parent.kind.is_some());
+    let keys = named.filter_map(move |(index, parent)| Some((index, parent_key(manifest, parent)?)));
+    keys.filter(|(_, key)| matches!(key.kind, Kind::Service | Kind::ServiceImport))
+}
+
+/// The calls and ports that a parent reference stands for.
+fn select(
+    resolved: &Resolved<'_>,
+    route: &Manifest,
+    (key, parent): (&ManifestKey, &ParentReference),
+    path: &str,
+) -> Result<(Audience, BTreeSet<u16>), Problem> {
+    if !KINDS.contains(&route.kind()) {
+        let hint = "use an HTTPRoute, a GRPCRoute or a TCPRoute";
+        return Err(Problem::unsupported(path, "this kind of route cannot attach to a service", hint));
+    }
+    let missing = |what: &str, hint: &str| Problem::new("NoMatchingParent", path, format!("{key} {what}"), hint);
+    let service = object::service_name(&Some(key.namespace.clone()), &Some(key.name.clone()));
+    let (service, namespace) =
+        service.zip(Namespace::new(route.namespace()).ok()).ok_or_else(|| missing("not found", PARENT_HINT))?;
+    let clusterset = key.kind == Kind::ServiceImport;
+    let host = if clusterset { Host::Clusterset(service.clone()) } else { Host::Cluster(service.clone()) };
+    let mut ports =
+        resolved.hosts.backend_ports(&host, namespace.as_str()).map_err(|it| missing("not found", it.hint()))?;
+    let local = resolved.local.services.get(&service);
+    if local.is_some_and(|it| it.headless || it.names.external_name.is_some()) {
+        let message = format!("{key} has no address of its own");
+        return Err(Problem::unsupported(path, message, "use a Service with a cluster IP, or a VirtualService"));
+    }
+    // Only the local Service tells the names and protocols of ports.
+    let declared = |number: u16| local.iter().flat_map(|it| &it.ports).filter(move |it| it.number == number);
+    ports.retain(|number| {
+        parent.port.is_none_or(|port| port == i32::from(*number))
+            && parent.section_name.as_ref().is_none_or(|name| declared(*number).any(|it| it.name == *name))
+    });
+    if ports.is_empty() {
+        return Err(missing("has no such port", "check port and sectionName; the latter needs a local Service"));
+    }
+    let suits = |it: Protocol| it.is_http() || it == Protocol::Auto || (route.kind() == Kind::TcpRoute && !it.is_udp());
+    ports.retain(|number| declared(*number).next().is_none() || declared(*number).any(|it| suits(it.protocol)));
+    if ports.is_empty() {
+        let hint = "set the port's appProtocol in the Service, or use another kind of route";
+        return Err(Problem::unsupported(path, format!("the ports of {key} have another protocol"), hint));
+    }
+    Ok((Audience { is_producer: *service.namespace() == namespace, service, namespace, clusterset }, ports))
+}
+
+/// The findings of the VirtualServices that a route takes calls from. One of another namespace gets no finding itself.
+fn replaced(config: &ServiceConfig, audience: &Audience, route: &Manifest, path: &str) -> Vec<Finding> {
+    let all = config.clusterset_routes.as_ref().filter(|_| audience.clusterset).unwrap_or(&config.routes);
+    let mut findings = Vec::new();
+    for other in all.iter().filter(|it| audience.is_producer || it.visible_to.includes(&audience.namespace)) {
+        let message =
+            format!("{} takes precedence over {} on its ports of {}", route.key(), other.origin, audience.service);
+        let hint = "move the rules of the VirtualService into the route, and delete it";
+        if other.origin.namespace == route.namespace() {
+            findings.push(object::finding(&other.origin, "spec.hosts", codes::ROUTE_OVERRIDDEN, &message).hint(hint));
+        }
+        findings.push(overridden(route, path.to_owned(), &message, hint));
+    }
+    findings
+}
+
+impl<'a> Attachments<'a> {
+    /// Attaches the newest route to those of the ports that have no route of another kind.
+    fn add(&mut self, audience: &Audience, mut ports: BTreeSet<u16>, path: &str) -> Result<Vec<Finding>, Problem> {
+        let Some((Attached { manifest, compiled }, older)) = self.routes.split_last() else { return Ok(Vec::new()) };
+        let taken = self.ports.entry(audience.clone()).or_default();
+        let first = |port: &u16| Some(older.get(*taken.get(port)?.first()?)?.manifest);
+        let is_rival = |it: &&Manifest| it.kind() != manifest.kind() || it.kind() == Kind::TcpRoute;
+        let lost = ports.iter().find_map(|port| Some((port, first(port).filter(is_rival)?)));
+        let lost = lost.map(|(port, rival)| format!("{} takes precedence on port {port}", rival.key()));
+        let hint = "set port in the parent references, or remove one of the routes";
+        ports.retain(|port| first(port).is_none_or(|it| it.kind() == manifest.kind()));
+        if let Some(message) = lost.as_ref().filter(|_| ports.is_empty()) {
+            return Err(Problem::new("Conflicted", path, message, hint));
+        }
+        let room = self.rooms.entry((audience.service.clone(), audience.is_producer)).or_insert_with(Room::of_service);
+        if !room.take(manifest.namespace(), compiled.bytes * ports.len()) {
+            let message = "the service has no room for more rules of this namespace";
+            return Err(Problem::new(
+                "TooManyRules",
+                path,
+                message,
+                "use fewer matches, or set port in the parent reference",
+            ));
+        }
+        for port in ports {
+            taken.entry(port).or_default().insert(older.len());
+        }
+        Ok(lost.iter().map(|message| overridden(manifest, path.to_owned(), message, hint)).collect())
+    }
+
+    /// Ports with the same routes share them.
+    fn write(self, compiled: &mut Compiled) {
+        for (Audience { service, is_producer, namespace, clusterset }, ports) in self.ports {
+            let mut by_routes: BTreeMap<BTreeSet<usize>, BTreeSet<u16>> = BTreeMap::new();
+            for (port, routes) in ports {
+                by_routes.entry(routes).or_default().insert(port);
+            }
+            for (indexes, ports) in by_routes {
+                let routes = indexes.iter().map(|index| &self.routes[*index]);
+                let Some(oldest) = routes.clone().next() else { continue };
+                let routes = Arc::new(merge(
+                    reference_of(oldest.manifest.key()),
+                    MESH_GATEWAY,
+                    routes.map(|it| &it.compiled.rules),
+                ));
+                compiled.findings.extend(hidden::findings(&routes, &service));
+                let attached =
+                    AttachedRoutes { clusterset, consumer: (!is_producer).then(|| namespace.clone()), ports, routes };
+                compiled.services.entry(service.clone()).or_default().attached.push(attached);
+            }
+        }
+    }
+}

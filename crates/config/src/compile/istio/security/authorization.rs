@@ -1,0 +1,137 @@
+//! AuthorizationPolicy.
+
+use std::sync::Arc;
+
+use federation_crds::istio::AuthorizationPolicy;
+use federation_crds::istio::authorization_policy::{Action, DRY_RUN_ANNOTATION, PolicyRule, parse_dry_run};
+use federation_crds::{Kind, Manifest};
+use mesh::model::{
+    AuthorizationAction, AuthorizationRule, AuthorizationRules, ExternalAuthorizer, Namespace, ObjectRef, Origin,
+};
+
+use super::conditions;
+use super::scope::Scoped;
+use super::sources::InvalidValue;
+use super::sources::RuleReader;
+use crate::finding::{Finding, codes};
+use crate::mesh_config::MeshConfig;
+use crate::object;
+use crate::resolve::Resolved;
+use crate::resolve::policies::Policy;
+
+/// Reads all policies, in an order that does not depend on that of the manifests.
+pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<Scoped<AuthorizationRules>> {
+    let mut scoped = Vec::new();
+    for Policy { manifest, selection: scope } in resolved.policies.iter() {
+        let Manifest::AuthorizationPolicy(policy) = manifest else { continue };
+        let part = rules(policy, resolved, &resolved.mesh_config, findings);
+        scoped.push(Scoped { scope: scope.clone(), part: Arc::new(part) });
+    }
+    scoped
+}
+
+/// A policy as the proxies of one namespace get it. `failOpen` is meant for outages, so it does not apply if the
+/// configuration keeps these proxies from ever reaching the authorizer.
+pub(super) fn for_caller(
+    resolved: &Resolved<'_>,
+    policy: Arc<AuthorizationRules>,
+    caller: &Namespace,
+) -> Arc<AuthorizationRules> {
+    if let AuthorizationAction::Custom(authorizer) = &policy.action
+        && authorizer.fail_open
+        && let Some(target) = &authorizer.destination.target
+        && resolved.calls().obstacle(target, authorizer.destination.port, Some(caller)).is_some()
+    {
+        let closed = ExternalAuthorizer { fail_open: false, ..ExternalAuthorizer::clone(authorizer) };
+        let action = AuthorizationAction::Custom(Arc::new(closed));
+        return Arc::new(AuthorizationRules { action, ..AuthorizationRules::clone(&policy) });
+    }
+    policy
+}
+
+fn rules(
+    policy: &AuthorizationPolicy,
+    resolved: &Resolved<'_>,
+    mesh_config: &MeshConfig,
+    findings: &mut Vec<Finding>,
+) -> AuthorizationRules {
+    let origin = object::reference(Kind::AuthorizationPolicy, &policy.metadata);
+    let annotations = policy.metadata.annotations.as_ref();
+    let dry_run =
+        annotations.and_then(|all| all.get(DRY_RUN_ANNOTATION)).is_some_and(|value| parse_dry_run(value) == Some(true));
+    let reader = RuleReader::new(&origin.namespace, resolved, mesh_config);
+    let compiled = action(policy, &origin.namespace, resolved).and_then(|action| {
+        let rules = policy.spec.rules.iter().enumerate();
+        let rules = rules.map(|(index, rule)| one_rule(&origin, index, rule, &reader)).collect::<Result<_, _>>()?;
+        Ok((action, rules))
+    });
+    match compiled {
+        Ok((action, rules)) => AuthorizationRules { origin, action, rules, dry_run },
+        // It is unknown what the policy should deny, so it denies everything.
+        Err((path, message)) => {
+            let code = match path.as_str() {
+                "spec.provider.name" => codes::REFERENCED_RESOURCE_NOT_FOUND,
+                _ => codes::NOT_COMPILED,
+            };
+            let hint = "until this is fixed, the policy denies all requests";
+            findings.push(object::finding(&origin, path, code, message).hint(hint));
+            deny_all(origin, dry_run)
+        }
+    }
+}
+
+fn deny_all(origin: ObjectRef, dry_run: bool) -> AuthorizationRules {
+    let rule = AuthorizationRule {
+        origin: Origin { object: Arc::new(origin.clone()), path: "spec".to_owned(), name: None },
+        from: Vec::new(),
+        to: Vec::new(),
+        when: Vec::new(),
+    };
+    AuthorizationRules { origin, action: AuthorizationAction::Deny, rules: vec![rule], dry_run }
+}
+
+fn action(
+    policy: &AuthorizationPolicy,
+    namespace: &str,
+    resolved: &Resolved<'_>,
+) -> Result<AuthorizationAction, InvalidValue> {
+    Ok(match policy.spec.action {
+        Action::Allow => AuthorizationAction::Allow,
+        Action::Deny => AuthorizationAction::Deny,
+        Action::Audit => AuthorizationAction::Audit,
+        Action::Custom => {
+            let name = policy.spec.provider.as_ref().map(|provider| provider.name.as_str()).unwrap_or_default();
+            let missing = || format!("external authorizer {name:?} not found in MeshConfig's extensionProviders");
+            let authorizer = resolved.mesh_config.authorizers.get(name).ok_or_else(missing);
+            let authorizer = authorizer.and_then(|authorizer| resolved.calls().authorizer(authorizer, namespace));
+            AuthorizationAction::Custom(Arc::new(authorizer.map_err(|why| ("spec.provider.name".to_owned(), why))?))
+        }
+    })
+}
+
+fn one_rule(
+    origin: &ObjectRef,
+    index: usize,
+    rule: &PolicyRule,
+    reader: &RuleReader<'_>,
+) -> Result<AuthorizationRule, InvalidValue> {
+    let path = format!("spec.rules[{index}]");
+    let mut compiled = AuthorizationRule {
+        origin: Origin { object: Arc::new(origin.clone()), path: path.clone(), name: None },
+        from: Vec::new(),
+        to: Vec::new(),
+        when: Vec::new(),
+    };
+    for (index, from) in rule.from.iter().enumerate() {
+        let path = format!("{path}.from[{index}].source");
+        compiled.from.push(reader.source(from.source.as_ref(), &path)?);
+    }
+    for (index, to) in rule.to.iter().enumerate() {
+        let path = format!("{path}.to[{index}].operation");
+        compiled.to.push(reader.operation(to.operation.as_ref(), &path)?);
+    }
+    for (index, when) in rule.when.iter().enumerate() {
+        compiled.when.push(conditions::read(when, &format!("{path}.when[{index}]"), reader)?);
+    }
+    Ok(compiled)
+}

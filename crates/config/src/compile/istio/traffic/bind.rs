@@ -1,0 +1,137 @@
+//! Binds VirtualServices for the mesh to services, ServiceEntries and hosts that only routes define.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use mesh::model::{
+    HostPattern, HostRoutes, MESH_GATEWAY, Resolution, Service, ServiceConfig, ServiceEntryConfig, ServiceName,
+    Visibility,
+};
+
+use super::objects::{Notes, overlap};
+use super::virtual_service::BoundRoutes;
+use crate::compile::compiled::Compiled;
+use crate::finding::codes;
+use crate::resolve::Resolved;
+use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
+
+/// Binds routes. Exact hosts come before wildcards, longer wildcards before shorter ones, then the order of `routes`.
+pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: &mut Compiled) {
+    let mesh = MeshRoutes::of(routes);
+    mesh.note_conflicts(compiled);
+    let services: BTreeSet<&ServiceName> = resolved.local.services.keys().chain(resolved.imported.keys()).collect();
+    for service in services {
+        let own = mesh.of_host(&cluster_host(service));
+        let clusterset = mesh.of_host(&service.clusterset_host());
+        if own.is_empty() && clusterset.is_empty() {
+            continue;
+        }
+        let config = compiled.services.entry(service.clone()).or_default();
+        config.routes = own;
+        config.clusterset_routes = Some(clusterset).filter(|routes| !routes.is_empty());
+    }
+    let mut covered: BTreeSet<String> = compiled.entries.keys().map(|name| name.name().to_owned()).collect();
+    for (name, entry) in &mut compiled.entries {
+        Arc::make_mut(&mut entry.config).routes = mesh.of_host(name.name());
+    }
+    covered.retain(|host| mesh.by_host.contains_key(host.as_str()));
+    for (host, bound) in &mesh.by_host {
+        let known = |service: ServiceName| {
+            resolved.local.services.contains_key(&service) || resolved.imported.contains_key(&service)
+        };
+        let service = cluster_service(host).or_else(|| clusterset_service(host));
+        if covered.contains(*host) || service.is_some_and(known) {
+            continue;
+        }
+        if let Some((name, entry)) = entry_of(host, bound, &mesh) {
+            compiled.entries.insert(name, entry);
+        }
+    }
+}
+
+/// The routes of sidecars by host.
+struct MeshRoutes<'a> {
+    by_host: BTreeMap<&'a str, Vec<&'a BoundRoutes>>,
+    /// Longest first.
+    wildcards: Vec<&'a HostPattern>,
+}
+
+impl<'a> MeshRoutes<'a> {
+    fn of(routes: &'a [BoundRoutes]) -> Self {
+        let mut by_host: BTreeMap<&str, Vec<&BoundRoutes>> = BTreeMap::new();
+        let mut wildcards = BTreeSet::new();
+        for bound in routes.iter().filter(|bound| bound.routes.gateways.contains(MESH_GATEWAY)) {
+            for host in &bound.hosts {
+                by_host.entry(host.as_str()).or_default().push(bound);
+                if host.is_wildcard() {
+                    wildcards.insert(host);
+                }
+            }
+        }
+        let mut wildcards: Vec<_> = wildcards.into_iter().collect();
+        wildcards.sort_by_key(|host| std::cmp::Reverse(host.specificity()));
+        Self { by_host, wildcards }
+    }
+
+    fn of_host(&self, host: &str) -> Vec<Arc<HostRoutes>> {
+        let exact = self.by_host.get(host).into_iter().flatten();
+        let wild = self.wildcards.iter().filter(|pattern| pattern.as_str() != host && covers(pattern, host));
+        let wild = wild.filter_map(|pattern| self.by_host.get(pattern.as_str())).flatten();
+        exact.chain(wild).map(|bound| Arc::clone(&bound.routes)).collect()
+    }
+
+    /// Reports conflicts: of several objects for one host only the first that a client sees counts, separately for HTTP rules
+    /// and for TLS and TCP rules.
+    fn note_conflicts(&self, compiled: &mut Compiled) {
+        for (host, bound) in &self.by_host {
+            for (index, newer) in bound.iter().enumerate() {
+                let conflicts = |older: &&&BoundRoutes| {
+                    overlap(&older.routes.visible_to, &newer.routes.visible_to)
+                        && have_same_protocol(&older.routes, &newer.routes)
+                };
+                let Some(older) = bound[..index].iter().find(conflicts) else { continue };
+                let object = Arc::new(newer.routes.origin.clone());
+                let mut notes = Notes { object, findings: &mut compiled.findings };
+                let message =
+                    format!("{host:?} already has routes from {}, which takes precedence", older.routes.origin);
+                let hint = "merge the two VirtualServices, use delegates, or export them to different namespaces";
+                notes.add(codes::CONFLICTING_MESH_HOSTS, "spec.hosts", message, hint);
+            }
+        }
+    }
+}
+
+/// Whether both have HTTP rules, or both TLS or TCP rules.
+fn have_same_protocol(one: &HostRoutes, other: &HostRoutes) -> bool {
+    let of_connections = |routes: &HostRoutes| !routes.tls.is_empty() || !routes.tcp.is_empty();
+    let requests = !one.http.is_empty() && !other.http.is_empty();
+    requests || (of_connections(one) && of_connections(other))
+}
+
+/// A host that only routes define: requests that match no rule go to the original destination. Its namespace is that of the
+/// first object.
+fn entry_of(host: &str, bound: &[&BoundRoutes], mesh: &MeshRoutes<'_>) -> Option<(ServiceName, Service)> {
+    let first = bound.first()?;
+    let name = ServiceName::of_service_entry(first.namespace.clone(), &host.parse().ok()?);
+    let entry = ServiceEntryConfig {
+        origin: first.routes.origin.clone(),
+        visible_to: bound
+            .iter()
+            .fold(Visibility::Namespaces(BTreeSet::new()), |all, bound| union(all, &bound.routes.visible_to)),
+        resolution: Resolution::None,
+        external: true,
+        networks: Vec::new(),
+        hosts: Vec::new(),
+        target_ports: Default::default(),
+        subject_alt_names: Vec::new(),
+    };
+    let config = ServiceConfig { routes: mesh.of_host(host), entry: Some(entry), ..ServiceConfig::default() };
+    Some((name.clone(), super::service_entry::service(name, config)))
+}
+
+fn union(a: Visibility, b: &Visibility) -> Visibility {
+    match (a, b) {
+        (Visibility::Namespaces(a), Visibility::Namespaces(b)) => Visibility::Namespaces(&a | b),
+        _ => Visibility::Everywhere,
+    }
+}

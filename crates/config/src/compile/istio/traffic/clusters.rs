@@ -1,0 +1,149 @@
+//! ClusterTrafficPolicy: the most specific one (service, namespace, mesh) applies as a whole.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use federation_crds::cluster_traffic_policy::{ClusterTrafficPolicy, ClusterTrafficPolicySpec, Tier};
+use federation_crds::istio::parse_duration;
+use federation_crds::{Kind, Manifest};
+use mesh::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, ClusterWeight, ObjectRef, ServiceName};
+
+use crate::compile::compiled::Compiled;
+use crate::finding::{Finding, codes};
+use crate::mesh_config::MeshConfig;
+use crate::object;
+use crate::resolve::Resolved;
+
+/// The scope of a policy. More specific scopes sort first.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Scope {
+    Service(String, String),
+    Namespace(String),
+    Mesh,
+}
+
+pub(super) fn compile(resolved: &Resolved<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) {
+    let mut policies = read(resolved, mesh_config, &mut compiled.findings);
+    let MeshConfig { unmeshed_clients, exported_only, .. } = *mesh_config;
+    if unmeshed_clients || exported_only {
+        let of_mesh = ClusterTraffic { unmeshed_clients, exported_only, ..ClusterTraffic::default() };
+        policies.entry(Scope::Mesh).or_insert_with(|| Arc::new(of_mesh));
+    }
+    if policies.is_empty() {
+        return;
+    }
+    let services: BTreeSet<&ServiceName> = resolved.local.services.keys().chain(resolved.imported.keys()).collect();
+    for name in services {
+        let (namespace, service) = (name.namespace().to_string(), name.name().to_owned());
+        let nearest = [Scope::Service(namespace.clone(), service), Scope::Namespace(namespace), Scope::Mesh];
+        if let Some(rules) = nearest.iter().find_map(|scope| policies.get(scope)) {
+            compiled.services.entry(name.clone()).or_default().clusters = Some(Arc::clone(rules));
+        }
+    }
+}
+
+/// Reads all policies; the oldest one of a scope counts.
+fn read(
+    resolved: &Resolved<'_>,
+    mesh_config: &MeshConfig,
+    findings: &mut Vec<Finding>,
+) -> BTreeMap<Scope, Arc<ClusterTraffic>> {
+    let objects = resolved.manifests.iter().filter_map(|manifest| match manifest {
+        Manifest::ClusterTrafficPolicy(policy) => Some(policy.as_ref()),
+        _ => None,
+    });
+    let mut objects: Vec<&ClusterTrafficPolicy> = objects.collect();
+    objects.sort_by_key(|policy| object::age(&policy.metadata));
+    let mut policies: BTreeMap<Scope, Arc<ClusterTraffic>> = BTreeMap::new();
+    for policy in objects {
+        let origin = object::reference(Kind::ClusterTrafficPolicy, &policy.metadata);
+        let rules = match rules(&origin, &policy.spec, mesh_config) {
+            Ok(rules) => Arc::new(rules),
+            Err(why) => {
+                findings.push(object::finding(&origin, "spec", codes::NOT_COMPILED, why));
+                continue;
+            }
+        };
+        for (path, scope) in scopes(&origin, &policy.spec, mesh_config) {
+            note_missing(resolved, &origin, &path, &scope, findings);
+            if let Some(older) = policies.get(&scope).and_then(|rules| rules.origin.as_ref()) {
+                let message = format!("{older} is older and applies to the same services");
+                let hint = "merge the policies: only the oldest policy for a service applies";
+                findings.push(object::finding(&origin, path, codes::OBJECT_WITHOUT_EFFECT, message).hint(hint));
+                continue;
+            }
+            policies.insert(scope, Arc::clone(&rules));
+        }
+    }
+    policies
+}
+
+fn scopes(origin: &ObjectRef, spec: &ClusterTrafficPolicySpec, mesh_config: &MeshConfig) -> Vec<(String, Scope)> {
+    let namespace = &origin.namespace;
+    if spec.services.is_empty() {
+        let is_root = *namespace == mesh_config.root_namespace;
+        return vec![("spec".to_owned(), if is_root { Scope::Mesh } else { Scope::Namespace(namespace.clone()) })];
+    }
+    let scope = |(index, service): (usize, &String)| {
+        (format!("spec.services[{index}]"), Scope::Service(namespace.clone(), service.clone()))
+    };
+    spec.services.iter().enumerate().map(scope).collect()
+}
+
+fn note_missing(resolved: &Resolved<'_>, origin: &ObjectRef, path: &str, scope: &Scope, findings: &mut Vec<Finding>) {
+    let Scope::Service(namespace, service) = scope else { return };
+    let is_it = |name: &&ServiceName| name.namespace().as_str() == namespace && name.name() == service;
+    if !resolved.local.services.keys().chain(resolved.imported.keys()).any(|name| is_it(&name)) {
+        let message = format!(
+            "{namespace}/{service} is not a service in this cluster, and no cluster exports it to this cluster"
+        );
+        let hint = "create or export the service; until then, the policy has no effect on it";
+        findings.push(object::finding(origin, path, codes::REFERENCED_RESOURCE_NOT_FOUND, message).hint(hint));
+    }
+}
+
+fn rules(
+    origin: &ObjectRef,
+    spec: &ClusterTrafficPolicySpec,
+    mesh_config: &MeshConfig,
+) -> Result<ClusterTraffic, String> {
+    let default = ClusterTraffic::default();
+    let count =
+        |value: Option<i64>, default: u32| value.map_or(Ok(default), u32::try_from).map_err(|error| error.to_string());
+    let overflow_percent = count(spec.overflow.as_ref().and_then(|it| it.healthy_percent), default.overflow_percent)?;
+    let hysteresis = spec.hysteresis.as_ref();
+    let return_percent = count(hysteresis.and_then(|it| it.healthy_percent), default.return_percent)?;
+    let return_after = hysteresis.and_then(|it| it.return_after.as_deref()).map(parse_duration).transpose()?;
+    let cap = spec.cap.as_ref();
+    let max_requests = cap.and_then(|it| it.max_requests).map(u32::try_from).transpose();
+    let import_from = spec.import_from.as_ref().map(|names| names.iter().map(|name| cluster(name)).collect());
+    Ok(ClusterTraffic {
+        origin: Some(origin.clone()),
+        mode: match spec.mode.as_deref() {
+            Some("weighted") => ClusterMode::Weighted,
+            Some("local-only") => ClusterMode::LocalOnly,
+            _ => ClusterMode::LocalFirst,
+        },
+        tiers: spec.tiers.iter().map(tier).collect::<Result<_, _>>()?,
+        import_from: import_from.transpose()?,
+        overflow_percent,
+        return_percent: return_percent.max(overflow_percent),
+        return_after: return_after.unwrap_or(default.return_after),
+        max_share_percent: count(cap.and_then(|it| it.max_share_percent), default.max_share_percent)?,
+        max_requests: max_requests.map_err(|error| error.to_string())?,
+        unmeshed_clients: spec.unmeshed_clients.as_deref().map_or(mesh_config.unmeshed_clients, |word| word == "allow"),
+        exported_only: mesh_config.exported_only,
+    })
+}
+
+fn tier(raw: &Tier) -> Result<ClusterTier, String> {
+    let weighted = raw.clusters.iter().map(|raw| {
+        let weight = raw.weight.map(u32::try_from).transpose().map_err(|error| error.to_string())?;
+        Ok(ClusterWeight { cluster: cluster(&raw.name)?, weight })
+    });
+    Ok(ClusterTier { clusters: weighted.collect::<Result<_, String>>()? })
+}
+
+fn cluster(name: &str) -> Result<ClusterName, String> {
+    name.parse().map_err(|error: mesh::model::NameError| error.to_string())
+}

@@ -1,0 +1,146 @@
+//! Keeps each resource that several namespaces contribute to below the 16 MiB that a proxy accepts (ADR 31).
+//!
+//! It measures the compiled result, so no kind or field can be forgotten. A resource that fits is left as it is.
+
+mod parts;
+mod rule_sizes;
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use mesh::model::{GatewayConfig, HostRoutes, ObjectRef, ServiceConfig};
+
+use crate::compile::compiled::Compiled;
+use crate::compile::json_size::json_size;
+use crate::finding::{Finding, codes};
+use crate::gateway_status::{Condition, Status};
+use crate::object::{self, key_of};
+use parts::{Part, Usage};
+
+pub(crate) use rule_sizes::RuleSizes;
+
+/// The servers and routes of a gateway pod. The rest is for the policies of its own namespace.
+const GATEWAY_BYTES_MAX: usize = 14 << 20;
+/// The VirtualServices of a service. Its mesh routes can have 4 MiB, and the rest is for its own rules and endpoints.
+const ROUTES_BYTES_MAX: usize = 6 << 20;
+/// The DestinationRules that other namespaces have for their clients of a service.
+const CLIENT_RULES_BYTES_MAX: usize = 2 << 20;
+/// What a virtual host takes besides its name and routes.
+const HOST_BYTES: usize = 24;
+
+const HINT: &str = "use fewer rules or hosts; a rule counts once for each host and listener";
+
+/// Leaves out routes and servers until every gateway pod and service fits.
+pub(crate) fn limit_routes(sizes: &mut RuleSizes, compiled: &mut Compiled) {
+    for (pod, config) in &mut compiled.workloads {
+        let Some(gateway) = &mut config.gateway else { continue };
+        let place = format!("a gateway pod in {}", object::namespace_of_key(pod));
+        while let Some(excess) = usage_of_gateway(gateway).excess(GATEWAY_BYTES_MAX, sizes) {
+            remove_from_gateway(gateway, &excess);
+            for part in &excess {
+                let finding = finding(part, &place);
+                reject_route(Arc::make_mut(&mut compiled.gateway_api), part, &finding);
+                compiled.findings.push(finding);
+            }
+        }
+    }
+    for_each_service(compiled, |config| {
+        let mut usage = Usage::default();
+        config.routes.iter().chain(config.clusterset_routes.iter().flatten()).for_each(|it| usage.add_routes(it, 1));
+        let excess = usage.excess(ROUTES_BYTES_MAX, sizes)?;
+        for routes in config.clusterset_routes.iter_mut().chain([&mut config.routes]) {
+            routes.retain_mut(|it| remove_rules(it, &excess));
+        }
+        Some(excess)
+    });
+    sizes.forget_unused();
+}
+
+/// Leaves out the DestinationRules of other namespaces until every service fits.
+pub(crate) fn limit_destination_rules(compiled: &mut Compiled) {
+    for_each_service(compiled, |config| {
+        let mut usage = Usage::default();
+        config
+            .destinations
+            .iter()
+            .filter(|it| !it.of_service)
+            .for_each(|it| usage.add_object(&it.origin, json_size(it)));
+        let excess = usage.excess(CLIENT_RULES_BYTES_MAX, &mut RuleSizes::default())?;
+        config.destinations.retain(|it| !excess.contains(&Part::whole(&it.origin)));
+        Some(excess)
+    });
+}
+
+/// Reports what `limit` leaves out of services and of the hosts of ServiceEntries.
+fn for_each_service(compiled: &mut Compiled, mut limit: impl FnMut(&mut ServiceConfig) -> Option<BTreeSet<Part>>) {
+    let entries = compiled.entries.iter_mut().map(|(name, it)| (name, Arc::make_mut(&mut it.config)));
+    for (name, config) in compiled.services.iter_mut().chain(entries) {
+        let excess = limit(config).unwrap_or_default();
+        compiled.findings.extend(excess.iter().map(|part| finding(part, &name.to_string())));
+    }
+}
+
+fn usage_of_gateway(gateway: &GatewayConfig) -> Usage<'_> {
+    let mut usage = Usage::default();
+    for server in gateway.servers() {
+        // Twice, because each server may bring a listener, which is smaller.
+        usage.add_object(&server.origin.object, 2 * json_size(&server.with_routes(Vec::new())));
+        server.routes.iter().for_each(|it| usage.add_routes(&it.routes, it.host.as_str().len() + HOST_BYTES));
+    }
+    usage
+}
+
+fn remove_from_gateway(gateway: &mut GatewayConfig, excess: &BTreeSet<Part>) {
+    for listeners in [&mut gateway.listeners, &mut gateway.udp_listeners] {
+        for listener in listeners.iter_mut() {
+            listener.servers.retain(|it| !excess.contains(&Part::whole(&it.origin.object)));
+        }
+        listeners.retain(|it| !it.servers.is_empty());
+    }
+    // The hosts of a VirtualService share its routes, and so must share what remains of them.
+    let mut remainders = HashMap::new();
+    for server in gateway.servers_mut() {
+        let mut hosts = server.routes.clone();
+        hosts.retain_mut(|host| {
+            let (_original, remainder) = remainders.entry(Arc::as_ptr(&host.routes)).or_insert_with(|| {
+                let mut routes = Arc::clone(&host.routes);
+                (Arc::clone(&host.routes), remove_rules(&mut routes, excess).then_some(routes))
+            });
+            remainder.as_ref().map(|routes| host.routes = Arc::clone(routes)).is_some()
+        });
+        *server = Arc::new(server.with_routes(hosts));
+    }
+}
+
+/// Returns whether anything remains.
+fn remove_rules(routes: &mut Arc<HostRoutes>, excess: &BTreeSet<Part>) -> bool {
+    let container = routes.origin.clone();
+    let stays = |object: &ObjectRef| !excess.contains(&Part::rules(&container, object));
+    if routes.rule_origins().all(|it| stays(&it.object)) {
+        return stays(parts::holder_of(routes));
+    }
+    let rest = Arc::make_mut(routes);
+    rest.http.retain(|rule| stays(&rule.origin.object));
+    rest.tls.retain(|rule| stays(&rule.origin.object));
+    rest.tcp.retain(|rule| stays(&rule.origin.object));
+    rest.rule_origins().next().is_some() && stays(parts::holder_of(rest))
+}
+
+fn finding(part: &Part, place: &str) -> Finding {
+    let message = format!("the object has no effect for {place}, whose configuration would be too large");
+    object::finding(&part.object, "spec", codes::TOO_LARGE, message).hint(HINT)
+}
+
+/// Corrects the status, if the part is a route of the Gateway API.
+fn reject_route(status: &mut Status, part: &Part, finding: &Finding) {
+    let route = key_of(&part.object).and_then(|key| status.routes.get_mut(&key));
+    let Some((route, gateway)) = route.zip(part.container.as_ref()) else { return };
+    let parents = route.parents.iter_mut().filter(|it| {
+        it.parent.name == gateway.name
+            && *it.parent.namespace.as_ref().unwrap_or(&part.object.namespace) == gateway.namespace
+    });
+    for accepted in parents.flat_map(|it| &mut it.conditions).filter(|it| it.kind == "Accepted") {
+        let message = format!("{}; hint: {HINT}", finding.message);
+        *accepted = Condition { kind: accepted.kind, is_true: false, reason: "TooManyRules", message };
+    }
+}

@@ -1,0 +1,128 @@
+//! The services and workloads that a change of pods and EndpointSlices touches, and what they are built from.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use federation_crds::EndpointSlice;
+use mesh::model::changed_shared_keys;
+
+use super::cluster::{LocalCluster, LocalService};
+use crate::inventory::slices::{Mention, address_of, as_slice, named_pod, service_of};
+use crate::inventory::{Inventory, Pod, SharedInventory};
+use crate::object::namespace;
+use crate::resolve::addresses::{PodAddresses, endpoint_name};
+
+/// Namespace and name of a service.
+type ServiceKey<'a> = (&'a str, &'a str);
+/// Namespace and name of a pod; for an endpoint without one, its address.
+type WorkloadKey<'a> = (&'a str, Cow<'a, str>);
+/// The cluster before and after a change.
+type Versions<'a> = [(&'a SharedInventory, &'a PodAddresses); 2];
+
+/// What may be different after a change.
+pub(super) struct Touched<'a> {
+    services: BTreeSet<ServiceKey<'a>>,
+    workloads: BTreeSet<WorkloadKey<'a>>,
+    /// Also the other services of these workloads: a workload has the ports of all.
+    needed: BTreeSet<ServiceKey<'a>>,
+}
+
+impl<'a> Touched<'a> {
+    /// `None` if more than pods, EndpointSlices and routes changed.
+    pub(super) fn between(versions: Versions<'a>) -> Option<Self> {
+        let ([before, after], owners) = (versions.map(|it| it.0), versions.map(|it| it.1));
+        if !before.is_configured_like_except_routes(after) || before.problems != after.problems {
+            return None;
+        }
+        let mut services: BTreeSet<_> = after.slices.changed_since(&before.slices).map(service_of).collect();
+        let pods = changed_shared_keys(&before.pods, &after.pods);
+        let addresses: Vec<IpAddr> = pods.iter().flat_map(|key| addresses_of(key, versions)).collect();
+        if addresses.iter().any(|address| after.manifests.has_entry_at(*address)) {
+            return None;
+        }
+        // A slice of any namespace may list the address of a pod.
+        let listing = after.slices.mentioning(addresses.into_iter().map(Mention::Address));
+        services.extend(listing.into_iter().filter_map(as_slice).map(service_of));
+        let pods = pods.into_iter().map(|key| key.split_once('/'));
+        let mut workloads =
+            pods.map(|key| key.map(|(namespace, name)| (namespace, name.into()))).collect::<Option<BTreeSet<_>>>()?;
+        services.extend(served_by(&workloads, versions));
+        for version in [before, after] {
+            let own = version.slices.mentioning(services.iter().copied().map(Mention::service));
+            workloads.extend(own.into_iter().filter_map(as_slice).flat_map(|slice| workloads_of(slice, owners)));
+        }
+        let needed = &services | &served_by(&workloads, versions);
+        Some(Self { services, workloads, needed })
+    }
+
+    /// The objects from which what is touched is built as from the whole.
+    pub(super) fn part_of(&self, whole: &SharedInventory) -> Inventory {
+        let objects = whole.manifests.needed_for(&self.needed, self.workloads.iter().map(|key| key.0));
+        let slices = whole.slices.mentioning(self.needed.iter().copied().map(Mention::service));
+        let part = Inventory {
+            manifests: objects.chain(slices).cloned().collect(),
+            cluster_domain: whole.cluster_domain.clone(),
+            ..Inventory::default()
+        };
+        let keys = self.workloads.iter().map(text);
+        let pods = keys.filter_map(|key| whole.pods.get(&key).map(|pod| (key, pod.clone()))).collect();
+        Inventory { pods, ..part }
+    }
+
+    /// Replaces what is touched by what was built from [`Self::part_of`].
+    pub(super) fn replace(&self, mut whole: LocalCluster, mut part: LocalCluster) -> LocalCluster {
+        for (name, service) in part.services {
+            if self.services.contains(&(name.namespace().as_str(), name.name()))
+                && let Some(known) = whole.services.get_mut(&name)
+            {
+                // Automatic addresses depend on all services.
+                *known = LocalService { addresses: std::mem::take(&mut known.addresses), ..service };
+            }
+        }
+        for key in self.workloads.iter().map(text) {
+            whole.workloads.remove(&key);
+            whole.workloads.extend(part.workloads.remove_with_key(&key));
+            whole.unmeshed_workloads.remove(&key);
+            whole.unmeshed_workloads.extend(part.unmeshed_workloads.remove_with_key(&key));
+        }
+        whole
+    }
+}
+
+/// The services with one of these workloads among their endpoints after the change.
+fn served_by<'a>(workloads: &BTreeSet<WorkloadKey<'a>>, versions: Versions<'a>) -> BTreeSet<ServiceKey<'a>> {
+    let mut mentions = Vec::new();
+    for key @ (namespace, name) in workloads {
+        mentions.push(Mention::pod((namespace, name)));
+        // The name can also be an address, or the key of a pod in another namespace.
+        mentions.extend(name.parse().ok().map(Mention::Address));
+        for pod in [text(key).as_str(), &**name] {
+            mentions.extend(addresses_of(pod, versions).map(Mention::Address));
+        }
+    }
+    let ([_, (after, _)], owners) = (versions, versions.map(|it| it.1));
+    let near = after.slices.mentioning(mentions).into_iter().filter_map(as_slice);
+    near.filter(|slice| workloads_of(slice, owners).any(|key| workloads.contains(&key))).map(service_of).collect()
+}
+
+/// The addresses that a pod (`<namespace>/<name>`) has before or after the change.
+fn addresses_of<'a>(pod: &str, versions: Versions<'a>) -> impl Iterator<Item = IpAddr> + use<'a> {
+    versions.map(|(inventory, _)| inventory.pods.get(pod)).into_iter().flatten().flat_map(Pod::own_addresses).copied()
+}
+
+/// The workloads that a slice may give ports to, before or after the change.
+fn workloads_of<'a>(slice: &'a EndpointSlice, owners: [&'a PodAddresses; 2]) -> impl Iterator<Item = WorkloadKey<'a>> {
+    let namespace = namespace(&slice.metadata);
+    slice.endpoints.iter().flatten().flat_map(move |endpoint| {
+        let address = address_of(endpoint);
+        let named = named_pod(endpoint, namespace).map(Cow::from).or_else(|| Some(address?.to_string().into()));
+        let owners = owners.into_iter().filter_map(move |owners| owners.meshed_pod(address?));
+        let owners = owners.map(move |key| Cow::from(endpoint_name(key, namespace)));
+        named.into_iter().chain(owners).map(move |name| (namespace, name))
+    })
+}
+
+fn text((namespace, name): &WorkloadKey<'_>) -> String {
+    format!("{namespace}/{name}")
+}
