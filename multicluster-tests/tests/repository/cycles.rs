@@ -7,6 +7,9 @@ use std::path::{Path, PathBuf};
 use syn::visit::{self, Visit};
 use syn::{Attribute, Item, UseTree};
 
+/// The files in the list. This number may only fall.
+const FILES_MAX: usize = 14;
+
 /// A name for a path, brought into a module by `use`.
 #[derive(Debug, Clone)]
 struct Import {
@@ -246,7 +249,14 @@ fn no_new_cycle_among_modules() {
         }
     }
     let list = root.join("multicluster-tests/tests/repository/cycles.txt");
-    if std::env::var_os("ISTHMUS_WRITE_CYCLES").is_some() {
+    let files = found.iter().flat_map(|cycle| cycle.split(' ')).count();
+    assert!(
+        files <= FILES_MAX,
+        "{files} files are in cycles: {found:#?}\nhint: move what both sides need into a new module"
+    );
+    let listed = std::fs::read_to_string(&list).expect("the list");
+    let is_listed = |cycle: &String| listed.lines().any(|line| cycle.split(' ').all(|file| line.contains(file)));
+    if std::env::var_os("ISTHMUS_WRITE_CYCLES").is_some() && found.iter().all(is_listed) {
         std::fs::write(&list, found.iter().map(|cycle| format!("{cycle}\n")).collect::<String>()).expect("written");
     }
     let text = std::fs::read_to_string(&list).expect("the list");
@@ -259,6 +269,23 @@ fn no_new_cycle_among_modules() {
          module of its own; where a cycle got smaller, ISTHMUS_WRITE_CYCLES=1 writes the list anew",
         list.display()
     );
+}
+
+#[test]
+fn the_modules_of_the_gateway_and_the_compiler_use_only_lower_ones() {
+    let layers: [(&str, &[&str]); 2] = [
+        ("gateway/src", &["records", "tunnel", "paths", "flows", "edge", "startup"]),
+        ("crates/config/src", &["inventory", "resolve", "compile", "incremental", "analyze"]),
+    ];
+    for (directory, order) in layers {
+        let source = crate::sources::root().join(directory);
+        // Modules that are not listed have the shared types, and come first.
+        let layer = |file: &Path| order.iter().position(|name| file.with_extension("").starts_with(source.join(name)));
+        for (file, needed) in Crate::read(&source.join("lib.rs")).arrows() {
+            let higher: Vec<_> = needed.iter().filter(|other| layer(other) > layer(file)).collect();
+            assert!(higher.is_empty(), "{} uses {higher:?}\nhint: move the shared part down", file.display());
+        }
+    }
 }
 
 /// The library root of every member of the workspace.
