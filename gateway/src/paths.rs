@@ -179,7 +179,8 @@ impl Paths {
         now: Instant,
         is_allowed: impl Fn(&str) -> bool,
     ) -> Option<(Arc<Connection>, bool)> {
-        let (mut loads, mut connections) = (Vec::new(), Vec::new());
+        let mut loads = Vec::new();
+        let mut connections = Vec::new();
         let peers = self.peers();
         let to_cluster = peers.iter().filter(|(target, _)| target.cluster == requirements.pods.cluster);
         for (gateway, (_, (peer, _))) in to_cluster.filter(|(target, _)| is_allowed(&target.gateway.name)).enumerate() {

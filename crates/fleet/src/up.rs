@@ -95,7 +95,8 @@ async fn clear_leftovers(request: &UpRequest, progress: Progress<'_>) -> Result<
     let directory = std::path::absolute(&request.directory)?;
     for claim in block::claims(&request.registry) {
         let Ok(other) = Fleet::open(&claim.directory) else { continue };
-        let (name, place) = (&other.plan().name, claim.directory.display());
+        let name = &other.plan().name;
+        let place = claim.directory.display();
         let both_on_kind = [other.plan().ground, request.file.ground] == [NetworkMode::Kind; 2];
         let in_the_way = claim.directory == directory || (both_on_kind && *name == request.file.name);
         if !in_the_way {

@@ -175,8 +175,10 @@ async fn sweep_pools(engine: Weak<Engine>, watched: Arc<WatchedConnections>, end
 impl Outbound {
     /// Starts the engine; no connection is made before one is needed.
     pub fn start(config: OutboundConfig) -> Self {
-        let (paths, backoff) = (Paths::default(), FailureTable::default());
-        let (remote, directory) = (Arc::new(Pool::new(Policy::REMOTE)), config.directory.clone());
+        let paths = Paths::default();
+        let backoff = FailureTable::default();
+        let remote = Arc::new(Pool::new(Policy::REMOTE));
+        let directory = config.directory.clone();
         let remote_flows = RemoteFlows::new();
         let pools = (Arc::downgrade(&remote), Arc::downgrade(&remote_flows.shared));
         let on_path_event = on_path_event(paths.clone(), backoff.clone(), pools);

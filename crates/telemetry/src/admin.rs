@@ -196,7 +196,8 @@ impl Admin {
     pub async fn serve(self, listener: TcpListener, shutdown: Shutdown) -> Result<(), AdminError> {
         let ended = shutdown.ended();
         let serving = Arc::new(AdminService { admin: self, shutdown });
-        let (slots, sources) = (Arc::new(Semaphore::new(MAX_CONNECTIONS)), SourceConnectionCap::default());
+        let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+        let sources = SourceConnectionCap::default();
         loop {
             let (stream, source) = tokio::select! {
                 () = ended.cancelled() => return Ok(()),
@@ -489,14 +490,16 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_post_from_the_own_namespace_ends_the_process() {
-        let (shutdown, admin) = (Shutdown::manual(), Admin::new(Registry::default(), Readiness::new()));
+        let shutdown = Shutdown::manual();
+        let admin = Admin::new(Registry::default(), Readiness::new());
         assert_eq!(ask(start(admin.clone(), &shutdown).await, "POST", QUIT_PATH).await.0, 405);
         let address = start(admin.with_quit(), &shutdown).await;
         assert_eq!(ask(address, "GET", QUIT_PATH).await.0, 405);
 
         let socket = tokio::net::TcpSocket::new_v4().unwrap();
         socket.bind("127.0.0.6:0".parse().unwrap()).unwrap();
-        let (mut forwarded, mut status) = (socket.connect(address).await.unwrap(), [0; 12]);
+        let mut forwarded = socket.connect(address).await.unwrap();
+        let mut status = [0; 12];
         forwarded.write_all(b"POST /quitquitquit HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
         forwarded.read_exact(&mut status).await.unwrap();
         assert_eq!((&status, shutdown.draining().is_cancelled()), (b"HTTP/1.1 403", false));

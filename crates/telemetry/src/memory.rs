@@ -168,7 +168,8 @@ mod tests {
 
     #[test]
     fn the_limit_is_the_setting_or_the_lowest_of_the_cgroups_or_half_of_the_machine() {
-        let (v1, v2) = ("5:cpu:/\n4:memory:/pod/proxy\n0::/\n", "0::/pod/proxy\n");
+        let v1 = "5:cpu:/\n4:memory:/pod/proxy\n0::/\n";
+        let v2 = "0::/pod/proxy\n";
         assert_eq!(limit("0::/\n", &[("memory.max", 256)], None), (256, true));
         assert_eq!(limit(v2, &[("pod/proxy/memory.max", 0), ("pod/memory.max", 512)], None), (512, true));
         assert_eq!(limit("0::/\n", &[("memory.max", 256), ("memory.high", 200)], None), (200, true));

@@ -75,13 +75,15 @@ impl Edge {
         let address = listener.local_addr()?;
         tracing::info!(%address, port, "opened a listener");
         let life = self.life.child();
-        let (edge, own) = (self.clone(), life.clone());
+        let edge = self.clone();
+        let own = life.clone();
         // The process waits for the listener, and the listener for its connections.
         self.life.spawn(async move {
             // A route to this listener would loop, and its requests would have the gateway's address as their source.
             let _own = dial::OwnListener::new(address, dial::Access::Public);
             accept(listener, &edge.limits, &own, |accepted| {
-                let (edge, life) = (edge.clone(), own.clone());
+                let edge = edge.clone();
+                let life = own.clone();
                 async move { edge.serve_connection(accepted, port, life).await }
             })
             .await;

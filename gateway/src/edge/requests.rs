@@ -36,10 +36,12 @@ use super::{Edge, client_auth, forwarded};
 impl Edge {
     /// Serves HTTP/1.1 and HTTP/2 until the client ends it or the listener drains.
     pub(super) async fn serve_http(self: &Arc<Self>, io: BoxedStream, connection: ConnectionInfo, life: &Lifecycle) {
-        let (edge, connection) = (self.clone(), Arc::new(connection));
+        let edge = self.clone();
+        let connection = Arc::new(connection);
         let of_connection = connection.clone();
         let handle: serve::Handler = Box::new(move |request, share| {
-            let (edge, connection) = (edge.clone(), connection.clone());
+            let edge = edge.clone();
+            let connection = connection.clone();
             Box::pin(async move {
                 let view = edge.view();
                 let plan = ResponsePlan::of(&view, &request, connection.source.ip(), connection.trusted_hops(&view));
@@ -248,7 +250,8 @@ impl Edge {
 fn unknown_port(grpc: bool) -> Refusal {
     let denial = Denial::UnknownPort;
     let response = reply::denied(StatusCode::FORBIDDEN, denial, "the gateway has no such port", grpc);
-    let (details, reasons) = (denial.as_str().into(), vec![Reason::Denied { denial }]);
+    let details = denial.as_str().into();
+    let reasons = vec![Reason::Denied { denial }];
     Refusal { response, denial, flag: flag::NO_ROUTE, details, reasons, audit: false }
 }
 

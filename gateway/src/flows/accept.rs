@@ -63,7 +63,8 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
                 continue;
             }
         };
-        let (context, serve) = (Arc::clone(&context), serve.clone());
+        let context = Arc::clone(&context);
+        let serve = serve.clone();
         tokio::spawn(async move {
             match share.unless_shed(Box::pin(pending.run(handshake(&context, stream, spec)))).await.flatten() {
                 None => {}

@@ -66,7 +66,9 @@ impl DatagramRelay<'_> {
         mut tunnel: impl AsyncWrite + Unpin,
         byte_count: &ByteCount,
     ) -> io::Result<()> {
-        let (mut capsules, mut chunk, mut whole) = (CapsuleDecoder::default(), BytesMut::new(), BytesMut::new());
+        let mut capsules = CapsuleDecoder::default();
+        let mut chunk = BytesMut::new();
+        let mut whole = BytesMut::new();
         capsules.push(self.already_sent);
         while next_capsule(&mut capsules)?.is_some() {}
         // The beginning of this capsule was sent on the stream: the rest follows it.
@@ -115,7 +117,9 @@ async fn relay_from_tunnel(
     metrics: &Metrics,
     byte_count: &ByteCount,
 ) -> io::Result<()> {
-    let (mut capsules, mut chunk, mut whole) = (CapsuleDecoder::default(), BytesMut::new(), BytesMut::new());
+    let mut capsules = CapsuleDecoder::default();
+    let mut chunk = BytesMut::new();
+    let mut whole = BytesMut::new();
     let mut ended = false;
     while !ended {
         chunk.clear();
@@ -174,7 +178,9 @@ mod tests {
         let metrics = Metrics::register(&telemetry::Registry::new("gateway"));
         // The end and the datagrams are there at once, and which is read first is random.
         for _ in 0..20 {
-            let (queue, mut local, mut expected) = (DropOldestQueue::new(QUEUE_CAPACITY), Vec::new(), BytesMut::new());
+            let queue = DropOldestQueue::new(QUEUE_CAPACITY);
+            let mut local = Vec::new();
+            let mut expected = BytesMut::new();
             for number in 0..5 {
                 queue.put(vec![number; 900].into());
                 put_capsule(DATAGRAM, &[number; 900], &mut expected);

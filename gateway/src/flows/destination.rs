@@ -219,7 +219,8 @@ async fn admit(
         service: parsed.request.service.clone(),
         name: candidate.endpoint.clone(),
     };
-    let (of_peer, request) = (cluster.name.clone(), parsed.request.clone());
+    let of_peer = cluster.name.clone();
+    let request = parsed.request.clone();
     let denial = move |view: &View| mesh::transport::withdrawn_export(view, &of_peer, &request);
     let withdrawn = until_withdrawn(context.view.clone(), context.export_changes.clone(), denial);
     if parsed.request.mode == TunnelMode::Unmeshed {

@@ -52,7 +52,8 @@ async fn serve(context: Arc<Context>, stream: PeerStream, peer: PeerIdentity, pe
     let peer = Arc::new(peer);
     let drain = context.shutdown.draining();
     let handler = {
-        let (context, peer) = (Arc::clone(&context), Arc::clone(&peer));
+        let context = Arc::clone(&context);
+        let peer = Arc::clone(&peer);
         let pods = PodsInUse::new(usize::MAX);
         move |incoming: Incoming| dispatch(Arc::clone(&context), Arc::clone(&peer), pods.clone(), incoming)
     };
@@ -153,7 +154,8 @@ async fn tunnel_flow(
                 if parsed.request.mode != TunnelMode::Probe {
                     context.paths.record_success(&remote_pods, &connection, &parsed.header);
                 }
-                let (cluster, name) = (parsed.request.cluster.clone(), opened.accepted.endpoint.clone());
+                let cluster = parsed.request.cluster.clone();
+                let name = opened.accepted.endpoint.clone();
                 let _in_use = pods.try_acquire(&PodInUse { cluster, service: key.0.clone(), name });
                 forward(context, (parsed, share), attempt, opened, &connection, record).await;
                 return context.learn(&key, record.total_bytes());

@@ -41,7 +41,8 @@ pub(crate) async fn report(
         if tokio::time::timeout(REPORT_INTERVAL, tokio::io::AsyncReadExt::read_u8(io)).await.is_ok() {
             return;
         }
-        let (view, pods) = (view(), in_use.holders(|pod| pod.cluster == *peer));
+        let view = view();
+        let pods = in_use.holders(|pod| pod.cluster == *peer);
         let own = view.cluster().map_or("", ClusterName::as_str);
         let frames: Vec<_> =
             unready(&view, &pods).filter_map(|pod| tunnel::to_frame(&pod.to_message(own)).ok()).collect();

@@ -181,7 +181,8 @@ impl Connection {
 
     /// Records the RTT of one probe.
     pub(crate) fn record_probe_rtt(&self, took: Duration) {
-        let (took, old) = (u64::try_from(took.as_micros()).unwrap_or(u64::MAX), self.probe_rtt.load(Ordering::Relaxed));
+        let took = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
+        let old = self.probe_rtt.load(Ordering::Relaxed);
         let smoothed = if old == 0 { took } else { old / 8 * 7 + took / 8 };
         self.probe_rtt.store(smoothed, Ordering::Relaxed);
     }
@@ -193,7 +194,8 @@ impl Connection {
 
     pub(super) fn observe_nearness(&self, now: Instant) {
         let min_rtt = self.wire.quic().map_or_else(|| self.rtt(), quinn::Connection::min_rtt);
-        let (rtt, counts) = (self.rtt(), self.flows.packet_counts());
+        let rtt = self.rtt();
+        let counts = self.flows.packet_counts();
         self.nearness().observe(now, (min_rtt, rtt), counts);
     }
 

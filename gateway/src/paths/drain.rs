@@ -36,7 +36,9 @@ pub(super) async fn drain_connection(context: &Arc<PathsContext>, target: &Targe
         while connection.streams() > 0 {
             ticks.tick().await;
             if connection.observe(Instant::now()).contains(&PathAction::Probe) {
-                let (context, target, connection) = (Arc::clone(context), target.clone(), Arc::clone(connection));
+                let context = Arc::clone(context);
+                let target = target.clone();
+                let connection = Arc::clone(connection);
                 tokio::spawn(async move {
                     let _ = timeout(PROBE_TIMEOUT, probe(&context, &target, &connection)).await;
                 });

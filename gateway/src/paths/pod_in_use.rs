@@ -20,7 +20,8 @@ impl PodInUse {
     }
 
     pub(crate) fn to_message(&self, cluster: &str) -> Pod {
-        let (namespace, service) = (self.service.namespace().to_string(), self.service.name().to_owned());
+        let namespace = self.service.namespace().to_string();
+        let service = self.service.name().to_owned();
         Pod { cluster: cluster.to_owned(), namespace, service, name: self.name.clone() }
     }
 }

@@ -119,7 +119,8 @@ impl Supervisor {
             let EstablishedConnection { wire, peer, renewals } =
                 dial(&self.context, &self.peer.target, &self.slot).await?;
             let renew_at = Instant::now() + self.context.credentials.time_to_max_age(&peer);
-            let (labels, counters) = (self.peer.labels.clone(), self.peer.counters.clone());
+            let labels = self.peer.labels.clone();
+            let counters = self.peer.counters.clone();
             let windows = self.context.windows();
             let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, wire, renew_at, windows));
             // With TLS 1.3 a client is connected before the server has verified it: only a response shows success.
@@ -142,7 +143,8 @@ impl Supervisor {
         peer: identity::PeerIdentity,
         renewals: Option<QuicRenewals>,
     ) {
-        let (credentials, connection) = (self.context.credentials.clone(), Arc::clone(connection));
+        let credentials = self.context.credentials.clone();
+        let connection = Arc::clone(connection);
         tokio::spawn(async move {
             let schedule_replacement = async {
                 let extend = |left| connection.set_renew_at(Instant::now() + left);
@@ -167,8 +169,9 @@ impl Supervisor {
 
     fn close_when_untrusted(&self, connection: &Arc<Connection>, peer: identity::PeerIdentity) {
         let context = &self.context;
-        let (credentials, guarded, mut view) =
-            (context.credentials.clone(), Arc::clone(connection), context.view.clone());
+        let credentials = context.credentials.clone();
+        let guarded = Arc::clone(connection);
+        let mut view = context.view.clone();
         tokio::spawn(async move {
             tokio::select! {
                 reason = credentials.wait_for_expiry(&peer) => {
@@ -256,7 +259,8 @@ impl Supervisor {
 
     /// Lets the flows of a connection that another one has replaced end.
     fn drain(&self, old: Arc<Connection>) {
-        let (context, target) = (Arc::clone(&self.context), self.peer.target.clone());
+        let context = Arc::clone(&self.context);
+        let target = self.peer.target.clone();
         tokio::spawn(async move { drain_connection(&context, &target, &old).await });
     }
 
@@ -266,7 +270,9 @@ impl Supervisor {
         tracing::info!(connection = self.slot.id, address = %connection.wire.remote_address(), "connection is up");
         self.slot.install(Arc::clone(&connection));
         self.publish_state();
-        let (context, target, watched) = (Arc::clone(&self.context), self.peer.target.clone(), Arc::clone(&connection));
+        let context = Arc::clone(&self.context);
+        let target = self.peer.target.clone();
+        let watched = Arc::clone(&connection);
         tokio::spawn(async move {
             tokio::select! {
                 result = watch_pods(&context, &target, &watched) => tracing::debug!(?result, "the pod watch ended"),
@@ -310,7 +316,8 @@ impl Supervisor {
             }
             PathAction::Return => tracing::info!(connection = self.slot.id, "ejected connection is back in use"),
             PathAction::Probe => {
-                let (supervisor, connection) = (self.clone(), Arc::clone(connection));
+                let supervisor = self.clone();
+                let connection = Arc::clone(connection);
                 tokio::spawn(async move {
                     let probing = probe(&supervisor.context, &supervisor.peer.target, &connection);
                     match timeout(PROBE_TIMEOUT, probing).await {

@@ -137,7 +137,8 @@ impl FlowRecord {
     /// Begins to count the forwarded bytes.
     pub(crate) fn count_bytes(&mut self, metrics: &Metrics) -> FlowBytes {
         let [request, response] = ["request", "response"].map(|kind| {
-            let (peer_cluster, service) = (self.cluster.clone(), self.label.clone());
+            let peer_cluster = self.cluster.clone();
+            let service = self.label.clone();
             let labels = ByteLabels { direction: self.direction, peer_cluster, service, kind };
             ByteCount::new(metrics.bytes.get_or_create_owned(&labels))
         });

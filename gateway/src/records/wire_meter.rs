@@ -58,7 +58,8 @@ mod tests {
     #[test]
     fn the_connections_of_a_path_add_up_and_nothing_is_counted_twice() {
         let counters = PathCounters::default();
-        let (first, second) = (WireMeter::new(counters.clone()), WireMeter::new(counters.clone()));
+        let first = WireMeter::new(counters.clone());
+        let second = WireMeter::new(counters.clone());
         for (meter, sent_packets, lost_packets) in
             [(&first, 100, 5), (&second, 7, 0), (&first, 90, 5), (&first, 150, 6)]
         {

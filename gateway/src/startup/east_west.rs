@@ -198,12 +198,16 @@ fn start_unmeshed_engines(
         namespace: parts.namespace.clone(),
         dialer: dial::Dialer::unmarked(),
     });
-    let (views, name) = (parts.view.clone(), parts.name.clone());
-    let (of, engine) = (life.clone(), outbound.clone());
+    let views = parts.view.clone();
+    let name = parts.name.clone();
+    let of = life.clone();
+    let engine = outbound.clone();
     let identities = Arc::clone(&parts.identities);
     let listen_config =
         unmeshed::servers::EngineContext { identities, views, recorder, life: of, outbound: engine, name };
-    let (views, name, drained) = (parts.view.clone(), parts.name.clone(), life.clone());
+    let views = parts.view.clone();
+    let name = parts.name.clone();
+    let drained = life.clone();
     // Draining waits for connections of unmeshed clients, as for flows.
     parts.shutdown.spawn(async move {
         drained.draining.cancelled().await;
@@ -244,7 +248,8 @@ impl RunningGateway {
 
     /// Starts to report the traffic of the paths and of unmeshed workloads to the agent.
     fn report_traffic(&self, client: &Client) -> TrafficReporter {
-        let (context, live) = (Arc::clone(&self.context), Arc::clone(&self.live));
+        let context = Arc::clone(&self.context);
+        let live = Arc::clone(&self.live);
         let paths = Mutex::new(PathTraffic::default());
         client.report_traffic(move || {
             let mut paths = paths.lock().unwrap_or_else(PoisonError::into_inner);
@@ -255,7 +260,9 @@ impl RunningGateway {
     /// Adds the gateway's debug pages.
     fn admin(&self, admin: Admin) -> Admin {
         let listeners = Arc::clone(&self.listeners);
-        let (paths, view, context) = (Arc::clone(&self.context), Arc::clone(&self.context), Arc::clone(&self.context));
+        let paths = Arc::clone(&self.context);
+        let view = Arc::clone(&self.context);
+        let context = Arc::clone(&self.context);
         admin
             .document(move |GetPaths| ready(paths.paths.rows()))
             .document(move |GetListeners| ready(listeners.rows()))

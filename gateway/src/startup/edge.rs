@@ -34,10 +34,12 @@ pub(super) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let registry = Registry::new("gateway");
     let readiness = Readiness::new();
     let waiting = readiness.block("waiting for a certificate or configuration from the agent");
-    let (mtls, admin_listener) = (bind(listen_config.mtls).await?, bind(config.admin).await?);
+    let mtls = bind(listen_config.mtls).await?;
+    let admin_listener = bind(config.admin).await?;
     let _own_listeners = super::own_listeners::protect(config.admin, &[listen_config.mtls]);
     let credential = Credential::load(&config.credential)?;
-    let (workload, namespace) = (credential.workload.clone(), credential.namespace()?);
+    let workload = credential.workload.clone();
+    let namespace = credential.namespace()?;
     let client_config =
         ClientConfig { role: Role::Edge, credential, cache_dir: config.cache_dir, dialer: dial::Dialer::unmarked() };
     let client = Client::start(client_config, shutdown.ended(), &registry)?;

@@ -14,7 +14,8 @@ use crate::tunnel::quic::Windows;
 use crate::tunnel::settings::TunnelSettings;
 
 async fn west(streams: usize, connections: usize) -> (Gateway, Trust) {
-    let (backend, trust) = (echo().await, Trust::new());
+    let backend = echo().await;
+    let trust = Trust::new();
     let gateway = gateway_with("west.demo", trust.west_gateway(), west_view(), backend, |_, bounds| {
         bounds.streams_per_cluster = streams;
         bounds.connections_per_gateway = connections;
@@ -38,15 +39,14 @@ async fn a_quiet_flow_writes_although_bulk_flows_have_filled_the_send_window() {
 
     let (west, trust) = west(50, 10).await;
     let connection = dial(&west, &trust).await;
-    let (flows, mut streams) = (
-        ConnectionFlows::over_quic(&connection, Windows::over_quic(TunnelSettings::default().stream_window, 1)),
-        Vec::new(),
-    );
+    let flows = ConnectionFlows::over_quic(&connection, Windows::over_quic(TunnelSettings::default().stream_window, 1));
+    let mut streams = Vec::new();
     for _ in 0..8 {
         let (send, recv) = connection.open_bi().await.unwrap();
         streams.push(TunnelIo::quic(send, recv, &flows));
     }
-    let (mut quiet, block) = (streams.pop().unwrap(), vec![0; 64 << 10]);
+    let mut quiet = streams.pop().unwrap();
+    let block = vec![0; 64 << 10];
     let fill = |io: &mut TunnelIo| std::iter::from_fn(|| io.write(&block).now_or_never()).map(Result::unwrap).sum();
     let written: Vec<usize> = streams.iter_mut().map(fill).collect();
     assert_eq!(written[..4], [4 << 20; 4], "these fill the send window");
@@ -114,7 +114,8 @@ async fn over_tcp_a_stream_without_a_header_and_one_that_is_too_long_end() {
     let (west, trust) = west(50, 10).await;
     let hbone = over_tcp(&west, &trust).await;
     let open = async || hbone.connect("gateway.isthmus.invalid:15443", Vec::new()).await.unwrap().io;
-    let (mut silent, mut long) = (open().await, open().await);
+    let mut silent = open().await;
+    let mut long = open().await;
     long.write_all(&[0xff, 0xff, 0, 0]).await.unwrap();
     let reply = tunnel::read_frame(&mut long).await.map_err(|error| error.to_string());
     assert_eq!(reason(reply), "bad-header");

@@ -27,7 +27,8 @@ pub(super) async fn until_usable(gateway: &Gateway, count: usize) {
 
 /// A gateway that answers probes and closes the connection on the first flow.
 async fn fragile(trust: &Trust) -> SocketAddr {
-    let (listen, tunnel) = ("127.0.0.1:0".parse().unwrap(), TunnelSettings::default());
+    let listen = "127.0.0.1:0".parse().unwrap();
+    let tunnel = TunnelSettings::default();
     let options = TransportOptions {
         listen,
         tunnel,
@@ -57,7 +58,8 @@ async fn fragile(trust: &Trust) -> SocketAddr {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn flows_that_were_not_accepted_go_over_another_path() {
-    let (backend, trust) = (echo().await, Trust::new());
+    let backend = echo().await;
+    let trust = Trust::new();
     let west = gateway("west.demo", trust.west_gateway(), west_view(), backend).await;
     let view = east_view(&[fragile(&trust).await, west.quic()]);
     let east = gateway("east.demo", trust.east_gateway(), view, backend).await;
@@ -72,7 +74,8 @@ async fn flows_that_were_not_accepted_go_over_another_path() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_gateway_that_was_never_there_fails_nothing() {
-    let (backend, trust) = (echo().await, Trust::new());
+    let backend = echo().await;
+    let trust = Trust::new();
     let west = gateway("west.demo", trust.west_gateway(), west_view(), backend).await;
     let dead = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let view = east_view(&[dead.local_addr().unwrap(), west.quic()]);
@@ -83,7 +86,8 @@ async fn a_gateway_that_was_never_there_fails_nothing() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_silent_path_in_use_is_ejected_within_two_seconds_and_comes_back_with_its_flows() {
-    let (backend, trust) = (echo().await, Trust::new());
+    let backend = echo().await;
+    let trust = Trust::new();
     let west = gateway("west.demo", trust.west_gateway(), west_view(), backend).await;
     let relay = Relay::new(west.quic()).await;
     relay.block_tcp(true);
@@ -120,7 +124,8 @@ async fn a_restarted_gateway_resets_the_connections_of_its_previous_process() {
     // lives in a runtime of its own, whose end is as sudden as a kill.
     let doomed = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let (address_tx, address) = tokio::sync::oneshot::channel();
-    let (first_options, credentials) = (options("127.0.0.1:0"), trust.west_gateway());
+    let first_options = options("127.0.0.1:0");
+    let credentials = trust.west_gateway();
     doomed.spawn(async move {
         let (first, _) = endpoint(&first_options, &credentials).unwrap();
         address_tx.send(first.local_addr().unwrap()).unwrap();
@@ -130,7 +135,8 @@ async fn a_restarted_gateway_resets_the_connections_of_its_previous_process() {
     let address = address.await.unwrap();
     let client = quinn::Endpoint::client("127.0.0.1:0".parse().unwrap()).unwrap();
     let domain = mesh::model::TrustDomain::new("west.demo").unwrap();
-    let (tunnel, min_rtt) = (TunnelSettings::default(), SharedMinRtt::default());
+    let tunnel = TunnelSettings::default();
+    let min_rtt = SharedMinRtt::default();
     let config =
         crate::tunnel::quic::client_config(&trust.east_gateway(), &domain, &tunnel, &min_rtt, &Exiting::default())
             .unwrap();

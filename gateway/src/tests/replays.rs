@@ -29,7 +29,8 @@ fn west(trust: &Trust, behavior: FlowBehavior) -> (quinn::Endpoint, Arc<AtomicUs
     let config = trust.west_gateway().quic_server_config(peers, &[api::TUNNEL_ALPN]).unwrap();
     let config = quinn::ServerConfig::with_crypto(config);
     let endpoint = quinn::Endpoint::server(config, "127.0.0.1:0".parse().unwrap()).unwrap();
-    let (flows, listening) = (Arc::new(AtomicUsize::new(0)), endpoint.clone());
+    let flows = Arc::new(AtomicUsize::new(0));
+    let listening = endpoint.clone();
     let counted = Arc::clone(&flows);
     tokio::spawn(async move {
         while let Some(incoming) = listening.accept().await {

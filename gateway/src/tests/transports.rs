@@ -22,7 +22,8 @@ pub(super) struct RelayedGateways {
 }
 
 pub(super) async fn start_relayed(change: impl FnOnce(&Relay)) -> RelayedGateways {
-    let (backend, trust) = (echo().await, Trust::new());
+    let backend = echo().await;
+    let trust = Trust::new();
     let west = gateway("west.demo", trust.west_gateway(), west_view(), backend).await;
     let relay = Relay::new(west.quic()).await;
     change(&relay);
@@ -91,7 +92,8 @@ async fn a_path_is_several_connections_with_a_udp_port_each() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn packets_grow_beyond_the_size_of_ethernet_where_the_network_carries_them() {
     let gateways = start_relayed(|_| {}).await;
-    let (begun, sent) = (OwnTime::begin(), vec![7; 100_000]);
+    let begun = OwnTime::begin();
+    let sent = vec![7; 100_000];
     let mtus = || gateways.east.running.context.paths.rows().remove(0).connections.into_iter().filter_map(|it| it.mtu);
     until_usable(&gateways.east, 1).await;
     while mtus().max() < Some(6_400) {

@@ -116,7 +116,8 @@ async fn say_in(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_gateway_serves_an_unmeshed_pod_as_the_export_says() {
     let world = world(unmeshed_west(echo().await, None)).await;
-    let (hbone, web) = (world.web().await, world.trust.web());
+    let hbone = world.web().await;
+    let web = world.trust.web();
     assert_eq!(say(&hbone, &web, OLD).await.unwrap(), b"word");
     // The client's sidecar expects the identity that was announced, and no other.
     assert!(say(&hbone, &web, "spiffe://west.demo/ns/default/sa/reviews").await.is_err());
@@ -137,7 +138,8 @@ async fn without_permission_by_the_export_nothing_ends_at_the_gateway() {
 async fn policies_of_the_pod_apply_to_the_workload_that_the_inner_tls_authenticates() {
     let backend = echo().await;
     let world = world(unmeshed_west(backend, Some(WEB))).await;
-    let (hbone, web) = (world.web().await, world.trust.web());
+    let hbone = world.web().await;
+    let web = world.trust.web();
     assert_eq!(say(&hbone, &web, OLD).await.unwrap(), b"word");
     world.west.view.send(Arc::new(unmeshed_west(backend, Some("east.demo/ns/default/sa/admin")))).unwrap();
     assert!(say(&hbone, &web, OLD).await.is_err(), "the policy lets only admin in");

@@ -62,7 +62,9 @@ impl Trust {
             directories.push(directory);
             ca
         };
-        let (east, west, impostor) = (ca("east.demo"), ca("west.demo"), ca("east.demo"));
+        let east = ca("east.demo");
+        let west = ca("west.demo");
+        let impostor = ca("east.demo");
         Self { east, west, impostor, _directories: directories }
     }
 
@@ -264,7 +266,8 @@ pub(crate) async fn try_gateway_with(
     let address = own_address();
     let tcp = tunnel_port(address).await;
     let (view_tx, view) = watch::channel(Arc::new(view));
-    let (shutdown, registry) = (Shutdown::manual(), Registry::new("gateway"));
+    let shutdown = Shutdown::manual();
+    let registry = Registry::new("gateway");
     let mut parts = GatewayComponents {
         name: "gateway-1".into(),
         shares: Default::default(),

@@ -19,7 +19,8 @@ where
 {
     let several = addresses.len() > 1;
     let mut untried = addresses.into_iter();
-    let (mut attempts, mut errors) = (FuturesUnordered::new(), Vec::new());
+    let mut attempts = FuturesUnordered::new();
+    let mut errors = Vec::new();
     loop {
         if let Some(address) = untried.next() {
             let attempt = connect(address);

@@ -297,7 +297,8 @@ impl FlowMeter {
     fn record_bytes(&mut self, bytes: usize) -> Option<i32> {
         let now = Instant::now();
         self.recent_bytes.add(now, bytes);
-        let (class, priority) = (self.recent_bytes.class(now), self.recent_bytes.priority(now));
+        let class = self.recent_bytes.class(now);
+        let priority = self.recent_bytes.priority(now);
         if class != self.class {
             self.class = class;
             self.flows.update_bulk_count(class);
@@ -393,7 +394,8 @@ impl ConnectionFlows {
     }
 
     fn register(&self) -> FlowMeter {
-        let (id, state) = (self.0.next.fetch_add(1, Ordering::Relaxed), Arc::new(FlowState::default()));
+        let id = self.0.next.fetch_add(1, Ordering::Relaxed);
+        let state = Arc::new(FlowState::default());
         self.open().insert(id, Arc::clone(&state));
         let now = Instant::now();
         let recent_bytes = DecayingByteCount::new(now);

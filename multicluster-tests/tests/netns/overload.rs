@@ -86,7 +86,9 @@ async fn total(admin: SocketAddr, name: &str) -> u64 {
 async fn misbehave(scenario: &Scenario, edge: SocketAddr) -> impl Sized {
     let visitor = |number: u8| Visitor::new(edge, [127, 9, number, 1]);
     let leaky = |host: &str| Dial::Service(scenario.proxy("east/leaky"), host.to_owned(), 9000);
-    let (mut sockets, mut near, mut far) = (visitor(1), visitor(2), visitor(3));
+    let mut sockets = visitor(1);
+    let mut near = visitor(2);
+    let mut far = visitor(3);
     let opened = tokio::join!(
         sockets.open_websockets("far", 17_000),
         near.start_downloads("near", "/bytes/262144", 3000),
@@ -114,7 +116,8 @@ async fn check_limit(mebibytes: u64) {
     for neighbour in &neighbours {
         eventually("the restarted proxies serve", PATIENCE, async || neighbour.call().await).await;
     }
-    let (rounds, stop) = (AtomicUsize::new(0), CancellationToken::new());
+    let rounds = AtomicUsize::new(0);
+    let stop = CancellationToken::new();
     let calling = async {
         while !stop.is_cancelled() {
             for called in join_all(neighbours.iter().map(Neighbour::call)).await {

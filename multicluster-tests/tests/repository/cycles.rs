@@ -117,7 +117,8 @@ impl Crate {
         let this = self.modules.len();
         let mut mentions = Mentions::default();
         items.iter().for_each(|item| mentions.visit_item(item));
-        let (file_of_module, mentions) = (file.to_owned(), mentions.0);
+        let file_of_module = file.to_owned();
+        let mentions = mentions.0;
         self.modules.push(Module { file: file_of_module, parent, mentions, ..Module::default() });
         for item in items.iter().filter(|item| !is_for_tests(attributes(item))) {
             self.modules[this].items.extend(name(item));
@@ -221,7 +222,8 @@ impl Crate {
 }
 
 fn reachable<'a>(arrows: &BTreeMap<&'a Path, BTreeSet<&'a Path>>, from: &'a Path) -> BTreeSet<&'a Path> {
-    let (mut seen, mut next) = (BTreeSet::new(), vec![from]);
+    let mut seen = BTreeSet::new();
+    let mut next = vec![from];
     while let Some(file) = next.pop() {
         next.extend(arrows[file].iter().filter(|file| seen.insert(**file)));
     }

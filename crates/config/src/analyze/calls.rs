@@ -38,7 +38,8 @@ pub(super) fn check(resolved: &Resolved<'_>, findings: &mut Findings) {
 
 /// Compilation reports an authorizer whose host does not resolve at all.
 fn authorizer(resolved: &Resolved<'_>, policy: &Policy<'_>, provider: &str) -> Vec<Problem> {
-    let (calls, namespace) = (resolved.calls(), policy.manifest.namespace());
+    let calls = resolved.calls();
+    let namespace = policy.manifest.namespace();
     let Some(configured) = resolved.mesh_config.authorizers.get(provider) else { return Vec::new() };
     let found = calls.authorizer(configured, namespace).ok();
     let Some(target) = found.and_then(|it| it.destination.target) else { return Vec::new() };

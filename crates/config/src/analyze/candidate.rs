@@ -26,7 +26,8 @@ pub fn of_candidate(
     let local = local::update(local, inventory, &inventory.followed_by(with.clone()), &mesh.trust_domain);
     let mut findings =
         checks::run(&Input { manifests: &with.manifests, local: &local, mesh, imported }, &Gaps::default());
-    let (object, secrets) = (crate::reference_of(key), credentials(candidate));
+    let object = crate::reference_of(key);
+    let secrets = credentials(candidate);
     findings.retain(|finding| finding.object == object && secrets.iter().all(|secret| secret.path != finding.path));
     findings
 }

@@ -121,7 +121,9 @@ pub fn analyze_mesh(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<
     let mut between = compare_clusters(clusters);
     let of = |cluster: &ClusterManifests| {
         let imported = imports(clusters, &cluster.mesh.cluster);
-        let (manifests, local, mesh) = (&cluster.manifests, &cluster.local, &cluster.mesh);
+        let manifests = &cluster.manifests;
+        let local = &cluster.local;
+        let mesh = &cluster.mesh;
         let mut findings = checks::run(&Input { manifests, local, mesh, imported: &imported }, &cluster.gaps);
         findings.extend(between.remove(&cluster.mesh.cluster).unwrap_or_default());
         findings.extend(cluster.found.iter().cloned());
@@ -170,7 +172,8 @@ fn differing(own: &[ServicePort], theirs: &[ServicePort]) -> Vec<String> {
     let by_number = |ports: &[ServicePort]| -> BTreeMap<u16, ServicePort> {
         ports.iter().map(|port| (port.number, port.clone())).collect()
     };
-    let (own, theirs) = (by_number(own), by_number(theirs));
+    let own = by_number(own);
+    let theirs = by_number(theirs);
     let numbers: BTreeSet<u16> = own.keys().chain(theirs.keys()).copied().collect();
     let describe = |number: &u16| match (own.get(number), theirs.get(number)) {
         (Some(a), Some(b)) if a.protocol != b.protocol => Some(format!(

@@ -62,7 +62,8 @@ pub(super) fn inventory(mut manifests: Vec<Manifest>, others: &[Value]) -> (Inve
         manifests.iter().filter_map(as_slice).filter(|slice| describes_pods(slice)).map(service_of).collect();
     let mut gaps = Gaps { excerpt: annotated.is_empty(), ..Gaps::default() };
     let known = described(others);
-    let (mut slices, mut assumed) = (Vec::new(), Vec::new());
+    let mut slices = Vec::new();
+    let mut assumed = Vec::new();
     for manifest in &manifests {
         let Manifest::Service(service) = manifest else { continue };
         let key = manifest.key();

@@ -23,7 +23,9 @@ pub(super) struct FindingDetails<'a> {
 impl Findings {
     pub(super) fn add(&mut self, object: ObjectRef, code: Code, details: FindingDetails<'_>) {
         let severity = codes::info(code).map_or(Severity::Warning, |info| info.severity);
-        let (path, message, hint) = (details.path.to_owned(), details.message, details.hint.to_owned());
+        let path = details.path.to_owned();
+        let message = details.message;
+        let hint = details.hint.to_owned();
         self.0.push(Finding { object, path, code, severity, message, hint });
     }
 

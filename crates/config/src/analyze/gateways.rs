@@ -32,7 +32,8 @@ fn shared_certificates(resolved: &Resolved<'_>, findings: &mut Findings) {
         }
     }
     let same_workload = |a: &ResolvedGateway<'_>, b: &ResolvedGateway<'_>| {
-        let (one, other) = (&a.gateway.spec.selector, &b.gateway.spec.selector);
+        let one = &a.gateway.spec.selector;
+        let other = &b.gateway.spec.selector;
         has_labels(one, other) || has_labels(other, one) || !a.pods.is_disjoint(&b.pods)
     };
     for ((_, certificate), users) in &users {

@@ -64,7 +64,8 @@ impl RouteCheck<'_> {
         for (index, rule) in self.route.object.spec.http.iter().enumerate() {
             let Some(delegate) = &rule.delegate else { continue };
             let namespace = Some(delegate.namespace.as_str()).filter(|it| !it.is_empty());
-            let (namespace, name) = (namespace.unwrap_or(self.route.namespace.as_str()), &delegate.name);
+            let namespace = namespace.unwrap_or(self.route.namespace.as_str());
+            let name = &delegate.name;
             if !names.contains(&(namespace, Some(name))) {
                 let hint = "apply the VirtualService that the rules are delegated to";
                 let message = format!("VirtualService {namespace}/{name} not found");
@@ -74,7 +75,8 @@ impl RouteCheck<'_> {
     }
 
     fn backend(&mut self, Backend { path, destination, outcome }: &Backend<'_>, subsets: &Subsets<'_>) {
-        let (host, subset) = (&destination.host, &destination.subset);
+        let host = &destination.host;
+        let subset = &destination.subset;
         let known = match outcome {
             Ok(known) => known,
             Err(why) => return self.missing(&format!("{path}.host"), format!("host {host:?} not found"), why.hint()),

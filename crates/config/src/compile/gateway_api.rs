@@ -102,7 +102,8 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
 
 /// Adds the status of one of our classes, or the finding of a Gateway or ListenerSet that is probably meant for us.
 fn add_class(resolved: &Resolved<'_>, manifest: &Manifest, status: &mut Status, compiled: &mut Compiled) {
-    let (api, name) = (&resolved.gateway_api, || manifest.metadata().name.clone().unwrap_or_default());
+    let api = &resolved.gateway_api;
+    let name = || manifest.metadata().name.clone().unwrap_or_default();
     match manifest {
         Manifest::GatewayClass(class) if api.controller_of(&name()).is_some() => {
             let problem = class.spec.parameters_ref.as_ref().map(|_| {
@@ -122,7 +123,8 @@ fn add_class(resolved: &Resolved<'_>, manifest: &Manifest, status: &mut Status, 
                 None => "use the class isthmus, unless the Gateway is meant for another controller",
                 Some(_) => return,
             };
-            let (object, message) = (reference_of(manifest.key()), format!("Isthmus does not serve the class {class}"));
+            let object = reference_of(manifest.key());
+            let message = format!("Isthmus does not serve the class {class}");
             let finding = object::finding(&object, "spec.gatewayClassName", codes::OBJECT_WITHOUT_EFFECT, message);
             compiled.findings.push(finding.hint(hint));
         }

@@ -44,7 +44,8 @@ impl Slices {
             None => self.by_key.remove(&key),
         };
         let [before, after] = [replaced.as_ref(), slice].map(|it| it.and_then(as_slice).map(mentions_of));
-        let (before, after) = (before.unwrap_or_default(), after.unwrap_or_default());
+        let before = before.unwrap_or_default();
+        let after = after.unwrap_or_default();
         for mention in before.difference(&after) {
             self.mentions.remove(&(mention.clone(), Arc::clone(&key)));
         }
@@ -85,7 +86,8 @@ impl Slices {
 
     /// The slices that mention any of these, each once.
     pub(crate) fn mentioning(&self, mentions: impl IntoIterator<Item = Mention>) -> Vec<&Manifest> {
-        let (mut keys, lowest) = (BTreeSet::new(), Arc::<str>::from(""));
+        let mut keys = BTreeSet::new();
+        let lowest = Arc::<str>::from("");
         for mention in mentions {
             let from = self.mentions.range((mention.clone(), Arc::clone(&lowest))..);
             keys.extend(from.take_while(|(other, _)| *other == mention).map(|(_, key)| key));
@@ -137,7 +139,8 @@ pub(crate) fn address_of(endpoint: &Endpoint) -> Option<IpAddr> {
 }
 
 fn mentions_of(slice: &EndpointSlice) -> BTreeSet<Mention> {
-    let (namespace, endpoints) = (namespace(&slice.metadata), || slice.endpoints.iter().flatten());
+    let namespace = namespace(&slice.metadata);
+    let endpoints = || slice.endpoints.iter().flatten();
     let pods = endpoints().filter_map(|endpoint| Some(Mention::pod((namespace, named_pod(endpoint, namespace)?))));
     let addresses = endpoints().filter_map(address_of).map(Mention::Address);
     pods.chain(addresses).chain([Mention::service(service_of(slice))]).collect()

@@ -94,7 +94,8 @@ impl<'a> Calls<'a> {
 
     fn provider(&self, address: &'a ProviderAddress, user: Option<&'a str>) -> ProviderAddress {
         let reference = self.provider_reference(address, user);
-        let (target, Reference { name, qualifier, .. }) = (self.resolve(&reference), reference);
+        let target = self.resolve(&reference);
+        let Reference { name, qualifier, .. } = reference;
         // Nobody who writes `authz` means a Service that the root namespace does not have.
         let target = match target {
             CallTarget::Service(host) if qualifier.is_none() && !name.contains('.') && !self.exists(&host) => {
@@ -121,7 +122,8 @@ impl<'a> Calls<'a> {
         let (what, is_visible) = match target {
             CallTarget::Outside => return None,
             CallTarget::Service(host) => {
-                let (what, ports) = (format!("the Service {}", host.text()), self.hosts.service_ports(host));
+                let what = format!("the Service {}", host.text());
+                let ports = self.hosts.service_ports(host);
                 if !ports.is_empty() && !ports.contains(&port) {
                     let ports: Vec<_> = ports.iter().map(u16::to_string).collect();
                     let hint = format!("use one of the Service's ports: {}", ports.join(", "));
@@ -130,7 +132,8 @@ impl<'a> Calls<'a> {
                 (what, self.hosts.visibility(host.service()?)?.includes(caller?))
             }
             CallTarget::Entry { namespace, host } => {
-                let (caller, entries) = (caller?, self.hosts.entries_of(host));
+                let caller = caller?;
+                let entries = self.hosts.entries_of(host);
                 let mut entries =
                     entries.filter(|it| it.manifest.namespace() == namespace.as_str() && it.ports.contains(&port));
                 let what = format!("the ServiceEntry for {host} in namespace {namespace}");
@@ -211,7 +214,8 @@ impl<'a> Calls<'a> {
 
     /// A Service that exists. One of type ExternalName names another host, which its namespace may define too.
     fn service(&self, host: &Host, port: u16, trusted: &[&str]) -> CallTarget {
-        let (mut last, mut aliases) = (host.clone(), Vec::new());
+        let mut last = host.clone();
+        let mut aliases = Vec::new();
         for _ in 0..mesh::request::ALIASES_MAX {
             let Host::Cluster(name) = &last else { break };
             let Some((name, service)) = self.local.services.get_key_value(name) else { break };

@@ -201,7 +201,8 @@ fn add_export(local: &mut LocalCluster, export: &ServiceExport, unmeshed_servers
             let created_at = export.metadata.creation_timestamp.as_ref();
             let created_at = created_at.and_then(|time| u64::try_from(time.0.as_second()).ok());
             let spec = export.spec.spec.clone().unwrap_or_default();
-            let (labels, annotations) = (spec.exported_labels, spec.exported_annotations);
+            let labels = spec.exported_labels;
+            let annotations = spec.exported_annotations;
             let says =
                 export.metadata.annotations.iter().any(|all| all.contains_key(federation_crds::UNMESHED_ANNOTATION));
             let unmeshed = match federation_crds::unmeshed(export) {

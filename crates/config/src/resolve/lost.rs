@@ -154,7 +154,8 @@ fn of_kind(kind: Option<Kind>, object: Option<&ObjectRef>, root: &str) -> Reach 
 
 impl Lookup<'_> {
     fn of_outline(&self, kind: Kind, object: &ObjectRef, outline: &Outline) -> Reach {
-        let (scope, none) = (Names::scope(Some(object), &self.root), Reach::default());
+        let scope = Names::scope(Some(object), &self.root);
+        let none = Reach::default();
         let itself = Names::one(format!("{}/{}", object.namespace, object.name));
         match kind {
             Kind::AuthorizationPolicy | Kind::RequestAuthentication | Kind::Sidecar => {

@@ -15,7 +15,8 @@ use crate::resolve::local;
 use crate::{Compiled, Input, Inventory, Pod, SharedInventory, compile};
 
 fn mesh() -> MeshInfo {
-    let (cluster, mesh_id) = (ClusterName::new("east").unwrap(), "demo".parse().unwrap());
+    let cluster = ClusterName::new("east").unwrap();
+    let mesh_id = "demo".parse().unwrap();
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
     MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1 }
 }
@@ -30,7 +31,8 @@ fn pod(key: &str, labels: &[&str], has_sidecar: bool) -> (String, Pod) {
 fn object(kind: &str, key: &str, rest: &str) -> String {
     let (namespace, name) = key.split_once('/').unwrap();
     let known = federation_crds::Kind::ALL.iter().find(|known| known.to_string() == kind).unwrap();
-    let (version, kind) = (known.api_versions()[0], known.as_str());
+    let version = known.api_versions()[0];
+    let kind = known.as_str();
     format!(
         "---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: {name}, namespace: '{namespace}'}}, {rest}}}\n"
     )

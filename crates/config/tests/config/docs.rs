@@ -38,7 +38,8 @@ fn examples(text: &str) -> Vec<String> {
 
 #[test]
 fn every_example_is_valid_and_compiles() {
-    let (cluster, mesh_id) = (ClusterName::new("east").unwrap(), MeshId::new("demo").unwrap());
+    let cluster = ClusterName::new("east").unwrap();
+    let mesh_id = MeshId::new("demo").unwrap();
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
     let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1 };
     let mut count = 0;

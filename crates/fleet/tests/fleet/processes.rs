@@ -31,7 +31,8 @@ struct FleetFixture {
 
 fn fixture() -> FleetFixture {
     let temporary = tempfile::tempdir().expect("a directory");
-    let (registry, directory) = (temporary.path().join("claims"), temporary.path().join("fleet"));
+    let registry = temporary.path().join("claims");
+    let directory = temporary.path().join("fleet");
     let instance = format!("{:032x}", rand::random::<u128>());
     let claim = block::claim(&registry, &directory, &instance).expect("a block");
     let plan = Plan::new(&FleetFile::parse(FILE).expect("valid"), claim.block);
@@ -59,7 +60,8 @@ const GRACE: Duration = Duration::from_millis(300);
 #[tokio::test]
 async fn down_leaves_neither_process_nor_file_nor_claim() {
     let fixture = fixture();
-    let (job, stubborn) = (fixture.spawn("east/job-1/app"), fixture.spawn("east/stubborn-1/app"));
+    let job = fixture.spawn("east/job-1/app");
+    let stubborn = fixture.spawn("east/stubborn-1/app");
     let log = fixture.fleet.layout.log("east/stubborn-1/app");
     soon("it ignores TERM", || std::fs::read_to_string(&log).is_ok_and(|text| text.contains("deaf"))).await;
     assert_eq!((job.state(), stubborn.state()), (ProcessState::Running, ProcessState::Running));

@@ -33,7 +33,9 @@ mod tests {
 
     #[test]
     fn a_client_with_many_flows_loses_its_own_before_the_older_flow_of_another() {
-        let (start, quiet, busy) = (Instant::now(), IpAddr::from([10, 0, 0, 1]), IpAddr::from([10, 0, 0, 2]));
+        let start = Instant::now();
+        let quiet = IpAddr::from([10, 0, 0, 1]);
+        let busy = IpAddr::from([10, 0, 0, 2]);
         let flow = |second: u64| (if second == 0 { quiet } else { busy }, start + Duration::from_secs(second), second);
         assert_eq!(Vec::from_iter(in_order_of_eviction((0..5).map(flow).collect())), [1, 2, 3, 0, 4]);
         assert_eq!(Vec::from_iter(udp_flows_to_evict((0..32).map(flow).collect(), 32)), [1, 2]);

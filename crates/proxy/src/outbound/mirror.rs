@@ -60,8 +60,10 @@ impl Outbound {
         copy.headers_mut().remove(http::header::HOST);
         copy.headers_mut().remove(CONTENT_LENGTH);
         let whole = body.copy();
-        let (destination, port) = (destination.clone(), decision.port);
-        let (outbound, timeout) = (self.clone(), decision.timeout.unwrap_or(MIRROR_TIMEOUT));
+        let destination = destination.clone();
+        let port = decision.port;
+        let outbound = self.clone();
+        let timeout = decision.timeout.unwrap_or(MIRROR_TIMEOUT);
         let task = async move {
             let _permit = permit;
             let Ok(Ok(Some(bytes))) = tokio::time::timeout(MIRROR_TIMEOUT, whole).await else {

@@ -67,14 +67,17 @@ mod tests {
 
     #[tokio::test]
     async fn a_path_that_goes_down_ends_its_connections_and_one_that_comes_back_lets_its_cluster_be_tried() {
-        let (paths, backoff) = (Paths::default(), FailureTable::default());
+        let paths = Paths::default();
+        let backoff = FailureTable::default();
         let on_event = on_path_event(paths.clone(), backoff.clone(), (Weak::new(), Weak::new()));
         let event =
             |usable| PathEvent { path: "to-west".into(), cluster: "west".into(), usable, ..PathEvent::default() };
         let requested_at = Instant::now();
         let token_through = |gateway| paths.down_token(gateway, "to-west", requested_at);
-        let (affected, unaffected) = (token_through("gateway-1"), token_through("gateway-2"));
-        let (west, north) = (reviews_in("west"), reviews_in("north"));
+        let affected = token_through("gateway-1");
+        let unaffected = token_through("gateway-2");
+        let west = reviews_in("west");
+        let north = reviews_in("north");
         backoff.record_failure(west.clone());
         backoff.record_failure(north.clone());
         on_event("gateway-1", &event(false));

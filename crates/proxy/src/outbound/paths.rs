@@ -62,7 +62,8 @@ impl Paths {
     pub(super) fn mark_down(&self, gateway: &str, path: &str) {
         let key = (gateway.to_owned(), path.to_owned());
         let token = {
-            let (mut state, now) = (self.state(), Instant::now());
+            let mut state = self.state();
+            let now = Instant::now();
             state.lost.retain(|_, lost| now.duration_since(*lost) < LOST_PATH_TTL);
             state.lost.insert(key.clone(), now);
             state.tokens.remove(&key)

@@ -39,7 +39,11 @@ impl TargetKey {
 
 pub(super) fn remote_key(decision: &RouteDecision, target: &Target) -> Option<RemoteKey> {
     let Target::Remote { cluster, group, pod, unmeshed, .. } = target else { return None };
-    let (cluster, group, pod, unmeshed) = (cluster.clone(), group.clone(), pod.clone(), *unmeshed);
-    let (service, udp) = (decision.service.clone()?, decision.protocol.is_udp());
+    let cluster = cluster.clone();
+    let group = group.clone();
+    let pod = pod.clone();
+    let unmeshed = *unmeshed;
+    let service = decision.service.clone()?;
+    let udp = decision.protocol.is_udp();
     Some(RemoteKey { cluster, service, port: decision.port, udp, group, pod, unmeshed })
 }

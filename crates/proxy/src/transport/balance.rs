@@ -180,7 +180,8 @@ mod tests {
     #[test]
     fn a_candidate_is_busy_while_its_guards_live() {
         let table = LoadTable::default();
-        let (one, two) = (table.start("a"), table.start("a"));
+        let one = table.start("a");
+        let two = table.start("a");
         assert_eq!(table.active(&"a"), 2);
         drop(one);
         assert_eq!(table.active(&"a"), 1);

@@ -23,7 +23,8 @@ enum Failure {
 
 /// What comes back for `hello` if a second sidecar would echo it, how many flows were opened, and the attempts on record.
 async fn echo_after(failure: Failure) -> (Option<String>, u32, u32) {
-    let (world, app) = (World::new(), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let world = World::new();
+    let app = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let good = Server::start_meshed(&world, "west", "reviews", Protocol::Tcp, app.local_addr().unwrap()).await;
     tokio::spawn(async move {
         let (mut stream, _) = app.accept().await.unwrap();

@@ -113,7 +113,8 @@ async fn serve_http2(stream: TcpStream) {
     let mut connection = builder.max_header_list_size(16 * 1024).handshake::<_, Bytes>(stream).await.unwrap();
     let mut waiting = Vec::new();
     while let Some(Ok((request, mut respond))) = connection.accept().await {
-        let (path, mut response) = (request.uri().path(), Response::new(()));
+        let path = request.uri().path();
+        let mut response = Response::new(());
         let huge = HeaderMap::from_iter([("x-debug".parse().unwrap(), value(b'a', 300_000))]);
         if path == "/head" {
             response.headers_mut().clone_from(&huge);

@@ -131,11 +131,13 @@ async fn opaque_flows_survive_a_blackhole_between_clusters() {
     });
     let (server, gateway, view) = west(&world, Protocol::Tcp, app).await;
     // Longer than the timeout for an unresponsive sidecar of the local cluster.
-    let (from, lasts) = (Duration::from_secs(1), Duration::from_secs(9));
+    let from = Duration::from_secs(1);
+    let lasts = Duration::from_secs(9);
     gateway.behavior.send_replace(Behavior::BlackHole(from, lasts, (server.ip, MTLS_PORT).into()));
     let client = Client::start(&world, view);
     let mut stream = TcpStream::connect(client.capture("reviews").await).await.unwrap();
-    let (begun, mut echoed) = (std::time::Instant::now(), [0]);
+    let begun = std::time::Instant::now();
+    let mut echoed = [0];
     while begun.elapsed() < from + lasts + Duration::from_secs(1) {
         stream.write_all(b"x").await.unwrap();
         stream.read_exact(&mut echoed).await.unwrap();
@@ -190,7 +192,8 @@ async fn a_long_round_trip_is_not_taken_for_a_failed_gateway() {
     // A round trip between clusters that is longer than the timeout for one gateway while there is another.
     let late = Behavior::DelayedAccept(Duration::from_secs(3), (server.ip, MTLS_PORT).into());
     first.behavior.send_replace(late.clone());
-    let (mut view, mut others) = (view, Vec::new());
+    let mut view = view;
+    let mut others = Vec::new();
     for name in ["gateway-2", "gateway-3", "gateway-4"] {
         let other = Gateway::start(&world, name, late.clone()).await;
         view = view.gateway(name, other.address);
@@ -211,7 +214,8 @@ async fn a_request_waits_for_a_path_when_no_gateway_has_one() {
     first.behavior.send_replace(lost.clone());
     let second = Gateway::start(&world, "gateway-2", lost).await;
     let client = Client::start(&world, view.gateway("gateway-2", second.address));
-    let (begun, outage) = (std::time::Instant::now(), Duration::from_secs(2));
+    let begun = std::time::Instant::now();
+    let outage = Duration::from_secs(2);
     let recovery = async {
         tokio::time::sleep(outage).await;
         second.behavior.send_replace(Behavior::Pipe((server.ip, MTLS_PORT).into()));
@@ -224,7 +228,8 @@ async fn a_request_waits_for_a_path_when_no_gateway_has_one() {
 #[tokio::test]
 async fn waiting_for_a_path_is_limited_by_the_connect_timeout() {
     let world = World::new();
-    let (limit, lost) = (Duration::from_secs(1), Behavior::DenyOnce(Denial::ClusterUnreachable));
+    let limit = Duration::from_secs(1);
+    let lost = Behavior::DenyOnce(Denial::ClusterUnreachable);
     for protocol in [Protocol::Http, Protocol::Tcp] {
         let (_server, first, view) = west(&world, protocol, http_app("west").await).await;
         first.behavior.send_replace(lost.clone());
@@ -371,7 +376,8 @@ async fn requests_leave_a_path_that_is_superseded_and_those_in_flight_continue()
     let (release, released) = tokio::sync::watch::channel(false);
     let (arrived, mut has_arrived) = tokio::sync::watch::channel(false);
     let app = app_with(move |request| {
-        let (mut released, is_slow) = (released.clone(), request.uri().path() == "/slow");
+        let mut released = released.clone();
+        let is_slow = request.uri().path() == "/slow";
         arrived.send_modify(|arrived| *arrived |= is_slow);
         async move {
             released.wait_for(|is_released| *is_released || !is_slow).await.unwrap();
@@ -388,7 +394,8 @@ async fn requests_leave_a_path_that_is_superseded_and_those_in_flight_continue()
     while gateway.events.receiver_count() == 0 {
         tokio::task::yield_now().await;
     }
-    let (path, cluster) = ("gateway-1-to-west".into(), "west".into());
+    let path = "gateway-1-to-west".into();
+    let cluster = "west".into();
     gateway.events.send(PathEvent { path, cluster, usable: true, superseded: true, ..PathEvent::default() }).unwrap();
     // By their age alone, connections are replaced later than this.
     let moved = async { while json(&client.http1("reviews", get("/")).await)["app"] != "over QUIC" {} };

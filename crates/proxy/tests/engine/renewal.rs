@@ -70,7 +70,8 @@ impl Flow {
     /// An opaque connection, or an HTTP response without an end, to a server in `cluster`.
     async fn open(world: &World, (cluster, protocol): (&'static str, Protocol), ttl: Duration) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (web, reviews) = (Identity::new(world, "east", "web", ttl), Identity::new(world, cluster, "reviews", ttl));
+        let web = Identity::new(world, "east", "web", ttl);
+        let reviews = Identity::new(world, cluster, "reviews", ttl);
         let view = ViewBuilder::cluster(cluster).workload("reviews", protocol, MtlsMode::Strict);
         let server = Server::start(reviews.credentials(), view, listener.local_addr().unwrap(), address()).await;
         let gateway = Gateway::start(world, "g", Behavior::Pipe((server.ip, MTLS_PORT).into())).await;
@@ -170,7 +171,8 @@ async fn a_flow_ends_when_only_its_server_renews() {
 async fn a_certificate_of_another_identity_ends_the_flow() {
     on_every_path(|world, path| async move {
         let mut flow = Flow::open(&world, path, 3 * BRIEF).await;
-        let (expiry, replaced) = (flow.web.expiry(), SystemTime::now());
+        let expiry = flow.web.expiry();
+        let replaced = SystemTime::now();
         flow.reviews.renew(&world);
         flow.web.svid.send_replace(Some(Arc::new(world.svid("east", &id("east", "admin"), HOUR))));
         flow.end_after(replaced).await;
@@ -182,7 +184,8 @@ async fn a_certificate_of_another_identity_ends_the_flow() {
 /// Expiry does not clean up after a connection that renews, so its stream of path events must not keep it open.
 #[tokio::test]
 async fn a_connection_to_a_gateway_closes_when_neither_the_pool_nor_a_flow_needs_it() {
-    let (world, listener) = (World::new(), TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let world = World::new();
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let at: SocketAddr = listener.local_addr().unwrap();
     let gateway = ViewBuilder::cluster("east").gateway("g", at).0.gateways.values().next().unwrap().clone();
     let config = world.credentials("east", &gateway.identity).server_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
@@ -211,7 +214,8 @@ async fn a_proof_from_another_connection_ends_the_connection() {
         let stream = TcpStream::connect((server.ip, MTLS_PORT)).await.unwrap();
         identity::connect_tls(config, stream, LIMIT).await.unwrap()
     };
-    let ((own, mut peer), (other, _)) = (connect().await, connect().await);
+    let (own, mut peer) = connect().await;
+    let (other, _) = connect().await;
     let export =
         |output: &mut [u8], label: &[u8]| own.get_ref().1.export_keying_material(output, label, None).map(drop);
     // Without a first certificate, the proof is due at once.
@@ -231,7 +235,8 @@ async fn a_proof_from_another_connection_ends_the_connection() {
             .unwrap();
         connections.push(tokio::spawn(is_told_to_go_away(tls)));
     }
-    let (other, own) = (connections.remove(1), connections.remove(0));
+    let other = connections.remove(1);
+    let own = connections.remove(0);
     assert!(timeout(LIMIT, other).await.unwrap().unwrap());
     assert!(!own.is_finished());
 }
@@ -252,7 +257,9 @@ async fn proofs_pass_between_the_frames_of_a_busy_connection_and_do_not_disturb_
     for is_server_old in [false, true] {
         let world = World::new();
         let [web, reviews] = ["web", "reviews"].map(|account| Identity::new(&world, "east", account, HOUR));
-        let (of_web, of_reviews, (near, far)) = (web.credentials(), reviews.credentials(), tokio::io::duplex(1000));
+        let of_web = web.credentials();
+        let of_reviews = reviews.credentials();
+        let (near, far) = tokio::io::duplex(1000);
         let config = of_web.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
         let connected = renewal::connect_tls(&of_web, config, near, LIMIT);
         let accepted = async {

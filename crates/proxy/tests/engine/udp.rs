@@ -38,7 +38,8 @@ struct Flow {
 
 impl Flow {
     fn open(client: &Client, host: String) -> Self {
-        let ((to, from), (deliver, back)) = (mpsc::channel(QUEUE_CAPACITY), mpsc::channel(QUEUE_CAPACITY));
+        let (to, from) = mpsc::channel(QUEUE_CAPACITY);
+        let (deliver, back) = mpsc::channel(QUEUE_CAPACITY);
         let original_destination =
             OriginalDestination { host, port: PORT, source: None, transparent: false, udp: true };
         let outbound = client.outbound.clone();
@@ -138,7 +139,8 @@ async fn allowing(world: &World, account: &str) -> Server {
 #[tokio::test]
 async fn policies_match_the_client_of_datagrams() {
     let world = World::new();
-    let (open, closed) = (allowing(&world, "web").await, allowing(&world, "other").await);
+    let open = allowing(&world, "web").await;
+    let closed = allowing(&world, "other").await;
     let view = |server: &Server| ViewBuilder::cluster("east").local("reviews", Protocol::Udp, &[server.ip]);
     check_echo(&Client::start(&world, view(&open)), "reviews".into()).await;
     let client = Client::start(&world, view(&closed));

@@ -297,7 +297,8 @@ impl Server {
         let inbound = Inbound::start(config);
         let mtls = TcpListener::bind((ip, MTLS_PORT)).await.unwrap();
         let plain = TcpListener::bind((ip, PORT)).await.unwrap();
-        let (one, two) = (inbound.clone(), inbound);
+        let one = inbound.clone();
+        let two = inbound;
         tokio::spawn(async move { one.serve_mtls(mtls).await });
         tokio::spawn(async move { two.serve_plain(plain, PORT).await });
         Self { ip, life, records, view }
@@ -534,7 +535,9 @@ impl Gateway {
         let events = broadcast::channel(8).0;
         let life = Lifecycle::default();
         let flows = Arc::new(AtomicU32::new(0));
-        let (sender, stop, count) = (events.clone(), life.ended.clone(), flows.clone());
+        let sender = events.clone();
+        let stop = life.ended.clone();
+        let count = flows.clone();
         let draining = life.draining.clone();
         tokio::spawn(async move {
             loop {
@@ -544,7 +547,10 @@ impl Gateway {
                 };
                 let Ok((stream, _)) = accepted else { return };
                 let config = credentials.server_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
-                let (current, sender, stop, count) = (current.clone(), sender.clone(), stop.clone(), count.clone());
+                let current = current.clone();
+                let sender = sender.clone();
+                let stop = stop.clone();
+                let count = count.clone();
                 let drain = draining.child_token();
                 tokio::spawn(async move {
                     let Ok((tls, _)) = identity::accept_tls(config, stream, Duration::from_secs(5)).await else {
@@ -555,7 +561,8 @@ impl Gateway {
                     let settings = hbone::Settings::default();
                     let serve = hbone::serve(tls, &settings, drain, move |incoming| {
                         let behavior = current.borrow().clone();
-                        let (events, count) = (sender.subscribe(), count.clone());
+                        let events = sender.subscribe();
+                        let count = count.clone();
                         async move { serve_flow(name, incoming, behavior, events, &count).await }
                     });
                     tokio::select! {

@@ -128,7 +128,8 @@ impl Attempt {
             return reply.await.map_err(reply_error_from_decode);
         }
         tokio::pin!(reply);
-        let (mut sent, mut finished) = (0, false);
+        let mut sent = 0;
+        let mut finished = false;
         loop {
             let unsent = sent < self.prefix.len();
             if self.client_ended && !unsent && !finished {
@@ -136,7 +137,8 @@ impl Attempt {
                 let _ = send.shutdown().await;
             }
             let more = !self.client_ended && self.prefix.len() < PREFIX_MAX;
-            let (prefix, reader) = (&mut self.prefix, &mut self.reader);
+            let prefix = &mut self.prefix;
+            let reader = &mut self.reader;
             let event = async {
                 if unsent {
                     ExchangeEvent::Wrote(send.write(&prefix[sent..]).await)

@@ -17,8 +17,8 @@ use crate::paths::{PathState, PathStates};
 /// Streams until the peer goes away or the gateway drains.
 pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incoming) {
     let Ok(mut body) = incoming.accept(Vec::new()) else { return };
-    let (mut states, mut unready_pods) =
-        (context.paths.context().reports.states(), context.paths.context().reports.unready_pods());
+    let mut states = context.paths.context().reports.states();
+    let mut unready_pods = context.paths.context().reports.unready_pods();
     let draining = context.shutdown.draining();
     let mut known: Arc<PathStates> = Arc::new(BTreeMap::new());
     loop {

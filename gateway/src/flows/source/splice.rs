@@ -18,8 +18,12 @@ pub(super) fn dial_lane(
     request: &TunnelRequest,
     token: LaneToken,
 ) -> DialLane {
-    let (connection, cluster, client) = (Arc::clone(connection), request.cluster.clone(), request.source.clone());
-    let (view, credentials, shares) = (context.view.clone(), context.credentials.clone(), context.shares.clone());
+    let connection = Arc::clone(connection);
+    let cluster = request.cluster.clone();
+    let client = request.source.clone();
+    let view = context.view.clone();
+    let credentials = context.credentials.clone();
+    let shares = context.shares.clone();
     Box::new(move || {
         if !connection.is_near(Instant::now()) {
             return None;

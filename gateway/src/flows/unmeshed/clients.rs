@@ -109,11 +109,15 @@ impl UnmeshedClientListeners {
         let process = &self.context.life;
         let life =
             Lifecycle::new(process.draining.child_token(), process.ended.clone()).with_shares(process.shares.clone());
-        let (own, of, key) = (life.clone(), Arc::clone(self), key.clone());
+        let own = life.clone();
+        let of = Arc::clone(self);
+        let key = key.clone();
         process.spawn(async move {
             let limits = ListenerLimits { listener: "unmeshed", ..ListenerLimits::default() };
             let forward = |accepted| {
-                let (of, key, closed) = (Arc::clone(&of), key.clone(), own.draining.clone());
+                let of = Arc::clone(&of);
+                let key = key.clone();
+                let closed = own.draining.clone();
                 async move { of.forward_connection(accepted, &key, of.until_denied(&key, closed)).await }
             };
             accept(listener, &limits, &own, forward).await;
@@ -125,7 +129,8 @@ impl UnmeshedClientListeners {
 
     /// Resolves when the service port has no listener. One that only moved to another port ends no connection.
     fn until_denied(&self, key: &Key, listener_closed: CancellationToken) -> UntilDenied {
-        let (views, Key { service, service_port, .. }) = (self.context.views.clone(), key.clone());
+        let views = self.context.views.clone();
+        let Key { service, service_port, .. } = key.clone();
         let denial = move |view: &View| {
             let is_open = view.services.get(&service).is_some_and(|known| known.listeners.contains_key(&service_port));
             (!is_open).then_some(Denial::Policy)
@@ -160,7 +165,8 @@ impl UnmeshedClientListeners {
                     (SocketAddr::new(self.context.bind, key.port), "failed", Some(error.clone()))
                 }
             };
-            let (service, port) = (key.service.to_string(), key.service_port);
+            let service = key.service.to_string();
+            let port = key.service_port;
             ListenerRow { service, port, address: address.to_string(), state: state.to_owned(), error }
         };
         self.open().iter().map(row).collect()

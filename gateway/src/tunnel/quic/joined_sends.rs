@@ -93,7 +93,8 @@ impl Batch {
     }
 
     fn send(&self) -> io::Result<()> {
-        let ((destination, ecn, src_ip), segment_size) = (self.envelope, Some(self.segment_size));
+        let (destination, ecn, src_ip) = self.envelope;
+        let segment_size = Some(self.segment_size);
         self.socket.try_send(&Transmit { destination, ecn, contents: &self.contents, segment_size, src_ip })
     }
 }
@@ -275,8 +276,8 @@ mod tests {
         let future = Box::pin(poll_fn(move |_| {
             for _ in 0..2 {
                 let Some((packets, port)) = left.front() else { break };
-                let (destination, segment_size) =
-                    (([127, 0, 0, 1], *port).into(), (packets.len() > 1).then(|| packets[0].len()));
+                let destination = ([127, 0, 0, 1], *port).into();
+                let segment_size = (packets.len() > 1).then(|| packets[0].len());
                 let transmit =
                     Transmit { destination, ecn: None, contents: &packets.concat(), segment_size, src_ip: None };
                 if socket.try_send(&transmit).is_ok() {

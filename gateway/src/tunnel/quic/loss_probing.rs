@@ -21,7 +21,8 @@ pub(super) struct LossProbing {
 impl ControllerFactory for LossProbing {
     fn build(self: Arc<Self>, now: Instant, current_mtu: u16) -> Box<dyn Controller> {
         let inner = Arc::clone(&self.inner).build(now, current_mtu);
-        let (loss_probe, min_rtt) = (LossProbe::new(now, current_mtu), self.min_rtt.clone());
+        let loss_probe = LossProbe::new(now, current_mtu);
+        let min_rtt = self.min_rtt.clone();
         Box::new(LossProbingController { inner, loss_probe, min_rtt, exiting: self.exiting.clone() })
     }
 }

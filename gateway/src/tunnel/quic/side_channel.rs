@@ -37,7 +37,8 @@ impl DatagramDemux {
     /// Dispatches the datagrams of a connection, until it ends or the last reference is dropped.
     pub(crate) fn spawn(connection: quinn::Connection) -> Arc<Self> {
         Arc::new_cyclic(|own: &Weak<Self>| {
-            let (own, from) = (own.clone(), connection.clone());
+            let own = own.clone();
+            let from = connection.clone();
             let receiving = tokio::spawn(async move {
                 while let Ok(datagram) = from.read_datagram().await {
                     let Some(own) = own.upgrade() else { return };
@@ -107,7 +108,8 @@ impl FlowDatagrams {
         }
         let waiting = DATAGRAMS_UNSENT.saturating_sub(connection.datagram_send_buffer_space()) as u64;
         let most_waiting = || {
-            let (window, rtt) = (congestion_window(connection), connection.rtt());
+            let window = congestion_window(connection);
+            let rtt = connection.rtt();
             mesh::transport::max_queued_datagram_bytes(window, rtt, MAX_QUEUE_DELAY, MIN_QUEUED_BYTES)
         };
         // The first test saves the connection's locks in the second.

@@ -86,7 +86,8 @@ struct ReceiveHalf {
 
 impl ReceiveHalf {
     fn new(again: UdpSocket, min_rtt: SharedMinRtt) -> Self {
-        let (batching, pause_timer) = (Batching::new(TokioRuntime.now()), Box::pin(sleep(Duration::ZERO)));
+        let batching = Batching::new(TokioRuntime.now());
+        let pause_timer = Box::pin(sleep(Duration::ZERO));
         Self { batching, min_rtt, registered: None, unregistered: Some(again), paused: false, pause_timer }
     }
 
@@ -270,7 +271,9 @@ mod tests {
         let address = socket.local_addr().unwrap();
         let socket = BatchingRuntime(min_rtt.clone()).wrap_udp_socket(socket).unwrap();
         let peer = UdpSocket::bind("127.0.0.1:0").unwrap();
-        let (mut sent, mut received, mut waits) = (0, 0, 0);
+        let mut sent = 0;
+        let mut received = 0;
+        let mut waits = 0;
         for _ in 0..100 {
             if let Some(rtt) = round_trip {
                 min_rtt.record(TokioRuntime.now(), rtt);

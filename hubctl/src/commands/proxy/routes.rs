@@ -48,7 +48,8 @@ pub(in crate::commands) fn rows(view: &View) -> Vec<RouteRow> {
 
 /// The routes of the Gateway API, at the ports where no earlier ones apply to the client.
 fn attached_rows(name: &str, all: &[AttachedRoutes], namespace: Option<&Namespace>) -> Vec<RouteRow> {
-    let (mut taken, mut rows) = (std::collections::BTreeSet::new(), Vec::new());
+    let mut taken = std::collections::BTreeSet::new();
+    let mut rows = Vec::new();
     for attached in all.iter().filter(|it| it.consumer.is_none() || it.consumer.as_ref() == namespace) {
         let free = attached.ports.iter().filter(|port| taken.insert((attached.clusterset, **port)));
         let ports: Vec<String> = free.map(u16::to_string).collect();

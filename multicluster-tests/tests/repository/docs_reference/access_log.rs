@@ -125,7 +125,8 @@ fn add_fields(all: &[Item], name: &str, prefix: &str, page: &mut String) {
         }
         let own = field.ident.as_ref().expect("a name").to_string();
         let path = format!("{prefix}{}", options.get("rename").unwrap_or(&own));
-        let (mut values, mut meaning) = (values(&field.ty), doc(&field.attrs));
+        let mut values = values(&field.ty);
+        let mut meaning = doc(&field.attrs);
         let inner = innermost(&field.ty);
         if let Some(choices) = enumeration(all, &inner).filter(|_| values == "object") {
             let name = |variant: &syn::Variant| format!("`{}`", kebab(&variant.ident.to_string()));

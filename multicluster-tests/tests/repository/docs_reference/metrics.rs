@@ -197,7 +197,8 @@ pub(crate) fn registered_names() -> Vec<String> {
     let mut next = vec![root()];
     while let Some(directory) = next.pop() {
         for entry in std::fs::read_dir(&directory).expect("a directory").flatten() {
-            let (path, name) = (entry.path(), entry.file_name());
+            let path = entry.path();
+            let name = entry.file_name();
             let is_code = name != "target" && name != "tests" && !name.to_string_lossy().starts_with('.');
             if path.is_dir() && is_code {
                 next.push(path);

@@ -54,7 +54,8 @@ impl Apps {
     }
 
     pub(crate) fn server() -> Self {
-        let (request, banner) = (AppBehavior::Request, AppBehavior::Banner);
+        let request = AppBehavior::Request;
+        let banner = AppBehavior::Banner;
         Self(vec![
             (9080, request),
             (7777, request),
@@ -99,7 +100,8 @@ impl Pod {
         let records = Records::default();
         let (stop, stopped) = oneshot::channel();
         let (ready, started) = mpsc::channel();
-        let (namespace, written) = (network.namespace(host), records.clone());
+        let namespace = network.namespace(host);
+        let written = records.clone();
         let thread = std::thread::spawn(move || {
             enter(&namespace);
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -150,7 +152,8 @@ fn sidecar(host: TestHost, setup: SidecarSetup, records: Records) -> watch::Send
         let text = format!("{} {} mtls={} {error}", record.authority, record.upstream_cluster, record.mutual_tls);
         records.lock().unwrap().push(text);
     });
-    let (life, dialer) = (Lifecycle::default(), Dialer::marked(1337));
+    let life = Lifecycle::default();
+    let dialer = Dialer::marked(1337);
     let outbound = Outbound::start(OutboundConfig {
         directory: Arc::new(directory.clone()),
         credentials: setup.credentials.clone(),

@@ -44,7 +44,8 @@ impl<'a, 'g> Parents<'a, 'g> {
 
     /// Attaches a route to each of our Gateways and ListenerSets that it names.
     pub(super) fn attach(&mut self, route: &mut Route<'a>, findings: &mut Vec<Finding>) {
-        let (manifest, mut attached) = (route.manifest, BTreeSet::new());
+        let manifest = route.manifest;
+        let mut attached = BTreeSet::new();
         for (index, parent) in route.parents.iter().enumerate() {
             let place = self.find(manifest, parent, index).map_err(|problem| findings.push(problem.finding(manifest)));
             let Ok(Some(place)) = place else { continue };
@@ -112,7 +113,8 @@ impl<'a> Attachment<'a, '_> {
         places: &Places,
         policies: &BackendPolicies<'_>,
     ) -> Result<(), Problem> {
-        let (listeners, plain) = (&mut gateway.groups[group].listeners, &self.compiled.rules);
+        let listeners = &mut gateway.groups[group].listeners;
+        let plain = &self.compiled.rules;
         let originates = places.iter().any(|(index, _)| listeners[*index].may_originate_tls());
         let copies: usize = places.iter().map(|(_, hosts)| hosts.len()).sum();
         let of_tls = if originates { policies.added_bytes(plain, copies, &gateway.backend_tls) } else { 0 };
@@ -151,7 +153,8 @@ impl<'a> Attachment<'a, '_> {
         if group.rejection.is_some() {
             return Err(self.problem("NoMatchingParent", "the ListenerSet is not accepted", "see its status"));
         }
-        let (ParentReference { section_name, port, .. }, kind) = (self.parent, self.manifest.kind());
+        let ParentReference { section_name, port, .. } = self.parent;
+        let kind = self.manifest.kind();
         let mut listeners: Vec<(usize, &Listener<'_>)> = group.listeners.iter().enumerate().collect();
         listeners.retain(|(_, it)| {
             section_name.as_ref().is_none_or(|name| *name == it.spec.name)
@@ -166,7 +169,8 @@ impl<'a> Attachment<'a, '_> {
         }
         listeners.retain(|(_, it)| {
             let allowed = it.spec.allowed_routes.as_ref().and_then(|allowed| allowed.namespaces.as_ref());
-            let (own, namespace) = (group.owner.namespace(), self.manifest.namespace());
+            let own = group.owner.namespace();
+            let namespace = self.manifest.namespace();
             it.kinds.contains(&kind) && self.resolved.gateway_api.allows(allowed, own, namespace)
         });
         if listeners.is_empty() {

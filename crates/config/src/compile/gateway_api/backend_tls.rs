@@ -64,7 +64,8 @@ impl BackendTls {
     pub(super) fn new(resolved: &Resolved<'_>, served: &ServedGateway<'_>) -> Self {
         let named =
             served.gateway.spec.tls.as_ref().and_then(|tls| tls.backend.as_ref()?.client_certificate_ref.as_ref());
-        let (path, invalid) = ("spec.tls.backend.clientCertificateRef", "InvalidClientCertificateRef");
+        let path = "spec.tls.backend.clientCertificateRef";
+        let invalid = "InvalidClientCertificateRef";
         let found = named.map(|to| key_pair(resolved, (served.manifest, to), path, invalid)).transpose();
         let identity = found.map(|found| found.and_then(|found| Some(material(&found.key, found.secret?))));
         Self { gateway: served.name.clone(), identity, used: BTreeMap::new() }
@@ -77,7 +78,8 @@ impl BackendTls {
 
     /// A proxy takes roots and key from one source, so each policy gets material of its own.
     fn settings(&self, policy: &Policy<'_>) -> Option<Settings> {
-        let (tls, identity) = (policy.tls.as_ref().ok()?, self.identity.as_ref().ok()?);
+        let tls = policy.tls.as_ref().ok()?;
+        let identity = self.identity.as_ref().ok()?;
         let ManifestKey { namespace, name, .. } = policy.manifest.key();
         let name = format!("{}:backend:{namespace}:{name}", self.gateway);
         let tls =
@@ -99,7 +101,8 @@ impl<'a> BackendPolicies<'a> {
             let references = validation.map(|it| it.ca_certificate_refs.as_slice()).unwrap_or_default();
             let roots =
                 Roots::read(resolved, (manifest, references), "spec.validation.caCertificateRefs", "InvalidKind");
-            let (tls, targets) = (origination(validation, &roots), policy.spec.target_refs.iter().enumerate());
+            let tls = origination(validation, &roots);
+            let targets = policy.spec.target_refs.iter().enumerate();
             let misdirected: Vec<Problem> =
                 targets.filter_map(|(index, it)| policies.add_target(resolved, manifest, it, index).err()).collect();
             let problems = tls.as_ref().err().into_iter().chain(&roots.unresolved).chain(&misdirected);
@@ -201,7 +204,9 @@ impl<'a> BackendPolicies<'a> {
         let mut statuses = BTreeMap::new();
         for (served, backend_tls) in gateways {
             let ManifestKey { namespace, name, .. } = served.manifest.key();
-            let (group, kind, namespace) = (Some(GROUP.to_owned()), Some("Gateway".to_owned()), Some(namespace));
+            let group = Some(GROUP.to_owned());
+            let kind = Some("Gateway".to_owned());
+            let namespace = Some(namespace);
             let parent = ParentReference { group, kind, namespace, name, section_name: None, port: None };
             for Policy { manifest, tls, roots, misdirected, .. } in
                 backend_tls.used.keys().map(|index| &self.all[*index])

@@ -38,7 +38,8 @@ impl ClientValidations {
         };
         let mut by_port = BTreeMap::new();
         for (index, it) in frontend.per_port.iter().enumerate() {
-            let (path, name) = (format!("perPort[{index}].tls"), it.port.to_string());
+            let path = format!("perPort[{index}].tls");
+            let name = it.port.to_string();
             by_port.entry(it.port).or_insert_with(|| read(resolved, served, &it.tls, [&path, &name]));
         }
         Self { default: read(resolved, served, &frontend.default, ["default", "default"]), by_port }
@@ -59,7 +60,8 @@ fn read(
     settings: &ClientSettings,
     [field, name]: [&str; 2],
 ) -> Option<Arc<ClientValidation>> {
-    let (validation, path) = (settings.validation.as_ref()?, format!("spec.tls.frontend.{field}.validation"));
+    let validation = settings.validation.as_ref()?;
+    let path = format!("spec.tls.frontend.{field}.validation");
     let of_roots = format!("{path}.caCertificateRefs");
     let references = (served.manifest, validation.ca_certificate_refs.as_slice());
     let roots = Roots::read(resolved, references, &of_roots, "InvalidCACertificateKind");

@@ -53,9 +53,11 @@ fn typed<'a>(filters: &'a [Filter], place: Place, path: &str) -> Result<Vec<(Typ
         Place::GrpcRule => &TYPES[..3],
         Place::Backend => &TYPES[..2],
     };
-    let (mut seen, mut all) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut all = Vec::new();
     for (index, filter) in filters.iter().enumerate() {
-        let (kind, path) = (filter.kind.as_str(), format!("{path}.filters[{index}]"));
+        let kind = filter.kind.as_str();
+        let path = format!("{path}.filters[{index}]");
         if kind == "ExtensionRef" {
             return Err(Problem::new(
                 "InvalidKind",
@@ -84,7 +86,8 @@ fn typed<'a>(filters: &'a [Filter], place: Place, path: &str) -> Result<Vec<(Typ
             ("cors", filter.cors.as_ref().map(Typed::Cors)),
             ("externalAuth", filter.external_auth.as_ref().map(Typed::ExternalAuth)),
         ];
-        let (field, own) = (settings[position].0, settings[position].1.take());
+        let field = settings[position].0;
+        let own = settings[position].1.take();
         let has_others = settings.iter().any(|(_, it)| it.is_some()) || filter.extension_ref.is_some();
         let message = format!("a filter of type {kind} must have {field}, and no other settings");
         let own = own
@@ -201,7 +204,8 @@ fn redirect(spec: &RequestRedirect, has_only_prefixes: bool, path: &str) -> Resu
     })?;
     let port = spec.port.map(|port| number(port, 1..=u16::MAX, &format!("{path}.port"))).transpose()?;
     let [uri, prefix_rewrite] = new_path(spec.path.as_ref(), redirect_target, has_only_prefixes, path)?;
-    let (authority, scheme) = (exact_host(spec.hostname.as_ref(), path)?, spec.scheme.clone());
+    let authority = exact_host(spec.hostname.as_ref(), path)?;
+    let scheme = spec.scheme.clone();
     Ok(Redirect { uri, prefix_rewrite, authority, scheme, port: RedirectPort::Replaced(port), status })
 }
 

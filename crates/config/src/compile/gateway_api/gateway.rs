@@ -75,7 +75,8 @@ impl<'a> Gateway<'a> {
 
     /// ListenerSets must come oldest first.
     pub(super) fn add_listener_set(&mut self, resolved: &'a Resolved<'a>, served: &ServedListenerSet<'a>) {
-        let (owner, specs) = (served.manifest, &served.set.spec.listeners);
+        let owner = served.manifest;
+        let specs = &served.set.spec.listeners;
         let problem = |reason, message, hint| Some(Problem::new(reason, "spec.parentRef", message, hint));
         let rejection = if !served.is_allowed {
             problem(
@@ -137,7 +138,8 @@ impl<'a> Gateway<'a> {
         }
         let (accepted, listeners) = own.status(self.rejection.as_ref(), Listener::is_open);
         let conditions = [resolved_refs(unresolved, &listeners)].into_iter().chain(self.insecure_mode()).collect();
-        let (generation, proxies) = (gateway.metadata.generation, proxies.clone());
+        let generation = gateway.metadata.generation;
+        let proxies = proxies.clone();
         let reported =
             GatewayStatus { generation, accepted, conditions, proxies, listeners, attached_listener_sets, ports };
         status.gateways.insert(manifest.key(), reported);
@@ -151,10 +153,8 @@ impl<'a> Gateway<'a> {
         let unused =
             entries.filter(move |(_, entry)| !specs().any(|it| it.port == entry.port && it.protocol == "HTTPS"));
         unused.map(|(index, entry)| {
-            let (path, message) = (
-                format!("spec.tls.frontend.perPort[{index}].port"),
-                format!("no HTTPS listener has port {}", entry.port),
-            );
+            let path = format!("spec.tls.frontend.perPort[{index}].port");
+            let message = format!("no HTTPS listener has port {}", entry.port);
             without_effect(self.served.manifest, path, &message)
                 .hint("use the listener's port, not the target port of its Service")
         })
@@ -202,8 +202,8 @@ impl<'a> ListenerGroup<'a> {
             self.listeners.iter().filter(|it| !is_valid(it)).map(|it| it.spec.name.as_str()).collect();
         let mut accepted = Condition::unless("Accepted", rejection);
         if accepted.is_true && !invalid.is_empty() {
-            let (is_true, message) =
-                (invalid.len() < self.listeners.len(), format!("invalid listeners: {}", invalid.join(", ")));
+            let is_true = invalid.len() < self.listeners.len();
+            let message = format!("invalid listeners: {}", invalid.join(", "));
             accepted = Condition { is_true, reason: "ListenersNotValid", message, ..accepted };
         }
         (accepted, self.listeners.iter().map(|listener| listener.status(rejection)).collect())
@@ -238,8 +238,8 @@ fn rejection(spec: &GatewaySpec) -> Option<Problem> {
     let parameters = spec.infrastructure.as_ref()?.parameters_ref.as_ref()?;
     (!parameters.group.is_empty() || parameters.kind.as_deref() != Some("ConfigMap") || parameters.namespace.is_some())
         .then(|| {
-            let (path, message) =
-                ("spec.infrastructure.parametersRef", "parameters must be a ConfigMap in the Gateway's namespace");
+            let path = "spec.infrastructure.parametersRef";
+            let message = "parameters must be a ConfigMap in the Gateway's namespace";
             Problem::new("InvalidParameters", path, message, "set group: \"\" and kind: ConfigMap")
         })
 }

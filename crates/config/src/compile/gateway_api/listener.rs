@@ -106,7 +106,8 @@ impl<'a> Listener<'a> {
     }
 
     fn read(&mut self, resolved: &'a Resolved<'a>, gateway: &ServedGateway<'_>) -> Result<(), Problem> {
-        let (spec, path) = (self.spec, self.path.clone());
+        let spec = self.spec;
+        let path = self.path.clone();
         let known = PROTOCOLS.into_iter().find(|(name, _)| *name == spec.protocol);
         (_, self.protocol) = known.ok_or_else(|| Problem {
             reason: "UnsupportedProtocol",
@@ -177,7 +178,8 @@ impl<'a> Listener<'a> {
     }
 
     fn read_allowed_routes(&mut self) -> Result<(), Problem> {
-        let (allowed, path) = (self.spec.allowed_routes.as_ref(), format!("{}.allowedRoutes", self.path));
+        let allowed = self.spec.allowed_routes.as_ref();
+        let path = format!("{}.allowedRoutes", self.path);
         let named = allowed.map(|allowed| allowed.kinds.as_slice()).unwrap_or_default();
         let suitable = self.protocol.route_kinds();
         if named.is_empty() {
@@ -188,8 +190,8 @@ impl<'a> Listener<'a> {
                 Some(kind) if self.kinds.contains(&kind) => {}
                 Some(kind) => self.kinds.push(kind),
                 None => {
-                    let (path, message) =
-                        (format!("{path}.kinds[{index}]"), format!("{:?} cannot attach to this listener", it.kind));
+                    let path = format!("{path}.kinds[{index}]");
+                    let message = format!("{:?} cannot attach to this listener", it.kind);
                     self.unresolved.push(Problem::new(
                         "InvalidRouteKinds",
                         path,
@@ -300,8 +302,8 @@ impl<'a> Listener<'a> {
             programmed.reason = "Invalid";
         }
         let unresolved = self.unresolved.iter().chain(self.clients.iter().flat_map(|it| &it.unresolved));
-        let (accepted, resolved) =
-            (Condition::unless("Accepted", self.obstacles()), Condition::unless("ResolvedRefs", unresolved));
+        let accepted = Condition::unless("Accepted", self.obstacles());
+        let resolved = Condition::unless("ResolvedRefs", unresolved);
         let overlapping = self.overlaps.then(|| Condition {
             kind: "OverlappingTLSConfig",
             is_true: true,

@@ -133,7 +133,8 @@ fn pem_of(resolved: &Resolved<'_>, key: &ManifestKey, room: usize, path: &str) -
 }
 
 fn not_granted(from: &Manifest, to: &ManifestKey, path: &str) -> Problem {
-    let (kind, own) = (from.kind().as_str(), from.namespace());
+    let kind = from.kind().as_str();
+    let own = from.namespace();
     let hint = format!("create a ReferenceGrant in {} from the kind {kind} in {own} to the {}", to.namespace, to.kind);
     Problem::new("RefNotPermitted", path, format!("no ReferenceGrant allows the {to}"), hint)
 }

@@ -71,7 +71,9 @@ impl<'a> Route<'a> {
             Manifest::TcpRoute(route) | Manifest::UdpRoute(route) => &route.spec.parent_refs,
             _ => return None,
         };
-        let (compiled, statuses, rejections) = (BTreeMap::new(), Vec::with_capacity(parents.len()), Vec::new());
+        let compiled = BTreeMap::new();
+        let statuses = Vec::with_capacity(parents.len());
+        let rejections = Vec::new();
         let remembered = memo.take(manifest).unwrap_or_default();
         Some(Self { resolved, entries, manifest, parents, compiled, remembered, statuses, rejections })
     }
@@ -107,7 +109,8 @@ impl<'a> Route<'a> {
             vec![Condition::unless("Accepted", &rejection), Condition::unless("ResolvedRefs", &compiled.unresolved)];
         if let Some(problem) = compiled.invalid_rules.first().filter(|_| rejection.is_none()) {
             let effect = if compiled.rules.connections.is_some() { "flows are rejected" } else { "requests get 500" };
-            let (reason, message) = (problem.reason, format!("Dropped Rule, whose {effect}: {problem}"));
+            let reason = problem.reason;
+            let message = format!("Dropped Rule, whose {effect}: {problem}");
             conditions.push(Condition { kind: "PartiallyInvalid", is_true: true, reason, message });
         }
         self.statuses.push((index, ParentStatus { parent: self.parents[index].clone(), controller, conditions }));
@@ -146,7 +149,9 @@ impl Rule for HttpRouteRule {
 
     fn spec(&self) -> RuleSpec<'_> {
         let Self { name, filters, backend_refs: backends, timeouts, retry, session_persistence, matches: _ } = self;
-        let (timeouts, retry, has_sessions) = (timeouts.as_ref(), retry.as_ref(), session_persistence.is_some());
+        let timeouts = timeouts.as_ref();
+        let retry = retry.as_ref();
+        let has_sessions = session_persistence.is_some();
         RuleSpec { name: name.as_deref(), filters, backends, timeouts, retry, has_sessions, is_grpc: false }
     }
 
@@ -178,7 +183,8 @@ impl Rule for GrpcRouteRule {
 }
 
 fn compile(mut backends: Backends<'_>) -> CompiledRoute {
-    let (manifest, mut route) = (backends.route, CompiledRoute::default());
+    let manifest = backends.route;
+    let mut route = CompiledRoute::default();
     let (defaults, hostnames, outcome) = match manifest {
         Manifest::HttpRoute(it) => {
             (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, &mut backends, &mut route))
@@ -225,7 +231,8 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
     if let Some(CostlyPattern { path, message }) = costly_pattern(backends.route) {
         return Err(Problem::unsupported(path, message, CostlyPattern::HINT));
     }
-    let (object, mut rules) = (Arc::new(reference_of(backends.route.key())), Vec::new());
+    let object = Arc::new(reference_of(backends.route.key()));
+    let mut rules = Vec::new();
     let default = (spec.rules.is_empty() && R::IS_HTTP).then_some(None);
     for (index, written) in spec.rules.iter().map(Some).chain(default).enumerate() {
         let path = format!("spec.rules[{index}]");
@@ -248,7 +255,8 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
             && spec.backends.is_empty()
             && matches!(rule.action, HttpAction::Route(_))
         {
-            let (message, hint) = ("the rule has no backend, so it answers 500", "add the parent to backendRefs");
+            let message = "the rule has no backend, so it answers 500";
+            let hint = "add the parent to backendRefs";
             route.ignored.push(Problem::unsupported(&rule.origin.path, message, hint).finding(backends.route));
         }
         let size = json_size(&rule);

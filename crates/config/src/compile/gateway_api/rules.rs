@@ -41,7 +41,8 @@ impl Rules {
 
     /// A copy in which each of those has been changed.
     pub(super) fn with_destinations(&self, change: impl Fn(&mut Destination)) -> Self {
-        let (mut requests, mut connections) = (self.requests.to_vec(), self.connections.clone());
+        let mut requests = self.requests.to_vec();
+        let mut connections = self.connections.clone();
         for rule in requests.iter_mut().map(|ranked| Arc::make_mut(&mut ranked.rule)) {
             if let HttpAction::Route(all) = &mut rule.action {
                 all.iter_mut().for_each(|it| change(&mut it.destination));

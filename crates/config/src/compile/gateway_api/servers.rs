@@ -131,7 +131,8 @@ fn server(gateway: &str, listener: &Listener<'_>, routes: Vec<VirtualHost>) -> S
 }
 
 fn tls(listener: &Listener<'_>) -> ServerTls {
-    let (clients, secrets) = (listener.clients.as_ref(), listener.certificates.iter().flatten());
+    let clients = listener.clients.as_ref();
+    let secrets = listener.certificates.iter().flatten();
     ServerTls {
         mode: match listener.passes_tls_through() {
             true => ServerTlsMode::Passthrough,

@@ -55,7 +55,8 @@ pub(super) fn attach<'a>(resolved: &Resolved<'_>, routes: &mut [Route<'a>], comp
     routes.sort_by_key(|route| KINDS.iter().position(|kind| *kind == route.manifest.kind()));
     let mut all = Attachments::default();
     for route in routes {
-        let (manifest, rules) = (route.manifest, route.compiled(Caller::Sidecars));
+        let manifest = route.manifest;
+        let rules = route.compiled(Caller::Sidecars);
         all.routes.push(Attached { manifest, compiled: Arc::clone(&rules) });
         let parents: Vec<_> = parents_of(route).collect();
         if parents.len() == route.parents.len() && rules.hosts.iter().any(|host| host.as_str() != "*") {

@@ -72,8 +72,9 @@ impl Cluster {
         let pod = Pod { labels: labels.into(), meshed: true, ..Pod::default() };
         let mut inventory =
             Inventory { manifests, pods: [(POD.to_owned(), pod)].into_iter().collect(), ..Inventory::default() };
-        let (mesh_id, cluster, trust_domain) =
-            ("demo".parse().unwrap(), "east".parse().unwrap(), "east.demo".parse().unwrap());
+        let mesh_id = "demo".parse().unwrap();
+        let cluster = "east".parse().unwrap();
+        let trust_domain = "east.demo".parse().unwrap();
         let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1 };
         let local = local::build(&inventory, &mesh.trust_domain);
         let imported =
@@ -129,7 +130,8 @@ impl Cluster {
         };
         let headers = words.map(header).collect();
         let http = HttpRequest { method, scheme, authority, path_and_query, headers: &headers };
-        let (host, port) = (Host::External(http.host()), if scheme == "https" { 443 } else { 80 });
+        let host = Host::External(http.host());
+        let port = if scheme == "https" { 443 } else { 80 };
         let mut request = RouteRequest {
             http: Some(&http),
             entry_point: EntryPoint::Gateway(port),

@@ -53,7 +53,8 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
 /// Reads the objects, oldest first. Of those without a selector, only the oldest of each namespace is returned.
 fn read<'a>(resolved: &'a Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<Layer<'a>> {
     let mut layers = Vec::new();
-    let (mut without_selector, mut patterns_left) = (BTreeMap::new(), BTreeMap::new());
+    let mut without_selector = BTreeMap::new();
+    let mut patterns_left = BTreeMap::new();
     for policy in resolved.policies.iter() {
         let Manifest::Telemetry(telemetry) = policy.manifest else { continue };
         let origin = object::reference(Kind::Telemetry, &telemetry.metadata);

@@ -92,7 +92,8 @@ fn a_meshed_pod_is_a_workload() {
     let workload = &local.workloads["shop/reviews-v1-0"];
     assert_eq!((workload.service_account.as_str(), workload.mtls), ("reviews", MtlsMode::Strict));
     let ports: Vec<_> = workload.ports.iter().map(|port| (port.number, port.protocol, &port.service_ports)).collect();
-    let (http, db) = (BTreeSet::from([80]), BTreeSet::from([3306]));
+    let http = BTreeSet::from([80]);
+    let db = BTreeSet::from([3306]);
     assert_eq!(ports, [(9080, Protocol::Http, &http), (33306, Protocol::TcpServerFirst, &db)]);
 }
 

@@ -31,7 +31,8 @@ pub(super) struct Touched<'a> {
 impl<'a> Touched<'a> {
     /// `None` if more than pods, EndpointSlices and routes changed.
     pub(super) fn between(versions: Versions<'a>) -> Option<Self> {
-        let ([before, after], owners) = (versions.map(|it| it.0), versions.map(|it| it.1));
+        let [before, after] = versions.map(|it| it.0);
+        let owners = versions.map(|it| it.1);
         if !before.is_configured_like_except_routes(after) || before.problems != after.problems {
             return None;
         }
@@ -101,7 +102,8 @@ fn served_by<'a>(workloads: &BTreeSet<WorkloadKey<'a>>, versions: Versions<'a>) 
             mentions.extend(addresses_of(pod, versions).map(Mention::Address));
         }
     }
-    let ([_, (after, _)], owners) = (versions, versions.map(|it| it.1));
+    let [_, (after, _)] = versions;
+    let owners = versions.map(|it| it.1);
     let near = after.slices.mentioning(mentions).into_iter().filter_map(as_slice);
     near.filter(|slice| workloads_of(slice, owners).any(|key| workloads.contains(&key))).map(service_of).collect()
 }

@@ -42,7 +42,8 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
             );
             return local.problems.push(text);
         };
-        let (ports, identity) = (ports(service, &entry.spec), identity(&entry.spec, &namespace, trust_domain));
+        let ports = ports(service, &entry.spec);
+        let identity = identity(&entry.spec, &namespace, trust_domain);
         // An entry may describe a meshed machine of its own namespace. Of any other meshed pod it only lists the address.
         let pod =
             pods.meshed_at(address).filter(|(_, pod)| identity.is_none() || *pod.account.namespace() != namespace);

@@ -118,7 +118,8 @@ fn rule(text: &str, origin: Origin) -> AuthorizationRule {
             continue;
         }
         let at = word.find('=').unwrap_or_else(|| panic!("{word}"));
-        let (key, values) = (word[..at].trim_end_matches('!'), &word[at + 1..]);
+        let key = word[..at].trim_end_matches('!');
+        let values = &word[at + 1..];
         let negated = word[..at].ends_with('!');
         match part {
             "from" => source(rule.from.last_mut().unwrap(), key, values, negated),

@@ -143,7 +143,8 @@ pub(super) fn named_ports<'a>(
     name: &str,
     transport: &str,
 ) -> impl Iterator<Item = &'a HostPort> {
-    let (name, transport) = (name.strip_prefix('_').map(str::to_owned), PortTransport::of_label(transport));
+    let name = name.strip_prefix('_').map(str::to_owned);
+    let transport = PortTransport::of_label(transport);
     ports.iter().filter(move |port| {
         !port.name.is_empty() && Some(port.transport) == transport && Some(port.name.as_str()) == name.as_deref()
     })

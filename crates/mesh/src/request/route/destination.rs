@@ -186,7 +186,8 @@ pub(super) fn route_to_service(
         cacheable = Arc::ptr_eq(policy, &decision.policy);
         decision.connect_timeout = decision.policy.pool.connect_timeout;
         decision.policy_origin = Some(rules.origin.clone());
-        let (object, subset) = (rules.origin.clone(), decision.subset.clone());
+        let object = rules.origin.clone();
+        let subset = decision.subset.clone();
         decision.reasons.push(Reason::TrafficPolicy { object, subset });
     }
     cacheable &= !apply_session_affinity(service, decision);

@@ -27,7 +27,8 @@ pub struct RouteRequest<'a> {
 impl<'a> RouteRequest<'a> {
     /// A connection of the local workload, with unknown content.
     pub fn to(host: &'a Host, port: u16) -> Self {
-        let (http, connection) = (None, ConnectionFacts::default());
+        let http = None;
+        let connection = ConnectionFacts::default();
         Self { host, port, http, connection, claims: None, entry_point: EntryPoint::Workload, entropy: 0 }
     }
 }

@@ -10,8 +10,10 @@ use crate::model::{EgressHost, Host, HostPattern, HostRoutes, OutboundPolicy, Re
 /// Whether the client's Sidecar lists the host. Without a list everything that is visible can be reached.
 pub(super) fn reaches(context: &Context<'_>, resolved: &ResolvedService<'_>) -> bool {
     let Some(hosts) = egress_hosts(context) else { return true };
-    let (name, port) = (&resolved.service.name, Some(context.request.port));
-    let (own, clusterset) = (host_of(resolved), resolved.clusterset.then(|| name.clusterset_host()));
+    let name = &resolved.service.name;
+    let port = Some(context.request.port);
+    let own = host_of(resolved);
+    let clusterset = resolved.clusterset.then(|| name.clusterset_host());
     let is_host =
         |pattern: &HostPattern| pattern.matches(&own) || clusterset.as_ref().is_some_and(|host| pattern.matches(host));
     hosts.iter().any(|egress| {

@@ -60,7 +60,8 @@ impl Failure {
     }
 
     fn rejected(what: &str, message: &str, retry: Retry) -> Self {
-        let (colon, message) = (if message.trim().is_empty() { "" } else { ": " }, message.trim());
+        let colon = if message.trim().is_empty() { "" } else { ": " };
+        let message = message.trim();
         Self { reason: "rejected", error: format!("the response {what}{colon}{message}"), retry }
     }
 }

@@ -75,7 +75,8 @@ impl Client {
             abort,
             abort_reason,
         });
-        let (of_task, ping) = (Arc::clone(&state), connection.ping_pong());
+        let of_task = Arc::clone(&state);
+        let ping = connection.ping_pong();
         tokio::spawn(async move {
             let state = of_task;
             let pinged = async {

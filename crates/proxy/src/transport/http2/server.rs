@@ -61,7 +61,9 @@ impl Server {
         let is_in_use = || state.streams.count() > 0;
         let mut unresponsive = pin!(when_woken(state.liveness.until_dead(connection.ping_pong(), is_in_use)));
         let mut window_changed = pin!(when_woken(window.changed()));
-        let (mut drain, mut is_draining, mut end) = (pin!(drain), false, Ok(()));
+        let mut drain = pin!(drain);
+        let mut is_draining = false;
+        let mut end = Ok(());
         loop {
             tokio::select! {
                 accepted = connection.accept() => match accepted {

@@ -228,7 +228,8 @@ fn broken(error: HandoverError) -> io::Error {
 
 impl<S: LaneStream> AsyncRead for Laned<S> {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let (this, before) = (self.get_mut(), buffer.filled().len());
+        let this = self.get_mut();
+        let before = buffer.filled().len();
         if buffer.remaining() == 0 {
             return Poll::Ready(Ok(()));
         }

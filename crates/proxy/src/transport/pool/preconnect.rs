@@ -165,7 +165,8 @@ fn try_acquire<C: Pooled>(
     }
     let snapshot = PoolSnapshot::of(policy, preconnect, &state, now);
     let PoolSnapshot { candidates, bounds, backing_off } = &snapshot;
-    let (dialling, missing_pods) = (state.dialling, spread::missing_pods(&state, *pods, now));
+    let dialling = state.dialling;
+    let missing_pods = spread::missing_pods(&state, *pods, now);
     if dialling == 0 {
         state.progressed_at = now;
     }

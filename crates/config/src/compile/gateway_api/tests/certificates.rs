@@ -24,7 +24,8 @@ fn with_backend(gateway: &str, objects: &[&str]) -> Cluster {
 }
 
 fn decide(cluster: &Cluster, path: &str) -> RouteDecision {
-    let (host, headers) = (Host::External("x".to_owned()), Default::default());
+    let host = Host::External("x".to_owned());
+    let headers = Default::default();
     let http = HttpRequest { method: "GET", scheme: "http", authority: "x", path_and_query: path, headers: &headers };
     let request =
         RouteRequest { http: Some(&http), entry_point: EntryPoint::Gateway(80), ..RouteRequest::to(&host, 80) };

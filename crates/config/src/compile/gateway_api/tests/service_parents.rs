@@ -18,7 +18,8 @@ fn call(cluster: &Cluster, namespace: &str, target: &str, dialled: Option<&str>)
     Arc::make_mut(view.workload.as_mut().unwrap()).namespace = namespace.parse().unwrap();
     let (authority, path_and_query) = target.split_at(target.find('/').unwrap_or(target.len()));
     let (host, port) = authority.split_once(':').unwrap();
-    let (host, headers) = (Host::parse(host, &"shop".parse().unwrap()), Default::default());
+    let host = Host::parse(host, &"shop".parse().unwrap());
+    let headers = Default::default();
     let http = HttpRequest { method: "GET", scheme: "http", authority, path_and_query, headers: &headers };
     let mut request = RouteRequest::to(&host, port.parse().unwrap());
     request.http = (!path_and_query.is_empty()).then_some(&http);

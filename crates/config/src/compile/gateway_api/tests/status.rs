@@ -43,7 +43,8 @@ fn a_route_learns_why_it_is_not_attached() {
 
 #[test]
 fn a_backend_in_another_namespace_needs_a_grant_for_exactly_that_reference() {
-    let (route, service) = ("kind: HTTPRoute, namespace: infra", "group: '', kind: Service");
+    let route = "kind: HTTPRoute, namespace: infra";
+    let service = "group: '', kind: Service";
     let cases = [
         (grant("shop", route, service), true),
         (grant("shop", route, &format!("{service}, name: a")), true),
@@ -92,8 +93,8 @@ fn a_secret_goes_to_the_gateway_only_with_a_grant_and_port_80_serves_without_it(
         "port: 80, protocol: HTTP",
         "port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: tls, namespace: shop}]}",
     ]);
-    let (secret, route) =
-        (format!("Secret shop/tls {KEY_PAIR}"), "HTTPRoute infra/r {rules: [{backendRefs: [{name: a, port: 80}]}]}");
+    let secret = format!("Secret shop/tls {KEY_PAIR}");
+    let route = "HTTPRoute infra/r {rules: [{backendRefs: [{name: a, port: 80}]}]}";
     let grant = grant("shop", "kind: Gateway, namespace: infra", "group: '', kind: Secret");
     let cases = [
         (vec![&*secret, &*grant], "", true, "a"),

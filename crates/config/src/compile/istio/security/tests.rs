@@ -373,7 +373,8 @@ fn tokens_have_istios_defaults() {
 
 #[test]
 fn inline_keys_that_verify_no_token_are_reported() {
-    let (secret, encryption) = (r#"{"kty": "oct", "k": "YQ"}"#, r#"{"kty": "RSA", "use": "enc"}"#);
+    let secret = r#"{"kty": "oct", "k": "YQ"}"#;
+    let encryption = r#"{"kty": "RSA", "use": "enc"}"#;
     for (keys, is_reported) in [
         (vec![secret, encryption], false),
         (vec![encryption], true),

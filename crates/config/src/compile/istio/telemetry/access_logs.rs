@@ -41,7 +41,8 @@ pub(super) fn read(rules: &[AccessLoggingRule], reader: &mut RuleReader<'_>) -> 
             let path = format!("{path}.filter.expression");
             reader.expression(&path, source, Expression::condition, "everything is logged")
         });
-        let (mode, disabled) = (spec.r#match.mode, spec.disabled == Some(true));
+        let mode = spec.r#match.mode;
+        let disabled = spec.disabled == Some(true);
         let is_usable = spec.providers.is_empty() || !providers.is_empty();
         is_usable.then_some(Rule { mode, providers, disabled, sets_filter: source.is_some(), filter })
     };

@@ -23,7 +23,8 @@ pub(super) struct Rule {
 }
 
 pub(super) fn read(rules: &[MetricsRule], reader: &mut RuleReader<'_>) -> Vec<Rule> {
-    let (mut read, mut upserts) = (Vec::new(), 0);
+    let mut read = Vec::new();
+    let mut upserts = 0;
     for (index, rule) in rules.iter().enumerate() {
         let path = format!("spec.metrics[{index}]");
         if rule.reporting_interval.is_some() {
@@ -57,7 +58,8 @@ fn read_override(
     }
     let mut labels = BTreeMap::new();
     for (name, tag) in &change.tag_overrides {
-        let (path, name) = (format!("{path}.tagOverrides[{name:?}]"), label_name(name));
+        let path = format!("{path}.tagOverrides[{name:?}]");
+        let name = label_name(name);
         if tag.operation == TagOperation::Remove {
             labels.insert(name, None);
         } else if name == "le" || name.starts_with("__") {

@@ -106,7 +106,8 @@ fn a_zipkin_address_enables_tracing_at_one_percent_unless_tracing_is_disabled() 
 
 #[test]
 fn access_logs_follow_providers_modes_and_filters() {
-    let (default, off) = (Value::Null, json!([]));
+    let default = Value::Null;
+    let off = json!([]);
     let errors = json!([{"output": "stdout", "format": "default", "filter": "response.code >= 400"}]);
     let file = json!([{"output": {"file": "/var/log/access"}, "format": "default"}]);
     let text = json!([{"output": "stderr", "format": {"text": "%DURATION%"}}]);
@@ -128,7 +129,8 @@ fn access_logs_follow_providers_modes_and_filters() {
         ("", filter, "{filter: {expression: 'moon.full'}}", [&default, &default]),
     ];
     for (mesh, root, namespace, expected) in cases {
-        let (root, namespace) = (format!("accessLogging: [{root}]"), format!("accessLogging: [{namespace}]"));
+        let root = format!("accessLogging: [{root}]");
+        let namespace = format!("accessLogging: [{namespace}]");
         let telemetry = of(&compile(mesh, &[("istio-system/a", &root), ("shop/a", &namespace)]), "shop/web");
         let found = ["client", "server"].map(|mode| &telemetry[mode]["access_logs"]);
         assert_eq!(found, expected, "{mesh}; {root}; {namespace}");
@@ -174,8 +176,10 @@ fn only_the_root_namespace_reads_private_environment_variables() {
 
 #[test]
 fn of_conflicting_objects_the_first_applies() {
-    let (off, on) = ("accessLogging: [{disabled: true}]", "accessLogging: [{}]");
-    let (web_on, web_off) = (format!("{WEB}, {on}"), format!("{WEB}, {off}"));
+    let off = "accessLogging: [{disabled: true}]";
+    let on = "accessLogging: [{}]";
+    let web_on = format!("{WEB}, {on}");
+    let web_off = format!("{WEB}, {off}");
     let compiled = compile("", &[("shop/a", off), ("shop/b", on), ("shop/c", &web_on), ("shop/d", &web_off)]);
     assert_eq!(findings(&compiled), ["IST0160 b", "IST0159 d"]);
     assert_eq!(compiled.workloads.into_keys().collect::<Vec<_>>(), ["shop/db"]);
@@ -220,7 +224,8 @@ fn the_regular_expressions_of_a_namespace_are_limited_without_affecting_others()
     let tags: Vec<_> = (1..=9).map(|at| format!("t{at}: {{formatter: {{value: \"%CEL({eight})%\"}}}}")).collect();
     let greedy = format!("tracing: [{{providers: [{{name: otel}}], customTags: {{{}}}}}]", tags.join(", "));
     let filter = |expression| format!("{WEB}, accessLogging: [{{filter: {{expression: \"{expression}\"}}}}]");
-    let (with_pattern, without) = (filter("request.id.matches('b')"), filter("request.id == 'matches'"));
+    let with_pattern = filter("request.id.matches('b')");
+    let without = filter("request.id == 'matches'");
     let objects = [("shop/a", &greedy), ("shop/b", &with_pattern), ("bank/c", &with_pattern)];
     let compiled = compile("", &objects.map(|(key, spec)| (key, spec.as_str())));
     let expected =

@@ -34,7 +34,8 @@ pub(super) fn compile(resolved: &Resolved<'_>, mesh_config: &MeshConfig, compile
     }
     let services: BTreeSet<&ServiceName> = resolved.local.services.keys().chain(resolved.imported.keys()).collect();
     for name in services {
-        let (namespace, service) = (name.namespace().to_string(), name.name().to_owned());
+        let namespace = name.namespace().to_string();
+        let service = name.name().to_owned();
         let nearest = [Scope::Service(namespace.clone(), service), Scope::Namespace(namespace), Scope::Mesh];
         if let Some(rules) = nearest.iter().find_map(|scope| policies.get(scope)) {
             compiled.services.entry(name.clone()).or_default().clusters = Some(Arc::clone(rules));

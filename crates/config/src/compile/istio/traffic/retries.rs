@@ -28,7 +28,8 @@ pub(super) fn retries(found: &HttpRetry, path: &str, notes: &mut Notes<'_>) -> R
 
 /// `retryOn`: Envoy's conditions, and status codes.
 fn conditions(retry_on: &str, path: &str, notes: &mut Notes<'_>) -> (BTreeSet<RetryCondition>, BTreeSet<u16>) {
-    let (mut on, mut statuses) = (BTreeSet::new(), BTreeSet::new());
+    let mut on = BTreeSet::new();
+    let mut statuses = BTreeSet::new();
     for word in retry_on.split(',').map(str::trim).filter(|word| !word.is_empty()) {
         if let Ok(status) = word.parse() {
             statuses.insert(status);

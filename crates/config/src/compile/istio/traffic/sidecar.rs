@@ -199,7 +199,8 @@ fn egress_hosts(
             notes.add(codes::WITHOUT_EFFECT, format!("{path}.port.protocol"), "has no effect in Isthmus", hint);
         }
         let number = listener.port.as_ref().and_then(|port| u16::try_from(port.number).ok());
-        let (mut listed, mut except) = (Vec::new(), Vec::new());
+        let mut listed = Vec::new();
+        let mut except = Vec::new();
         // `~/*` is how a Sidecar lists nothing. It takes nothing away from the hosts beside it.
         for (inner, text) in listener.hosts.iter().enumerate().filter(|(_, text)| *text != "~/*") {
             let list = if text.starts_with('~') { &mut except } else { &mut listed };

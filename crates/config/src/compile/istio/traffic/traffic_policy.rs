@@ -158,7 +158,8 @@ pub(super) fn of_mesh(mesh_config: &MeshConfig) -> Option<TrafficPolicy> {
 
 /// The policy of a Service with `trafficDistribution` and without a rule.
 pub(super) fn of_service(mesh_config: &MeshConfig) -> TrafficPolicy {
-    let (tls, locality) = (default_tls(mesh_config), balancer::nearest());
+    let tls = default_tls(mesh_config);
+    let locality = balancer::nearest();
     TrafficPolicy { tls, locality, ..TrafficPolicy::default() }
 }
 

@@ -95,7 +95,9 @@ pub(super) fn compile(
 /// by name, public ones. An object can be the first for one client and the second for another; where that decides, it is
 /// listed once for each.
 fn by_reach(oldest_first: &[BoundRoutes]) -> Vec<BoundRoutes> {
-    let (mut own, mut named, mut public) = (Vec::new(), Vec::new(), Vec::new());
+    let mut own = Vec::new();
+    let mut named = Vec::new();
+    let mut public = Vec::new();
     for bound in oldest_first {
         let competes = |other: &BoundRoutes| {
             !other.routes.visible_to.is_everywhere()

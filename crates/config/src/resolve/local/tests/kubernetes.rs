@@ -304,7 +304,9 @@ fn a_changed_slice_is_built_from_the_objects_of_its_service_alone() {
         let manifests = federation_crds::parse_manifests(&text, "test.yaml").unwrap();
         SharedInventory::from(Inventory { manifests, ..Inventory::default() })
     };
-    let (before, after, addresses) = (version(READY), version(NOT_READY), PodAddresses::default());
+    let before = version(READY);
+    let after = version(NOT_READY);
+    let addresses = PodAddresses::default();
     let part = Touched::between([(&before, &addresses), (&after, &addresses)]).unwrap().part_of(&after);
     let keys: Vec<String> = part.manifests.iter().map(|manifest| manifest.key().to_string()).collect();
     assert_eq!(keys, ["Service shop/reviews", "EndpointSlice shop/reviews-a"]);

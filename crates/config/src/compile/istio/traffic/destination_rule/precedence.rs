@@ -62,7 +62,8 @@ fn mesh_wide(mesh_config: &MeshConfig, policy: TrafficPolicy) -> DestinationRule
 
 /// The effect of a Service's `trafficDistribution` if it has no rule.
 fn of_service(mesh_config: &MeshConfig, service: &ServiceName) -> DestinationRules {
-    let (namespace, name) = (service.namespace().to_string(), service.name().to_owned());
+    let namespace = service.namespace().to_string();
+    let name = service.name().to_owned();
     let origin = ObjectRef { kind: Kind::Service.to_string(), namespace, name };
     for_all(origin, traffic_policy::of_service(mesh_config))
 }

@@ -41,7 +41,8 @@ impl EndpointCollector<'_> {
             return found;
         }
         for (index, endpoint) in spec.endpoints.iter().enumerate() {
-            let (name, path) = (format!("{}-{index}", self.object.reference.name), format!("spec.endpoints[{index}]"));
+            let name = format!("{}-{index}", self.object.reference.name);
+            let path = format!("spec.endpoints[{index}]");
             note_network(endpoint, &path, notes);
             self.add(&name, endpoint, &path, &mut found, notes);
         }

@@ -157,7 +157,7 @@ const CASES: &[(&str, &str, &[&str])] = &[
 ];
 
 fn object(kind: &str, spec: &str) -> String {
-    let (kind, name) = (kind, kind.to_ascii_lowercase());
+    let name = kind.to_ascii_lowercase();
     let group = if kind == "Telemetry" { "telemetry" } else { "networking" };
     format!("---\napiVersion: {group}.istio.io/v1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n")
 }
