@@ -21,7 +21,7 @@ use crate::network_mode::NetworkMode;
 
 pub use process::{ProcessKind, ProcessPlan, ReadyCheck};
 
-/// Well-known listeners; see the port table in ARCHITECTURE.md.
+/// Well-known listeners; see the port table in docs/concepts/architecture.md.
 pub mod port {
     /// Admin of every component.
     pub const ADMIN: u16 = 15020;

@@ -17,7 +17,7 @@ use crate::network_mode::NetworkMode;
 use super::spec::{ClusterSpec, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec};
 use super::wans;
 
-/// Ports that Isthmus listens on next to a workload (see the port table in ARCHITECTURE.md).
+/// Ports that Isthmus listens on next to a workload (see the port table in docs/concepts/architecture.md).
 const RESERVED: [u16; 6] = [15001, 15002, 15006, 15008, 15020, 15021];
 /// Ports of applications behind a sidecar.
 pub(crate) const APP_PORTS: std::ops::RangeInclusive<u16> = 30000..=30999;

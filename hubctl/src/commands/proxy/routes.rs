@@ -97,7 +97,7 @@ fn object_rows(host: &str, routes: &HostRoutes) -> Vec<RouteRow> {
         row(
             rule.origin.to_string(),
             rule.matches.iter().map(tls_match).collect(),
-            destinations(&rule.destinations),
+            tcp_destinations(&rule.destinations),
             &rule.destinations,
         )
     });

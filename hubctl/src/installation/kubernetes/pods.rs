@@ -20,7 +20,7 @@ pub(super) const MESHED: &str = "isthmus.dev/meshed=true";
 
 const NAME: &str = "app.kubernetes.io/name";
 
-/// The ports of every pod of the mesh; see the port table in ARCHITECTURE.md.
+/// The ports of every pod of the mesh; see the port table in docs/concepts/architecture.md.
 const ADMIN: u16 = 15020;
 /// Where the environment of the sidecar names no other.
 const EXPLICIT: u16 = 15002;
