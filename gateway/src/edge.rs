@@ -33,6 +33,7 @@ use proxy::outbound::{Directory, Outbound, OutboundConfig};
 use proxy::policy::enforcer::{PolicyEnforcer, Reauthorizer};
 use proxy::records::access::Recorder;
 use proxy::tls::ServerConfigs;
+use proxy::transport::migration::MovableConnections;
 use proxy::transport::resolve::Resolve;
 use telemetry::{Readiness, Registry};
 use tokio::sync::{Semaphore, watch};
@@ -71,6 +72,7 @@ pub(crate) struct Edge {
     life: Lifecycle,
     limits: ListenerLimits,
     handshakes: Semaphore,
+    movable: MovableConnections,
     bind: IpAddr,
     drain: Duration,
     readiness: Readiness,
@@ -127,6 +129,7 @@ impl Edge {
             readiness: parts.readiness,
             refused,
             listeners: Mutex::default(),
+            movable: MovableConnections::default(),
         });
         tokio::spawn(edge.clone().follow(parts.views));
         edge

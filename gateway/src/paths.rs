@@ -32,7 +32,7 @@ pub(crate) use context::PathsContext;
 use context::{TICK, Target};
 use peer::Peer;
 pub(crate) use pod_in_use::PodInUse;
-pub(crate) use reports::{PathState, PathStates, Reports};
+pub(crate) use reports::{Departures, PathState, PathStates, Reports};
 
 /// How long a flow waits for a first connection to a cluster that has none.
 const FIRST_WAIT: Duration = Duration::from_secs(1);

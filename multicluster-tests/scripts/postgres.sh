@@ -11,5 +11,5 @@ else
 fi
 cd "$1"
 $unprivileged initdb --pgdata data --username test --auth trust --no-sync --no-locale
-echo 'host all all all trust' >> data/pg_hba.conf
+printf 'host %s all all trust\n' all replication >> data/pg_hba.conf
 exec $unprivileged postgres -D data -h "$2" -p "$3" -k '' -F

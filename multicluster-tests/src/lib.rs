@@ -44,6 +44,7 @@ mod partition;
 mod private_registry;
 mod registry;
 mod released;
+mod rollout;
 pub mod routine;
 mod tools;
 pub use association::Association;

@@ -9,10 +9,12 @@ mod model;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::application::Dial;
 use crate::{Scenario, eventually, step};
 use fleet::plan::{at, port};
-use rand::SeedableRng;
 use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 pub use clients::Clients;
 pub use manifests::fleet;
@@ -45,6 +47,21 @@ impl<'a> Routine<'a> {
         Self { scenario, mesh }
     }
 
+    /// Restarts a gateway of `east` or `west`. Neither a call nor a connection that is open meanwhile may fail.
+    pub async fn restart_gateway(&self, random: &mut StdRng, clients: &Clients) {
+        let gateway = format!("{}/gateway-{}", ["east", "west"][random.random_range(0..2)], random.random_range(1..=2));
+        let dial = Dial::service(self.scenario, "solo.default.svc.clusterset.local", manifests::port("solo", "tcp"));
+        let mut open = futures_util::future::join_all((0..6).map(|_| dial.connect())).await;
+        clients.allow_one_reset(false);
+        self.scenario.drain_gateways(&[&gateway]).await;
+        self.scenario.fleet.start_again(&[&gateway]).await.unwrap();
+        for connection in &mut open {
+            connection.write_u8(7).await.unwrap();
+            assert_eq!(tokio::time::timeout(WITHIN, connection.read_u8()).await.unwrap().unwrap(), 7);
+        }
+        clients.check_progress().await;
+    }
+
     /// Makes one change. If there are `clients`, all their calls must succeed.
     pub async fn change(&mut self, change: Change, random: &mut StdRng, clients: Option<&Clients>) {
         for next in self.mesh.plan(change, random) {
@@ -68,8 +85,8 @@ async fn carry_out(scenario: &Scenario, before: &Mesh, after: &Mesh) {
                 scenario.ok(&["fleet", "start", &app]).await;
                 scenario.ok(&["fleet", "start", &sidecar]).await;
             } else if before.phase != Phase::Stopped && after.phase == Phase::Stopped {
-                terminate(scenario, &sidecar).await;
-                terminate(scenario, &app).await;
+                scenario.fleet.terminate(&[sidecar]).await.unwrap();
+                scenario.fleet.terminate(&[app]).await.unwrap();
             }
         }
         match (before.is_drained, after.is_drained) {
@@ -79,11 +96,6 @@ async fn carry_out(scenario: &Scenario, before: &Mesh, after: &Mesh) {
         }
     }
     publish(scenario, after).await;
-}
-
-async fn terminate(scenario: &Scenario, process: &str) {
-    let record = scenario.fleet.signal(process, rustix::process::Signal::TERM).await.unwrap();
-    eventually(process, WITHIN, async || if record.is_alive() { Err("it still runs".into()) } else { Ok(()) }).await;
 }
 
 /// Writes the manifests, and waits until they have reached `east`. The next change may then rely on them.

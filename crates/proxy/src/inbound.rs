@@ -37,6 +37,7 @@ use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{
     Downstream, INBOUND_PASSTHROUGH, INTRODUCTION, Party, Record, Recorder, Reporter, WorkloadMetadata,
 };
+use crate::transport::migration::MovableConnections;
 use crate::transport::pool::plain::{AppTarget, PlainPool};
 pub use client_address::{InterceptionMode, InvalidInterceptionMode};
 use plain_text::PlainTextClients;
@@ -98,6 +99,7 @@ struct Engine {
     plain: PlainPool,
     remote_pod: OnceLock<Arc<RemotePod>>,
     handshakes: HandshakeLimiter,
+    movable: MovableConnections,
     plain_text_clients: PlainTextClients,
     /// One for all ports, and one for each port that has limits of its own.
     circuit_breakers: Mutex<BTreeMap<Option<u16>, Arc<CircuitBreaker>>>,
@@ -231,6 +233,7 @@ impl Inbound {
             reauthorizer: Reauthorizer::start(config.policy_enforcer.clone(), config.directory.clone()),
             plain: PlainPool::new(config.credentials.clone(), APP_CONNECT_TIMEOUT, config.dialer, pod),
             handshakes: config.limits.handshakes(),
+            movable: MovableConnections::default(),
             remote_pod: OnceLock::new(),
             plain_text_clients: PlainTextClients::new(),
             circuit_breakers: Mutex::default(),

@@ -188,7 +188,8 @@ impl Outbound {
             directory: config.directory.clone(),
             gateways: Arc::new(
                 Gateways::new(config.credentials.clone(), config.dialer, view, on_path_event)
-                    .with_shares(config.life.shares.clone()),
+                    .with_shares(config.life.shares.clone())
+                    .with_metrics(config.recorder.metrics.moves.clone()),
             ),
             paths,
         };

@@ -4,6 +4,7 @@ pub(crate) mod balance;
 pub mod hbone;
 pub mod http2;
 pub mod lane;
+pub mod migration;
 pub mod peers;
 pub mod pool;
 pub mod renewal;

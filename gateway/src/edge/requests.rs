@@ -24,6 +24,7 @@ use proxy::policy::open_flow::TunnelWatch;
 use proxy::records::access::{ClosedBy, Downstream, OpenRecord, Record, Reporter};
 use proxy::request::{self, Entry, Sender, StartedRequest};
 use proxy::transport::hbone::Incoming;
+use proxy::transport::migration::MovableConnections;
 use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;
 
@@ -305,6 +306,10 @@ impl MeshConnection {
 }
 
 impl PeerHandler for MeshConnection {
+    fn movable(&self) -> &MovableConnections {
+        &self.edge.movable
+    }
+
     fn request(
         self: Arc<Self>,
         mut request: Request<Body>,

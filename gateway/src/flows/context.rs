@@ -5,7 +5,9 @@ use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
+use api::tunnel::Departure;
 use identity::{Credentials, PeerIdentity};
 use mesh::model::{ClusterName, ServiceName, SpiffeId, TrustDomain, View};
 use mesh::transport::{ClassHints, FlowClass};
@@ -42,6 +44,10 @@ pub(crate) struct Context {
     pub(crate) credentials: Credentials,
     /// Drain and end; counts flows.
     pub(crate) shutdown: Shutdown,
+    /// How long flows may continue when it drains.
+    pub(crate) drain: Duration,
+    /// Tells this process from its replacement.
+    pub(crate) instance: u64,
     /// Counters.
     pub(crate) metrics: Metrics,
     /// One line per flow.
@@ -103,6 +109,11 @@ impl Context {
     /// Whether no new work may begin.
     pub(crate) fn is_draining(&self) -> bool {
         self.shutdown.draining().is_cancelled()
+    }
+
+    /// What the gateway announces when it begins to drain.
+    pub(crate) fn departure(&self) -> Departure {
+        Departure { tunnel: 0, time_left_ms: self.drain.as_millis().try_into().ok() }
     }
 
     /// `<cluster>/<gateway>`, the sender of denials.

@@ -11,7 +11,7 @@ mod unmeshed;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use api::tunnel::Accepted;
+use api::tunnel::{Accepted, Pod};
 use identity::PeerIdentity;
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
 use mesh::transport::{EndpointCandidate, Handover, PacketCounts, Transport, TunnelMode, TunnelRequest};
@@ -20,9 +20,10 @@ use proxy::io::when_woken::when_woken;
 use proxy::overload::SHED;
 use proxy::policy::open_flow::UntilDenied;
 use proxy::transport::lane::{LaneOffer, Laned};
+use proxy::transport::migration::Claim;
 use proxy::transport::tunnel;
 use quinn::VarInt;
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
 use crate::flows::context::Context;
@@ -129,6 +130,7 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
                 sent_packets,
                 lost_packets,
                 splices,
+                instance: context.instance,
                 link_rate: io.flows().link_rate().unwrap_or(0),
                 ..Accepted::default()
             };
@@ -163,7 +165,14 @@ async fn serve_pod_watch(context: Arc<Context>, peer: Arc<PeerIdentity>, cluster
     let accepted = Accepted { gateway: context.name.clone(), ..Accepted::default() };
     if write_reply(&mut io, &header::accepted_reply(accepted)).await.is_ok() {
         let reporting = unready_pods::report(&mut io, &cluster, &context.pods_in_use, || context.current_view());
-        context.shutdown.draining().run_until_cancelled(reporting).await;
+        if context.shutdown.draining().run_until_cancelled(reporting).await.is_none()
+            && let Ok(frame) = tunnel::to_frame(&Pod { departure: Some(context.departure()), ..Pod::default() })
+            && io.write_all(&frame).await.is_ok()
+        {
+            let _ = io.shutdown().await;
+            // Over TCP, dropping the stream would reset it before the peer has read the frame.
+            let _ = timeout(context.drain, io.read_u8()).await;
+        }
     }
 }
 
@@ -228,7 +237,11 @@ async fn admit(
         let pod = in_use(&unmeshed_flow.candidate);
         return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow), withdrawn, pod, share));
     }
-    let connected = dial(context, candidates).await?;
+    let claim = if parsed.request.is_move { Some(read_claim(io).await?) } else { None };
+    let mut connected = dial(context, candidates).await?;
+    if let Some(claim) = claim {
+        connected.send_first(claim.as_bytes()).await?;
+    }
     let pod = in_use(&connected.candidate);
     let may_move = splices && !parsed.request.has_datagrams();
     Ok(Admitted::Flow(
@@ -238,6 +251,12 @@ async fn admit(
         share,
         may_move.then(|| context.lane_offers.offer(&peer.id, &parsed.request.source)),
     ))
+}
+
+/// A move may reach a pod that is not ready, so it must not be able to begin a new connection.
+async fn read_claim(io: &mut TunnelIo) -> Result<Claim, (Denial, String)> {
+    let claim = timeout(HEADER_TIMEOUT, Claim::read(io)).await.map_err(std::io::Error::from).flatten();
+    claim.map_err(|error| (Denial::BadHeader, error.to_string()))
 }
 
 fn denial_message(request: &TunnelRequest) -> String {
@@ -266,7 +285,8 @@ async fn forward_flow(
     }
     let too_slow = io.too_slow();
     let bytes = record.count_bytes(&context.metrics);
-    let mut io = Laned::new(io, Handover::after(0, 0));
+    bytes.from_tunnel.add(connected.sent);
+    let mut io = Laned::new(io, Handover::after(0, connected.sent as u64));
     io.observe(record.measure_hop(&context.metrics, "gateway").of_tunnel(bytes.clone(), None));
     if let Some(offer) = offer {
         io.await_claim(offer);

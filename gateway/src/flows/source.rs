@@ -172,7 +172,7 @@ async fn tunnel_flow(
             }
             Err(AttemptError::Denied { denial, message, by }) => {
                 if denial == Denial::Draining {
-                    connection.set_draining();
+                    context.paths.context().reports.publish_departure(&connection, None);
                 } else if denial == Denial::EndpointUnreachable {
                     // No pod has seen a byte, and the fault may be the gateway's.
                     context.paths.record_failure(&remote_pods, &connection);
@@ -215,6 +215,7 @@ async fn forward(
     let accepted = Accepted {
         lane: offer.as_ref().map(|offer| offer.token().into()).unwrap_or_default(),
         path: connection.id().to_owned(),
+        tunnel: connection.number,
         source_gateway: context.name.clone(),
         usable_for_ms: connection.usable_for_ms(Instant::now()),
         link_rate: context.paths.link_rate(&request.cluster),

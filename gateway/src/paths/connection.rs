@@ -47,12 +47,16 @@ pub(super) struct PeerReport {
     pub(super) packets: PacketCounts,
     /// In bytes per second; zero if it is unknown.
     pub(super) link_rate: u64,
+    /// Differs after a restart; zero if it is unknown.
+    pub(super) instance: u64,
 }
 
 /// One live connection.
 #[derive(Debug)]
 pub(crate) struct Connection {
     id: String,
+    /// Unlike the id, no other connection of this process has it. Never zero.
+    pub(crate) number: u64,
     labels: PathLabels,
     meter: WireMeter,
     pub(crate) wire: Opener,
@@ -80,9 +84,11 @@ impl Connection {
         renew_at: Instant,
         windows: Windows,
     ) -> Self {
+        static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
         let flows = wire.quic().map_or_else(ConnectionFlows::new, |quic| ConnectionFlows::over_quic(quic, windows));
         Self {
             id,
+            number: NEXT_NUMBER.fetch_add(1, Ordering::Relaxed),
             labels,
             meter: WireMeter::new(counters),
             wire,
@@ -245,7 +251,7 @@ impl Connection {
     }
 
     /// The remote gateway is draining: no new streams until there is another connection.
-    pub(crate) fn set_draining(&self) {
+    pub(super) fn set_draining(&self) {
         self.set_state(ConnectionState::Draining);
     }
 

@@ -44,6 +44,11 @@ pub(crate) struct PathsContext {
 }
 
 impl PathsContext {
+    /// Whether something is imported from the cluster of a target.
+    pub(super) fn imports_from(&self, target: &Target) -> bool {
+        self.view.borrow().clusters.get(&target.cluster).is_some_and(|cluster| cluster.imported)
+    }
+
     /// The windows of a new QUIC connection, in either direction.
     pub(crate) fn windows(&self) -> Windows {
         Windows::over_quic(self.tunnel.stream_window, self.endpoints.iter().map(Endpoint::open_connections).sum())

@@ -13,24 +13,31 @@ use super::{Connection, PathsContext, TICK, Target};
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the flows to a cluster that nothing is imported from any more may continue.
 const LINGER: Duration = Duration::from_secs(60);
+/// After this silence, a gateway that was removed or replaced is taken to be dead and not draining.
+const GONE_SILENCE: Duration = Duration::from_secs(3);
 
 /// Drains a connection whose gateway is no longer a target.
 pub(super) async fn drain_removed(context: Arc<PathsContext>, target: Target, connection: Arc<Connection>) {
-    let is_imported = context.view.borrow().clusters.get(&target.cluster).is_some_and(|cluster| cluster.imported);
-    if is_imported {
+    if context.imports_from(&target) {
         // Another gateway, or another address of this one, has taken over: the flows here have no deadline.
-        drain_connection(&context, &target, &connection).await;
+        drain_connection(&context, &target, &connection, true).await;
     } else {
-        let _ = timeout(LINGER, drain_connection(&context, &target, &connection)).await;
+        let _ = timeout(LINGER, drain_connection(&context, &target, &connection, false)).await;
         connection.wire.close(0, "nothing is imported any more");
     }
 }
 
-/// Lets the flows of a connection end, then closes it. A connection that is dead ends by itself.
+/// Lets the flows of a connection end, then closes it. If its gateway `is_gone`, because it was removed or has
+/// restarted, a short silence ends the flows. Otherwise a dead connection ends by itself.
 ///
 /// It is probed meanwhile, as all are: after a blackhole its flows continue when something is acknowledged, and without
 /// probes the transport would send again only after as long as the blackhole lasted.
-pub(super) async fn drain_connection(context: &Arc<PathsContext>, target: &Target, connection: &Arc<Connection>) {
+pub(super) async fn drain_connection(
+    context: &Arc<PathsContext>,
+    target: &Target,
+    connection: &Arc<Connection>,
+    is_gone: bool,
+) {
     let idle = async {
         let mut ticks = interval(TICK);
         while connection.streams() > 0 {
@@ -42,6 +49,14 @@ pub(super) async fn drain_connection(context: &Arc<PathsContext>, target: &Targe
                 tokio::spawn(async move {
                     let _ = timeout(PROBE_TIMEOUT, probe(&context, &target, &connection)).await;
                 });
+            }
+            if is_gone && connection.silence(Instant::now()) >= GONE_SILENCE + connection.rtt() * 4 {
+                tracing::warn!(
+                    connection = connection.id(),
+                    flows = connection.streams(),
+                    "flows reset: their remote gateway is gone"
+                );
+                return;
             }
         }
     };

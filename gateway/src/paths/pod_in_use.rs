@@ -22,6 +22,6 @@ impl PodInUse {
     pub(crate) fn to_message(&self, cluster: &str) -> Pod {
         let namespace = self.service.namespace().to_string();
         let service = self.service.name().to_owned();
-        Pod { cluster: cluster.to_owned(), namespace, service, name: self.name.clone() }
+        Pod { cluster: cluster.to_owned(), namespace, service, name: self.name.clone(), departure: None }
     }
 }

@@ -1,8 +1,9 @@
 //! Streams that the remote gateway answers and does not forward: probes, and the watch of its pods.
 
-use std::time::Instant;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
 
-use api::tunnel::{Header, Reply, reply};
+use api::tunnel::{Header, Pod, Reply, reply};
 use mesh::model::{Namespace, ServiceName};
 use mesh::transport::{PacketCounts, TunnelMode, TunnelRequest};
 use proxy::transport::tunnel;
@@ -28,7 +29,11 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     match reply.reply {
         Some(reply::Reply::Accepted(accepted)) => {
             let packets = PacketCounts { sent: accepted.sent_packets, lost: accepted.lost_packets };
-            connection.record_report(PeerReport { packets, link_rate: accepted.link_rate });
+            connection.record_report(PeerReport {
+                packets,
+                link_rate: accepted.link_rate,
+                instance: accepted.instance,
+            });
             connection.set_splicing(accepted.splices && context.lanes.splice_with.contains(&target.cluster));
             Ok(())
         }
@@ -37,15 +42,21 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     }
 }
 
-/// Passes on the remote gateway's reports of unready pods, until the stream ends. An older gateway ends it at once.
-pub(super) async fn watch_pods(context: &PathsContext, target: &Target, connection: &Connection) -> Result<(), String> {
+/// Passes on the remote gateway's reports of unready pods and of its drain, until the stream ends. An older gateway ends it at once.
+pub(super) async fn watch_pods(
+    context: &PathsContext,
+    target: &Target,
+    connection: &Arc<Connection>,
+) -> Result<(), String> {
     let header = Header { watch_pods: true, ..probe_header(context, target)? };
     let frame = tunnel::to_frame(&header).map_err(|error| error.to_string())?;
     let mut io = connection.open().await?;
     io.write_all(&frame).await.map_err(|error| error.to_string())?;
     tunnel::read_frame::<Reply, _>(&mut io).await.map_err(|error| error.to_string())?;
-    while let Ok(pod) = tunnel::read_frame(&mut io).await {
-        if let Some(pod) = PodInUse::reported_by(&target.cluster, pod) {
+    while let Ok(pod) = tunnel::read_frame::<Pod, _>(&mut io).await {
+        if let Some(departure) = pod.departure {
+            context.reports.publish_departure(connection, departure.time_left_ms.map(Duration::from_millis));
+        } else if let Some(pod) = PodInUse::reported_by(&target.cluster, pod) {
             context.reports.publish_unready(pod);
         }
     }
@@ -65,5 +76,6 @@ fn probe_header(context: &PathsContext, target: &Target) -> Result<Header, Strin
         pod: None,
         mode: TunnelMode::Probe,
         source: own.id().clone(),
+        is_move: false,
     }))
 }

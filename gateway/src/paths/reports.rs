@@ -1,11 +1,13 @@
 //! What the paths report to the proxies of this cluster.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
 
 use mesh::model::ClusterName;
 use tokio::sync::{broadcast, watch};
 
+use super::connection::Connection;
 use super::pod_in_use::PodInUse;
 
 /// Reports of unready pods that wait for a sidecar. Older ones are dropped, and repeated later.
@@ -27,16 +29,24 @@ pub(crate) struct PathState {
 /// The health of all connections, by id.
 pub(crate) type PathStates = BTreeMap<String, PathState>;
 
+/// The connections whose remote gateways are leaving, by number, with the time at which each exits if that is known.
+pub(crate) type Departures = BTreeMap<u64, (Weak<Connection>, Option<Instant>)>;
+
 /// The channels from all paths to the event streams of proxies.
 #[derive(Debug)]
 pub(crate) struct Reports {
     states: watch::Sender<Arc<PathStates>>,
     unready_pods: broadcast::Sender<Arc<PodInUse>>,
+    departures: watch::Sender<Arc<Departures>>,
 }
 
 impl Default for Reports {
     fn default() -> Self {
-        Self { states: watch::Sender::default(), unready_pods: broadcast::Sender::new(REPORTS_MAX) }
+        Self {
+            states: watch::Sender::default(),
+            unready_pods: broadcast::Sender::new(REPORTS_MAX),
+            departures: watch::Sender::default(),
+        }
     }
 }
 
@@ -64,6 +74,25 @@ impl Reports {
             }
             true
         });
+    }
+
+    pub(crate) fn departures(&self) -> watch::Receiver<Arc<Departures>> {
+        self.departures.subscribe()
+    }
+
+    /// Gives a connection no more flows, and asks those that it has to move. Only the first deadline counts.
+    pub(crate) fn publish_departure(&self, connection: &Arc<Connection>, time_left: Option<Duration>) {
+        let exits_at = time_left.and_then(|time| Instant::now().checked_add(time));
+        self.departures.send_if_modified(|departures| {
+            if departures.get(&connection.number).is_some_and(|(_, known)| known.is_some() || exits_at.is_none()) {
+                return false;
+            }
+            let departures = Arc::make_mut(departures);
+            departures.retain(|_, (connection, _)| connection.strong_count() > 0);
+            departures.insert(connection.number, (Arc::downgrade(connection), exits_at));
+            true
+        });
+        connection.set_draining();
     }
 
     pub(super) fn publish_unready(&self, pod: PodInUse) {

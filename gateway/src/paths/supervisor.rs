@@ -61,6 +61,9 @@ pub(super) async fn keep_up(context: &Arc<PathsContext>, peer: &Arc<Peer>, stop:
     }
     supervisors.shutdown().await;
     for slot in peer.slots() {
+        if let Some(connection) = slot.current().filter(|_| context.imports_from(&peer.target)) {
+            context.reports.publish_departure(&connection, None);
+        }
         context.reports.publish(&slot.id, None);
     }
 }
@@ -261,7 +264,8 @@ impl Supervisor {
     fn drain(&self, old: Arc<Connection>) {
         let context = Arc::clone(&self.context);
         let target = self.peer.target.clone();
-        tokio::spawn(async move { drain_connection(&context, &target, &old).await });
+        let has_restarted = self.slot.current().is_some_and(|new| new.report().instance != old.report().instance);
+        tokio::spawn(async move { drain_connection(&context, &target, &old, has_restarted).await });
     }
 
     fn install(&self, connection: Arc<Connection>) -> Arc<Connection> {
@@ -321,7 +325,9 @@ impl Supervisor {
                 tokio::spawn(async move {
                     let probing = probe(&supervisor.context, &supervisor.peer.target, &connection);
                     match timeout(PROBE_TIMEOUT, probing).await {
-                        Ok(Err(error)) if error == mesh::model::Denial::Draining.as_str() => connection.set_draining(),
+                        Ok(Err(error)) if error == mesh::model::Denial::Draining.as_str() => {
+                            supervisor.context.reports.publish_departure(&connection, None);
+                        }
                         Ok(Err(error)) => tracing::debug!(connection = supervisor.slot.id, error, "probe failed"),
                         Ok(Ok(())) | Err(_) => {}
                     }

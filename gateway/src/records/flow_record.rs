@@ -47,6 +47,9 @@ pub(crate) struct FlowRecord {
     /// The hops at this gateway on which the flow moved to a lane: `sidecar`, `gateway` or both.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     lanes: Vec<&'static str>,
+    /// The flow continues a connection that [left other gateways](../concepts/gateway-rollouts.md).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    moved: bool,
     /// Revision of the gateway's configuration.
     pub(crate) revision: u64,
     /// `accepted`, a [denial](#denials), or `failed` if the flow ended before it was accepted or denied.
@@ -96,6 +99,7 @@ impl FlowRecord {
             mode: TunnelMode::Mesh.as_str(),
             path: String::new(),
             transport: "none",
+            moved: false,
             revision: 0,
             result: "failed",
             reasons: Vec::new(),
@@ -117,6 +121,7 @@ impl FlowRecord {
     pub(crate) fn request(&mut self, view: &View, request: &TunnelRequest) {
         self.service = request.service.to_string();
         self.port = request.port;
+        self.moved = request.is_move;
         self.source = request.source.to_string();
         self.mode = request.mode.as_str();
         if view.services.contains_key(&request.service) {

@@ -73,6 +73,8 @@ pub struct GatewayComponents {
     pub access: AccessLog,
     /// How it stops.
     pub shutdown: Shutdown,
+    /// How long it announces that flows may continue when it drains.
+    pub drain: Duration,
     /// The capacity of the process.
     pub shares: Shares,
     /// The gateway's namespace.
@@ -152,6 +154,8 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         view: parts.view,
         credentials: parts.credentials,
         shutdown: parts.shutdown,
+        drain: parts.drain,
+        instance: rand::random_range(1..=u64::MAX),
         metrics,
         access: parts.access,
         paths: Arc::clone(&paths),
@@ -316,6 +320,7 @@ pub(super) async fn run(
         registry: registry.clone(),
         access: AccessLog::stdout(&registry).map_err(RunError::AccessLog)?,
         shutdown: shutdown.clone(),
+        drain: config.drain,
         shares: shares_of_process(&registry).map_err(RunError::MemoryGuard)?,
         namespace: Namespace::new(SYSTEM_NAMESPACE)?,
         identities: Arc::new(client.unmeshed_identities()),

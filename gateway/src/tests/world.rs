@@ -283,6 +283,7 @@ pub(crate) async fn try_gateway_with(
         registry: registry.clone(),
         access: AccessLog::disabled(),
         shutdown: shutdown.clone(),
+        drain: Duration::from_secs(20),
         namespace: Namespace::new(mesh::model::SYSTEM_NAMESPACE).unwrap(),
         identities: Arc::new(FixedIdentities::default()),
     };
@@ -368,6 +369,7 @@ pub(crate) fn request(name: &str) -> TunnelRequest {
         pod: None,
         mode: TunnelMode::Mesh,
         source: id("spiffe://east.demo/ns/default/sa/web"),
+        is_move: false,
     }
 }
 

@@ -4,4 +4,5 @@ mod balancing;
 mod byte_streams;
 mod endings;
 mod lanes;
+mod rollouts;
 mod silence;

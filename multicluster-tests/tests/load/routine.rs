@@ -8,15 +8,18 @@ use rand::seq::SliceRandom;
 async fn routine_changes_cost_no_request() {
     let _alone = crate::MACHINE.lock().await;
     let (mut random, rounds) = routine::seeded(2, "cargo timed routine::");
-    let scenario = Scenario::up(&routine::fleet(1)).await;
+    let scenario = Scenario::up(&routine::fleet(2)).await;
     let mut routine = Routine::begin(&scenario).await;
     let clients = Clients::start(&scenario);
     clients.check_progress().await;
     for _ in 0..rounds {
         let mut changes = Change::ALL;
         changes.shuffle(&mut random);
-        for change in changes {
+        for (index, change) in changes.into_iter().enumerate() {
             routine.change(change, &mut random, Some(&clients)).await;
+            if index % 3 == 0 {
+                routine.restart_gateway(&mut random, &clients).await;
+            }
         }
         let anonymous =
             |process| format!("{process} {:.1}", scenario.memory(process).anonymous as f64 / f64::from(1 << 20));

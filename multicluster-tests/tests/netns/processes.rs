@@ -173,7 +173,7 @@ fn every_kind_of_process_is_killed_and_stopped_in_rounds() {
     });
 }
 
-/// SIGTERM, exit, restart; one process after the other. Nothing fails but connections that outlive the drain time.
+/// SIGTERM, exit, restart; one process after the other. Nothing fails but connections that outlive their server.
 #[test]
 fn quick_rolling_restarts_cost_no_request() {
     with_netns_fleet(&file(false), async |scenario| {
@@ -187,8 +187,12 @@ fn quick_rolling_restarts_cost_no_request() {
             "west/reviews-1/sidecar",
             "west/reviews-2/sidecar",
         ];
+        let mut sidecars_began = Duration::MAX;
         for name in names {
             let began = load.elapsed();
+            if name.ends_with("sidecar") {
+                sidecars_began = sidecars_began.min(began);
+            }
             let record = scenario.fleet.signal(name, Signal::TERM).await.unwrap();
             eventually(&format!("{name} ends"), 15 * SECOND, async || {
                 if record.is_alive() { Err("it drains".to_owned()) } else { Ok(()) }
@@ -199,6 +203,7 @@ fn quick_rolling_restarts_cost_no_request() {
             println!("{name}: drained for {:.1?}, back after {:.1?}", ended - began, load.elapsed() - began);
             load.run_for(SECOND).await;
         }
+        let load_ended = load.elapsed();
         let sent = load.stop().await;
         let failed = sent.failed_between(Duration::ZERO, Duration::MAX);
         let broken: Vec<_> = sent.flows.iter().filter(|flow| flow.error.is_some()).collect();
@@ -209,7 +214,8 @@ fn quick_rolling_restarts_cost_no_request() {
             sent.flows.len()
         );
         assert_eq!(failed, 0, "{:?}", fleet::load::summarize(&sent.http).errors);
-        // A connection that never ends is closed when the drain time of 5 s is over; nothing else is.
+        assert!(sent.broken_outside(sidecars_began, load_ended).is_empty(), "a gateway broke a flow: {broken:?}");
+        // A connection that never ends is closed when its sidecar's drain time of 5 s is over; nothing else is.
         assert!(broken.iter().all(|flow| flow.kind.is_long()), "{broken:?}");
     });
 }

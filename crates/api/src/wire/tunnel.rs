@@ -29,6 +29,7 @@ impl TryFrom<&tunnel::Header> for TunnelRequest {
             udp: header.udp,
             mode,
             source: parse("source", &header.source)?,
+            is_move: header.is_move,
         })
     }
 }
@@ -56,6 +57,7 @@ impl From<&TunnelRequest> for tunnel::Header {
             udp: request.udp,
             mode: mode.into(),
             source: request.source.to_string(),
+            is_move: request.is_move,
             ..Self::default()
         }
     }

@@ -28,6 +28,9 @@ pub struct TunnelRequest {
     pub mode: TunnelMode,
     /// The sending workload, as it claims.
     pub source: SpiffeId,
+    /// The flow continues an inner connection to `pod` that leaves other gateways.
+    #[serde(skip)]
+    pub is_move: bool,
 }
 
 impl TunnelRequest {
@@ -193,7 +196,8 @@ fn matches_request(endpoint: &Endpoint, identity: &SpiffeId, request: &TunnelReq
         let labels = group.labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value));
         identity.account() == group.service_account && labels && endpoint.locality == group.locality
     };
-    endpoint.ready
+    // Open connections outlive the readiness of their pod.
+    (endpoint.ready || (request.is_move && request.pod.is_some() && request.mode == TunnelMode::Mesh))
         && request.group.as_ref().is_none_or(in_group)
         && request.pod.as_ref().is_none_or(|pod| *pod == endpoint.name)
 }
@@ -214,6 +218,7 @@ mod tests {
             pod: None,
             mode: TunnelMode::Mesh,
             source: identity("east.demo", "web"),
+            is_move: false,
         }
     }
 

@@ -71,6 +71,7 @@ mod tests {
                 udp: false,
                 mode,
                 source,
+                is_move: false,
             };
             assert_eq!(withdrawn_export(&view(|_| ()), &cluster("west"), &request), None, "{name}");
             assert_eq!(withdrawn_export(&after, &cluster("west"), &request), expected, "{name}");

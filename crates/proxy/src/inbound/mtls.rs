@@ -5,28 +5,24 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use bytes::Bytes;
 use http::Method;
 use identity::PeerPolicy;
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
-use tokio::time::timeout;
 
 use super::{Caller, CallerIdentity, Engine};
 use crate::http::body::chain;
 use crate::http::h2body;
 use crate::io::batch::ReadAhead;
-use crate::io::detect::Rewind;
 use crate::io::listen::AcceptedConnection;
 use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
 use crate::overload::{Cost, Share, Source};
 use crate::transport::hbone::{self, Incoming, Settings};
 use crate::transport::http2::STREAM_WINDOW;
+use crate::transport::migration::{Movable, MoveKey, Opening, SERVER_ALPN, read_opening};
 use crate::transport::pool::http::END_GRACE;
 use crate::transport::renewal;
-use crate::udp::capsule::TLS_CAPSULE_FIRST_BYTE;
 use crate::udp::datagram_protection::TlsRole;
-use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel, RawDatagramChannel, split_side_channel};
+use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel};
 
 /// How long a connection to a terminating pod takes new requests. Meanwhile gateways learn to pick another pod for the next.
 const TERMINATING_LIFETIME: Duration = Duration::from_secs(1);
@@ -50,16 +46,28 @@ impl Engine {
         pod_port: Option<u16>,
     ) {
         let limits = &self.config.limits;
+        let mut claimed = None;
         let handshake = async {
-            let config = self.config.credentials.server_config(PeerPolicy::AnyKnownOrFederated, &[b"h2"]);
+            let (flow, framing) = match read_opening(stream, limits.handshake_timeout).await? {
+                Opening::Connection(flow, framing) => (flow, framing),
+                Opening::Move(flow, claim) => {
+                    claimed = Some((flow, claim));
+                    return None;
+                }
+            };
+            // For an unmeshed pod, TLS ends in a gateway and cannot outlive it.
+            let alpn: &[&[u8]] = if self.config.unmeshed_server.is_some() { &[b"h2"] } else { SERVER_ALPN };
+            let config = self.config.credentials.server_config(PeerPolicy::AnyKnownOrFederated, alpn);
             let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
-            let (io, raw) = detect_side_channel(stream, limits.handshake_timeout).await?;
+            let (io, handle) = Movable::new(flow, framing);
+            let (io, raw) = MaybeSideChannel::of(io, framing);
             match renewal::accept_tls(&self.config.credentials, config, io, limits.handshake_timeout).await {
                 Ok((stream, peer)) => {
                     let tls = stream.tls().get_ref().1;
                     let export = |output, label: &[u8]| tls.export_keying_material(output, label, None);
                     let datagrams = raw.map(|raw| raw.protect(TlsRole::Server, export)).transpose().ok()?;
-                    Some((stream, peer, datagrams))
+                    let registration = MoveKey::of(tls).map(|key| self.movable.register(key, peer.id.clone(), handle));
+                    Some((stream, peer, datagrams, registration))
                 }
                 Err(error) => {
                     tracing::info!(peer = %source, error = chain(&error), "rejected a peer connection");
@@ -74,7 +82,11 @@ impl Engine {
             Ok(pending) => pending,
             Err(reason) => return telemetry::record_shed_connection(limits.listener, reason),
         };
-        let Some(Some((mut stream, peer, datagrams))) = pending.run(handshake).await else { return };
+        let accepted = pending.run(handshake).await.flatten();
+        if let Some(((flow, claim), share)) = claimed.zip(share.as_ref()) {
+            return self.movable.accept(flow, &claim, &self.config.life.shares, share).await;
+        }
+        let Some((mut stream, peer, datagrams, _registration)) = accepted else { return };
         // From here on the connection counts for the client, and not for the gateway that brought it.
         let client = Source::ProxyOf(peer.id.clone());
         if share.is_some_and(|share| !limits.admit(&self.config.life.shares, &share, client, Cost::PEER_CONNECTION)) {
@@ -167,24 +179,4 @@ impl Engine {
             })
         }))
     }
-}
-
-/// A stream whose first byte was peeked.
-type PeekedStream<T> = MaybeSideChannel<Rewind<T>>;
-
-/// The TLS connection on a stream, and its side channel if the first byte announces one. `None` if no byte comes.
-async fn detect_side_channel<T>(
-    mut stream: T,
-    first_byte_timeout: Duration,
-) -> Option<(PeekedStream<T>, Option<RawDatagramChannel>)>
-where
-    T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
-    let first = timeout(first_byte_timeout, stream.read_u8()).await.ok()?.ok()?;
-    let stream = Rewind::new(Bytes::copy_from_slice(&[first]), stream);
-    if first != TLS_CAPSULE_FIRST_BYTE {
-        return Some((MaybeSideChannel::TlsOnly(stream), None));
-    }
-    let (io, raw) = split_side_channel(stream);
-    Some((MaybeSideChannel::WithDatagrams(io), Some(raw)))
 }

@@ -3,6 +3,7 @@
 //! They are boxed where they enter. HTTP/1, HTTP/2 and the engines are then not compiled for each type of stream in
 //! each program.
 
+use std::io::IoSlice;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -38,6 +39,15 @@ pub(crate) type BoxedIo = Box<dyn Io>;
 
 /// The future of an `async fn` is compiled in every crate that awaits it, with all that it calls. This one is not.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+/// What a vectored write of `count` bytes has taken of each slice.
+pub(crate) fn written_parts<'a>(slices: &'a [IoSlice<'_>], mut count: usize) -> impl Iterator<Item = &'a [u8]> {
+    slices.iter().map(move |slice| {
+        let part = &slice[..count.min(slice.len())];
+        count -= part.len();
+        part
+    })
+}
 
 impl AbortableStream for TcpStream {
     fn abort(&self) {

@@ -32,9 +32,10 @@ impl RemoteDialer {
         avoided_pods: &[String],
         timeout: Duration,
     ) -> Result<dial::Remote, UpstreamError> {
-        let requested_at = Instant::now();
-        let path_down_token = |gateway: &str, path: &str| self.paths.down_token(gateway, path, requested_at);
-        let request = RemoteRequest { key, expected, avoided_pods, timeout, path_down_token: &path_down_token };
+        let paths = self.paths.clone();
+        let path_down_token =
+            Arc::new(move |gateway: &str, path: &str, at: Instant| paths.down_token(gateway, path, at));
+        let request = RemoteRequest { key, expected, avoided_pods, timeout, path_down_token };
         dial::remote(&self.credentials, &self.gateways, &self.directory.view(), &request).await
     }
 

@@ -23,7 +23,7 @@ use crate::transport::hbone::HboneConnection;
 use crate::transport::http2::{Pings, Settings};
 use crate::transport::pool::dial::{Remote, RemoteKey};
 use crate::transport::pool::expiry::end_with_identity;
-use crate::transport::pool::gateways::TunnelLease;
+use crate::transport::pool::gateways::TunnelHold;
 use crate::transport::pool::preconnect::PoolRequest;
 use crate::transport::pool::{Lease, PODS_MAX, Policy, Pool, Pooled};
 use crate::udp::side_channel::DatagramChannel;
@@ -42,7 +42,7 @@ pub(super) struct FlowConnection {
     pub(super) lost: Arc<CancellationToken>,
     /// The server gives the side channel to the first UDP flow that it gets, so that flow keeps the lock until it is open.
     pub(super) datagrams: tokio::sync::Mutex<Option<DatagramChannel>>,
-    tunnel: TunnelLease,
+    tunnel: TunnelHold,
 }
 
 impl Pooled for FlowConnection {

@@ -5,6 +5,7 @@
 
 mod head_sizes;
 mod labels;
+mod moves;
 mod overrides;
 mod policy;
 pub(crate) mod series;
@@ -24,6 +25,7 @@ use crate::records::access::record::Record;
 
 pub(crate) use head_sizes::HeadSizes;
 use labels::{ConnectionLabels, RemoteLabels, RequestLabels};
+pub(crate) use moves::MoveMetrics;
 use overrides::changes_to;
 pub use policy::{MetricEvent, PolicyMetrics};
 use series::{Durations, Histogram, Sizes};
@@ -70,6 +72,7 @@ pub struct Metrics {
     datagrams: Family<DatagramLabels, Counter>,
     /// Events of traffic policies.
     pub policy: PolicyMetrics,
+    pub(crate) moves: MoveMetrics,
     label_sets: Gauge,
     overflows: Counter,
     expired: Counter,
@@ -105,6 +108,7 @@ impl Default for Metrics {
             remote: Table::new(&label_sets),
             datagrams: Family::default(),
             policy: PolicyMetrics::default(),
+            moves: MoveMetrics::default(),
             label_sets,
             overflows: Counter::default(),
             expired: Counter::default(),
@@ -176,6 +180,7 @@ impl Metrics {
         let build: Family<BuildLabels, Gauge> = registry.make("istio_build", "Always 1; one series for each proxy");
         build.get_or_create(&BuildLabels { component: "proxy", tag: env!("CARGO_PKG_VERSION") }).set(1);
         self.policy.register(registry);
+        self.moves.register(registry);
     }
 
     /// Adds to the datagrams of flows: `to_server` or `to_client`, `carried` or `dropped`.

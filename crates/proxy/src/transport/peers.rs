@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use http::{Method, Request, Response};
 use identity::{Credentials, PeerIdentity, PeerPolicy};
+use mesh::transport::Framing;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
@@ -20,6 +21,7 @@ use crate::io::stream::BoxFuture;
 use crate::overload::{Cost, Share, Source};
 use crate::transport::hbone::{self, Incoming, Settings};
 use crate::transport::http2::STREAM_WINDOW;
+use crate::transport::migration::{Movable, MovableConnections, MoveKey, Opening, SERVER_ALPN, read_opening};
 use crate::transport::pool::http::END_GRACE;
 use crate::transport::renewal::{self, Renewing};
 
@@ -34,6 +36,8 @@ pub trait PeerHandler: Send + Sync + 'static {
     ) -> BoxFuture<'static, Response<Body>>;
     /// A flow, to be accepted or rejected.
     fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<'static, ()>;
+    /// The connections of the whole port that can move to other gateways.
+    fn movable(&self) -> &MovableConnections;
 }
 
 /// Terminates mTLS and serves the peer until it closes, until its last certificate expires, or, after draining, until
@@ -45,11 +49,16 @@ pub async fn serve<P: PeerHandler>(
     life: &Lifecycle,
     handler: Arc<P>,
 ) {
-    let stream = stream.between_proxies();
+    let stream = Box::new(ReadAhead::new(stream.between_proxies()));
+    let (io, handle) = match read_opening(stream, limits.handshake_timeout).await {
+        Some(Opening::Connection(flow, _)) => Movable::new(flow, Framing::Tls),
+        Some(Opening::Move(flow, claim)) => return handler.movable().accept(flow, &claim, &life.shares, &share).await,
+        None => return telemetry::record_shed_connection(limits.listener, "handshake"),
+    };
     let handshake = async {
-        let config = credentials.server_config(PeerPolicy::AnyKnown, &[b"h2"]);
+        let config = credentials.server_config(PeerPolicy::AnyKnown, SERVER_ALPN);
         let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
-        let accepted = renewal::accept_tls(credentials, config, ReadAhead::new(stream), limits.handshake_timeout).await;
+        let accepted = renewal::accept_tls(credentials, config, io, limits.handshake_timeout).await;
         let refused = |error: &identity::TlsError| {
             tracing::info!(error = chain(error), "rejected a peer connection");
             telemetry::record_shed_connection(limits.listener, "handshake");
@@ -60,6 +69,8 @@ pub async fn serve<P: PeerHandler>(
     if !limits.admit(&life.shares, &share, Source::ProxyOf(peer.id.clone()), Cost::PEER_CONNECTION) {
         return;
     }
+    let key = MoveKey::of(stream.tls().get_ref().1);
+    let _registration = key.map(|key| handler.movable().register(key, peer.id.clone(), handle));
     let peer = Arc::new(peer);
     let drain = life.draining.child_token();
     let serving = serve_streams(stream, limits, drain.clone(), peer.clone(), handler);

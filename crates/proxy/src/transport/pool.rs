@@ -4,13 +4,16 @@
 //! if there is none, and shares the least busy one when no more may be dialled. To other clusters it dials before a
 //! connection is needed, and spreads requests over pods: see [`preconnect`].
 
+mod departures;
 pub mod dial;
 pub mod direct;
 pub(crate) mod expiry;
+mod flow_header;
 mod gateway_failures;
 pub mod gateways;
 pub mod http;
 pub mod http1;
+mod mover;
 pub mod origin;
 pub mod plain;
 mod pod_usage;

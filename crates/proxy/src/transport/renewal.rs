@@ -18,7 +18,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Instant;
 use tokio_rustls::{client, server};
 
-use crate::io::stream::BoxFuture;
+use crate::io::stream::{BoxFuture, written_parts};
 use crate::io::when_woken::when_woken;
 use frames::{FrameCursor, renewal_frame};
 
@@ -188,11 +188,8 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Renewing<T> {
             return self.poll_write(cx, slices.iter().find(|slice| !slice.is_empty()).map_or(&[], |slice| slice));
         }
         let count = ready!(Pin::new(&mut self.tls).poll_write_vectored(cx, slices))?;
-        let mut left = count;
-        for slice in slices {
-            let part = &slice[..left.min(slice.len())];
+        for part in written_parts(slices, count) {
             self.written.advance(part);
-            left -= part.len();
         }
         Poll::Ready(Ok(count))
     }

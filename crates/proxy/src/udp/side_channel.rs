@@ -11,6 +11,7 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::BytesMut;
+use mesh::transport::Framing;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, ReadBuf};
 
 use crate::udp::capsule::{Capsule, CapsuleDecoder, DATAGRAM, TLS, put_capsule};
@@ -34,6 +35,19 @@ pub enum MaybeSideChannel<S> {
     TlsOnly(S),
     /// The stream has datagrams, too.
     WithDatagrams(DuplexStream),
+}
+
+impl<S: AsyncRead + AsyncWrite + Send + 'static> MaybeSideChannel<S> {
+    /// The TLS connection on a stream, and its side channel if it has one.
+    pub(crate) fn of(io: S, framing: Framing) -> (Self, Option<RawDatagramChannel>) {
+        match framing {
+            Framing::Tls => (Self::TlsOnly(io), None),
+            Framing::Capsules => {
+                let (tls, raw) = split_side_channel(io);
+                (Self::WithDatagrams(tls), Some(raw))
+            }
+        }
+    }
 }
 
 /// The datagrams of a stream, as they are on the wire.

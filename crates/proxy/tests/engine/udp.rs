@@ -201,7 +201,7 @@ async fn a_flow_ends_when_its_pod_leaves_the_service() {
 #[tokio::test]
 async fn a_remote_flow_ends_when_a_gateway_reports_its_pod_or_its_path() {
     let [cluster, namespace, service_name, name] = ["west", "default", "reviews", "reviews-west-1"].map(str::to_owned);
-    let withdrawn = Some(api::tunnel::Pod { cluster, namespace, service: service_name, name });
+    let withdrawn = Some(api::tunnel::Pod { cluster, namespace, service: service_name, name, departure: None });
     let events = [
         PathEvent { withdrawn, usable: true, ..PathEvent::default() },
         PathEvent { path: "gateway-1-to-west".into(), ..PathEvent::default() },

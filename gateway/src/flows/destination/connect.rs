@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use mesh::model::Denial;
 use mesh::transport::EndpointCandidate;
+use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -22,6 +23,16 @@ pub(super) struct ConnectedEndpoint {
     /// The flow consists of capsules.
     pub(super) has_datagrams: bool,
     pub(super) active_stream: ActiveStream,
+    /// Bytes of the flow that it got before the flow was accepted.
+    pub(super) sent: usize,
+}
+
+impl ConnectedEndpoint {
+    pub(super) async fn send_first(&mut self, bytes: &[u8]) -> Result<(), (Denial, String)> {
+        self.sent += bytes.len();
+        let written = self.stream.write_all(bytes).await;
+        written.map_err(|error| (Denial::EndpointUnreachable, format!("{}: {error}", self.candidate.endpoint)))
+    }
 }
 
 /// Connects to the first endpoint, or the next if that one fails.
@@ -33,7 +44,9 @@ pub(super) async fn dial(
     for candidate in candidates.into_iter().take(DIAL_ATTEMPTS) {
         let active_stream = context.endpoints.begin_stream(candidate.address);
         let why = match timeout(DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
-            Ok(Ok(stream)) => return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream }),
+            Ok(Ok(stream)) => {
+                return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream, sent: 0 });
+            }
             Ok(Err(error)) => error.to_string(),
             Err(_) => "timed out".to_owned(),
         };

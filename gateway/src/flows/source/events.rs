@@ -1,10 +1,11 @@
 //! `GET /isthmus/paths`: the health of the connections to other gateways as a stream, all at the start, then changes.
-//! It also names the pods that are no longer ready, of those to which the client has flows.
+//! It also names the pods that are no longer ready, of those to which the client has flows, and the gateways that leave.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Instant;
 
-use api::tunnel::PathEvent;
+use api::tunnel::{Departure, PathEvent};
 use proxy::transport::hbone::Incoming;
 use proxy::transport::tunnel::encode_event;
 use tokio::io::AsyncWriteExt;
@@ -12,7 +13,7 @@ use tokio::sync::broadcast::error::RecvError;
 
 use crate::flows::context::Context;
 use crate::flows::unready_pods::PodsInUse;
-use crate::paths::{PathState, PathStates};
+use crate::paths::{Departures, PathState, PathStates};
 
 /// Streams until the peer goes away or the gateway drains.
 pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incoming) {
@@ -21,14 +22,19 @@ pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incomi
     let mut unready_pods = context.paths.context().reports.unready_pods();
     let draining = context.shutdown.draining();
     let mut known: Arc<PathStates> = Arc::new(BTreeMap::new());
+    let mut departures = context.paths.context().reports.departures();
+    let mut announced: Arc<Departures> = Arc::default();
     loop {
         let now = Arc::clone(&states.borrow_and_update());
-        for event in changes(&known, &now) {
+        // Read last and sent first, so that a client never takes a draining path for a lost one.
+        let departing = Arc::clone(&departures.borrow_and_update());
+        for event in new_departures(&announced, &departing, Instant::now()).into_iter().chain(changes(&known, &now)) {
             if body.write_all(&encode_event(&event)).await.is_err() {
                 return;
             }
         }
         known = now;
+        announced = departing;
         let unready_pod = async {
             loop {
                 match unready_pods.recv().await {
@@ -40,6 +46,7 @@ pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incomi
         };
         tokio::select! {
             changed = states.changed() => if changed.is_err() { break },
+            changed = departures.changed() => if changed.is_err() { break },
             pod = unready_pod => {
                 // For an older sidecar this is a usable path that it does not know.
                 let withdrawn = Some(pod.to_message(pod.cluster.as_str()));
@@ -49,10 +56,27 @@ pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incomi
                 }
             }
             () = body.reset_by_peer() => return,
-            () = draining.cancelled() => break,
+            () = draining.cancelled() => {
+                let _ = body.write_all(&encode_event(&departure_event(context.departure()))).await;
+                break;
+            }
         }
     }
     let _ = body.shutdown().await;
+}
+
+/// For an older sidecar this is a usable path that it does not know.
+fn departure_event(departure: Departure) -> PathEvent {
+    PathEvent { departure: Some(departure), usable: true, ..PathEvent::default() }
+}
+
+fn new_departures(announced: &Departures, current: &Departures, now: Instant) -> Vec<PathEvent> {
+    let new = current.iter().filter(|(tunnel, (_, exits_at))| announced.get(tunnel).is_none_or(|it| it.1 != *exits_at));
+    let time_left_ms = |exits_at: Instant| exits_at.saturating_duration_since(now).as_millis().try_into().ok();
+    new.map(|(tunnel, (_, exits_at))| {
+        departure_event(Departure { tunnel: *tunnel, time_left_ms: exits_at.and_then(time_left_ms) })
+    })
+    .collect()
 }
 
 /// The events that lead from `before` to `now`. A path that is gone is reported as unusable.
@@ -65,6 +89,7 @@ fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
         superseded: usable && state.superseded,
         lossy: usable && state.lossy,
         withdrawn: None,
+        departure: None,
     };
     let changed = now.iter().filter(|(id, state)| before.get(*id) != Some(state));
     let gone = before.iter().filter(|(id, state)| state.usable && !now.contains_key(*id));

@@ -201,6 +201,13 @@ async fn read_rest(receiver: End, name: &str) -> Option<usize> {
     read.unwrap_or_else(|_| panic!("{name} did not end"))
 }
 
+async fn assert_completed(transfers: Vec<Transfer>) {
+    for Transfer { name, sender, receiver } in transfers {
+        let _open = tokio::spawn(sender.complete(REST));
+        assert_eq!(read_rest(receiver, &name).await, Some(REST), "{name}");
+    }
+}
+
 async fn assert_broken(transfers: Vec<Transfer>) {
     for Transfer { name, receiver, sender: _open } in transfers {
         assert_eq!(read_rest(receiver, &name).await, None, "{name} looks complete");
@@ -234,10 +241,7 @@ async fn only_a_completed_transfer_ends_without_an_error() {
     ];
 
     step("the sender completes");
-    for Transfer { name, sender, receiver } in begin_through(&routes, &[NEAR, FAR]).await {
-        let _open = tokio::spawn(sender.complete(REST));
-        assert_eq!(read_rest(receiver, &name).await, Some(REST), "{name}");
-    }
+    assert_completed(begin_through(&routes, &[NEAR, FAR]).await).await;
 
     step("the sender crashes");
     for Transfer { name, sender, receiver } in begin_through(&routes, &[NEAR, FAR]).await {
@@ -256,6 +260,7 @@ async fn only_a_completed_transfer_ends_without_an_error() {
 
     // Proxies that share no route end together, because each drain takes seconds.
     for proxies in [&[WEB, INGRESS][..], &[NEAR, FAR], &[EAST], &[WEST]] {
+        let is_east_west = proxies == [EAST] || proxies == [WEST];
         for signal in ["KILL", "TERM"] {
             step(&format!("{signal} to {proxies:?}"));
             let transfers = begin_through(&routes, proxies).await;
@@ -269,13 +274,20 @@ async fn only_a_completed_transfer_ends_without_an_error() {
                 scenario.ok(&["fleet", "start", proxy]).await;
             };
             join_all(proxies.iter().map(restart)).await;
-            assert_broken(transfers).await;
+            if is_east_west && signal == "TERM" {
+                // They have waited for the replacement.
+                assert_completed(transfers).await;
+            } else {
+                assert_broken(transfers).await;
+            }
         }
     }
 
-    step("the client is revoked");
+    step("the client is revoked while its connections to the other cluster are parked");
     let transfers = begin_through(&routes, &[WEB]).await;
+    scenario.drain_gateways(&[WEST]).await;
     scenario.ok(&["trust", "revoke", "east/web"]).await;
+    scenario.fleet.start_again(&[WEST]).await.unwrap();
     assert_broken(transfers).await;
 }
 

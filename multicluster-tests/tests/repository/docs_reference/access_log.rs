@@ -152,7 +152,7 @@ fn values(wanted: &Type) -> String {
         "str" | "String" | "ServiceName" | "Method" | "SocketAddr" | "Timestamp" | "TraceId" => "text".to_owned(),
         // A span is written as whether it exists.
         "bool" | "OpenSpan" => "`true`, `false`".to_owned(),
-        "u16" | "u32" | "u64" => "number".to_owned(),
+        "u16" | "u32" | "u64" | "MoveCount" => "number".to_owned(),
         "Vec" => "list".to_owned(),
         _ => "object".to_owned(),
     }

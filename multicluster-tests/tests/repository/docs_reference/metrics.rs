@@ -49,6 +49,7 @@ const SECTIONS: [Section; 10] = [
             "crates/proxy/src/records/metrics.rs",
             "crates/proxy/src/records/metrics/labels.rs",
             "crates/proxy/src/records/metrics/policy.rs",
+            "crates/proxy/src/records/metrics/moves.rs",
             "crates/proxy/src/records/trace/tracer.rs",
             "crates/proxy/src/records/access/logs.rs",
             "crates/proxy/src/records/export.rs",

@@ -13,6 +13,7 @@ use mesh::model::{Reason, ServiceName};
 use mesh::request::{RouteDecision, RouteOutcome};
 use serde::{Serialize, Serializer};
 
+use super::move_count::MoveCount;
 use super::party::Party;
 use super::record_telemetry::RecordTelemetry;
 use crate::error::flag;
@@ -72,6 +73,9 @@ pub struct GatewayPath {
     pub gateway: String,
     /// The connection between the two gateways, such as `gateway-1/west/gateway-2#quic-1`.
     pub path: String,
+    /// How often the connection [moved to other gateways](../concepts/gateway-rollouts.md). The fields above name its first.
+    #[serde(skip_serializing_if = "MoveCount::is_zero")]
+    pub moves: MoveCount,
 }
 
 /// How records mark an unmeshed end that a gateway (`<cluster>/<name>`) serves.

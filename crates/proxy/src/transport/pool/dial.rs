@@ -5,32 +5,33 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use api::tunnel::{Accepted, GroupSelector, Header, Mode, Reply, reply};
 use dial::{Chooser, Dialer};
-use http::{HeaderMap, HeaderName};
 use identity::{Credentials, PeerIdentity, PeerPolicy};
-use mesh::model::{ClusterName, Denial, GroupKey, LocalGateway, MTLS_PORT, ServiceName, SpiffeId, TcpKeepAlive, View};
+use mesh::model::{Denial, LocalGateway, MTLS_PORT, SpiffeId, TcpKeepAlive, View};
 use mesh::request::Failure;
-use mesh::transport::Handover;
+use mesh::transport::{Framing, Handover};
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 use tokio_util::sync::CancellationToken;
 
-use super::gateways::{Gateways, TunnelLease};
+pub use super::flow_header::RemoteKey;
+use super::flow_header::{accepted, connect_headers, refusal, tunnel_header};
+use super::gateways::{Gateways, TunnelHold};
+use super::mover::{Mover, PathDownToken};
 use super::origin::set_keep_alive;
 use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
-use crate::records::access::GatewayPath;
-use crate::transport::hbone::{H2Io, ResponseError};
+use crate::records::access::{GatewayPath, MoveCount};
+use crate::transport::hbone::H2Io;
 use crate::transport::http2::Watchdog;
-use crate::transport::lane::{LaneToken, Laned};
+use crate::transport::lane::Laned;
+use crate::transport::migration::{Movable, MoveKey};
 use crate::transport::renewal::{self, Renewing};
-use crate::transport::tunnel::{reply_of, to_header_value};
 use crate::udp::datagram_protection::TlsRole;
-use crate::udp::side_channel::{self, DatagramChannel, MaybeSideChannel};
+use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel};
 
 /// How long one gateway may take before the request is hedged with another.
 const GATEWAY_HEDGE_DELAY: Duration = Duration::from_secs(2);
@@ -50,32 +51,6 @@ impl LocalKey {
     /// For an endpoint whose application listens on `address`.
     pub fn of(address: SocketAddr, expected: &SpiffeId) -> Self {
         Self { address: SocketAddr::new(address.ip(), MTLS_PORT), expected: expected.clone() }
-    }
-}
-
-/// A group of servers in another cluster.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct RemoteKey {
-    /// The cluster that receives the request.
-    pub cluster: ClusterName,
-    /// The exported service that is called.
-    pub service: ServiceName,
-    /// The service port.
-    pub port: u16,
-    /// Whether it is a UDP port.
-    pub udp: bool,
-    /// The group of endpoints in that cluster.
-    pub group: Arc<GroupKey>,
-    /// Only this pod of it.
-    pub pod: Option<String>,
-    /// Its servers have no sidecars: a gateway there serves on their behalf.
-    pub unmeshed: bool,
-}
-
-impl RemoteKey {
-    /// The pods that it can lead to, if its group has so many healthy ones.
-    pub(crate) fn pods_of(&self, healthy: u32) -> usize {
-        if self.pod.is_some() { 1 } else { healthy as usize }
     }
 }
 
@@ -111,7 +86,7 @@ pub async fn local(
 const IDENTITY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The stream to a sidecar in another cluster: inner mTLS on a tunnelled flow.
-pub type RemoteIo = Renewing<TlsStream<MaybeSideChannel<Box<Laned<H2Io>>>>>;
+pub type RemoteIo = Renewing<TlsStream<MaybeSideChannel<Movable<Laned<H2Io>>>>>;
 
 /// An open stream to a sidecar in another cluster.
 pub struct Remote {
@@ -126,7 +101,7 @@ pub struct Remote {
     /// The name of the pod that the remote gateway chose.
     pub endpoint: String,
     /// Must be kept as long as the stream.
-    pub hold: TunnelLease,
+    pub hold: TunnelHold,
     /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
     pub lost: Arc<CancellationToken>,
     /// Bytes per second that the link from the server's cluster carries, if that is known.
@@ -145,8 +120,8 @@ pub struct RemoteRequest<'a> {
     pub avoided_pods: &'a [String],
     /// The timeout for all of it.
     pub timeout: Duration,
-    /// Returns the token of a path, by the names of the local gateway and of the path.
-    pub path_down_token: &'a (dyn Fn(&str, &str) -> Arc<CancellationToken> + Sync),
+    /// Follows the paths between the gateways.
+    pub path_down_token: PathDownToken,
 }
 
 /// Opens inner mTLS to a server in another cluster. The next gateway is tried when one cannot be reached or has no path. When
@@ -154,7 +129,7 @@ pub struct RemoteRequest<'a> {
 /// is always safe, because no byte of a request is sent before.
 pub async fn remote(
     credentials: &Credentials,
-    gateways: &Gateways,
+    gateways: &Arc<Gateways>,
     view: &View,
     request: &RemoteRequest<'_>,
 ) -> Result<Remote, UpstreamError> {
@@ -250,28 +225,26 @@ async fn wait_for_identity(credentials: &Credentials) -> Result<(), UpstreamErro
 
 async fn open_through(
     credentials: &Credentials,
-    gateways: &Gateways,
+    gateways: &Arc<Gateways>,
     gateway: &Arc<LocalGateway>,
     request: &RemoteRequest<'_>,
     timeout: Duration,
 ) -> Result<Remote, UpstreamError> {
     let key = request.key;
     let upstream = format!("{} in {} through {}", key.service, key.cluster, gateway.name);
-    let header = to_header_value(&tunnel_header(key, request.avoided_pods, credentials))
-        .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-    let headers = vec![(HeaderName::from_static(api::TUNNEL_HEADER), header)];
-    let authority = format!("{}:{}", key.service.clusterset_host(), key.port);
-    let tunnel = gateways.open(gateway, &authority, headers, timeout).await?;
+    let headers = connect_headers(&tunnel_header(key, request.avoided_pods, credentials), &upstream)?;
+    let requested_at = Instant::now();
+    let path_down_token = |path: &str| (request.path_down_token)(&gateway.name, path, requested_at);
+    let tunnel = gateways.open(gateway, &key.authority(), headers, timeout).await?;
+    // A gateway that calls for an unmeshed client takes its connections with it when it exits.
+    let is_gateway = credentials.svid().is_some_and(|own| *own.id() == gateway.identity);
+    let alpn: &[&[u8]] = if is_gateway { &[b"h2"] } else { &[api::MOVABLE_ALPN, b"h2"] };
     let config = credentials
-        .client_config(PeerPolicy::Exactly(request.expected.clone()), &[b"h2"])
+        .client_config(PeerPolicy::Exactly(request.expected.clone()), alpn)
         .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-    let (io, raw) = match key.udp {
-        true => {
-            let (io, raw) = side_channel::split_side_channel(tunnel.connecting.io);
-            (MaybeSideChannel::WithDatagrams(io), Some(raw))
-        }
-        false => (MaybeSideChannel::TlsOnly(Box::new(Laned::new(tunnel.connecting.io, Handover::after(0, 0)))), None),
-    };
+    let framing = if key.udp { Framing::Capsules } else { Framing::Tls };
+    let (io, handle) = Movable::new(Laned::new(tunnel.connecting.io, Handover::after(0, 0)), framing);
+    let (io, raw) = MaybeSideChannel::of(io, framing);
     // The ClientHello is sent at once; the gateway's response and the ServerHello race.
     let handshake = renewal::connect_tls(credentials, config, io, timeout);
     let answer = tunnel.connecting.answer;
@@ -280,7 +253,7 @@ async fn open_through(
     let (tls, parts) = tokio::select! {
         parts = answer.as_mut() => {
             let parts = parts.map_err(|error| refusal(&error, &upstream))?;
-            let lost = lost.insert((request.path_down_token)(&gateway.name, &accepted(&parts.headers).path));
+            let lost = lost.insert(path_down_token(&accepted(&parts.headers).path));
             let tls = tokio::select! {
                 tls = handshake => tls,
                 // The ServerHello will not come, or so late that another path is better.
@@ -302,13 +275,16 @@ async fn open_through(
     let datagrams = raw.map(|raw| raw.protect(TlsRole::Client, export)).transpose();
     let datagrams = datagrams.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
     let accepted = accepted(&parts.headers);
-    if let (MaybeSideChannel::TlsOnly(laned), Ok(token)) =
-        (io.tls_mut().get_mut().0, LaneToken::try_from(&accepted.lane[..]))
+    if let MaybeSideChannel::TlsOnly(movable) = io.tls_mut().get_mut().0
+        && let Some(flow) = movable.flow_mut()
     {
-        laned.dial_when_busy(gateways.dial_lane(gateway, token));
+        gateways.take_lane_offer(flow, gateway, &accepted);
     }
-    let path_down = lost.unwrap_or_else(|| (request.path_down_token)(&gateway.name, &accepted.path));
-    let lost = Arc::new(path_down.child_token());
+    let path_down = lost.unwrap_or_else(|| path_down_token(&accepted.path));
+    let move_key = MoveKey::of(io.tls().get_ref().1);
+    // The mover follows the path of a connection that can change it.
+    let follows_first_path = move_key.is_none() || path_down.is_cancelled();
+    let lost = Arc::new(if follows_first_path { path_down.child_token() } else { CancellationToken::new() });
     // The time of the handshake includes the gateways' search for a path.
     let round_trip = match accepted.round_trip_us {
         0 => io.round_trip(),
@@ -322,55 +298,35 @@ async fn open_through(
         key.udp.then(|| Arc::clone(&lost)),
     );
     let link_rate = Some(accepted.link_rate).filter(|rate| *rate > 0);
-    let mut hold = tunnel.hold;
-    hold.set_accepted(&accepted, path_down);
-    let via = GatewayPath { source_gateway: gateway.name.clone(), gateway: accepted.gateway, path: accepted.path };
+    let mut lease = tunnel.hold;
+    lease.set_accepted(&accepted, path_down);
+    let via = GatewayPath {
+        source_gateway: gateway.name.clone(),
+        gateway: accepted.gateway,
+        path: accepted.path,
+        moves: MoveCount::default(),
+    };
+    let hold = match move_key {
+        None => TunnelHold::Fixed(lease),
+        Some(move_key) => {
+            let mover = Mover {
+                gateways: Arc::clone(gateways),
+                servers: key.clone(),
+                pod: accepted.endpoint.clone(),
+                key: move_key,
+                handle,
+                round_trip,
+                lost: Arc::clone(&lost),
+                moves: via.moves.clone(),
+                path_down_token: Arc::clone(&request.path_down_token),
+            };
+            mover.start(lease)
+        }
+    };
     Ok(Remote { io, datagrams, peer, via, endpoint: accepted.endpoint, hold, lost, link_rate, watchdog })
 }
 
 /// The path between the gateways went down before anything of a request or flow was sent: another path is needed.
 pub(crate) fn path_lost(upstream: &str) -> UpstreamError {
     UpstreamError::denied(Denial::ClusterUnreachable, format!("{upstream}: the path went down"))
-}
-
-/// What a gateway reports about a flow that it forwards.
-fn accepted(headers: &HeaderMap) -> Accepted {
-    match reply_of(headers).and_then(|reply| reply.reply) {
-        Some(reply::Reply::Accepted(accepted)) => accepted,
-        _ => Accepted::default(),
-    }
-}
-
-fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credentials: &Credentials) -> Header {
-    Header {
-        version: 1,
-        namespace: key.service.namespace().to_string(),
-        service: key.service.name().to_owned(),
-        port: u32::from(key.port),
-        cluster: key.cluster.to_string(),
-        group: Some(GroupSelector {
-            service_account: key.group.service_account.clone(),
-            labels: key.group.labels.clone().into_iter().collect(),
-            locality: key.group.locality.clone(),
-        }),
-        pod: key.pod.clone().unwrap_or_default(),
-        mode: if key.unmeshed { Mode::Plain } else { Mode::Mesh }.into(),
-        source: credentials.svid().map(|svid| svid.id().to_string()).unwrap_or_default(),
-        traceparent: String::new(),
-        udp: key.udp,
-        avoided_pods: avoided_pods.to_vec(),
-        watch_pods: false,
-    }
-}
-
-/// Why a gateway did not forward a flow; the reason is in a header of its response.
-fn refusal(error: &ResponseError, upstream: &str) -> UpstreamError {
-    if let ResponseError::Refused(parts) = error
-        && let Some(Reply { reply: Some(reply::Reply::Denied(denied)) }) = reply_of(&parts.headers)
-        && let Some(denial) = Denial::from_wire(&denied.reason)
-    {
-        let message = format!("{upstream}: {} denied it ({}): {}", denied.by, denial, denied.message);
-        return UpstreamError::denied(denial, message);
-    }
-    UpstreamError::from_connect(error, upstream)
 }

@@ -4,18 +4,20 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use api::tunnel::{Accepted, PathEvent};
 use dial::{Chooser, Dialer};
 use http::{HeaderName, HeaderValue};
-use identity::{Credentials, PeerPolicy};
+use identity::{Credentials, KeyedSemaphore, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
 use mesh::transport::GatewayRank;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
+use super::departures::Departures;
 use super::expiry::end_with_identity;
 use super::gateway_failures::GatewayFailures;
 use super::reported_paths::{NearClusters, ReportedPaths, UsablePaths};
@@ -24,15 +26,18 @@ use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::overload::{Cost, Shares, Source};
+use crate::records::metrics::MoveMetrics;
 use crate::transport::balance::{LoadGuard, LoadTable};
-use crate::transport::hbone::{Connecting, HboneConnection, Settings};
+use crate::transport::hbone::{Connecting, H2Io, HboneConnection, Settings};
 use crate::transport::http2::{IsRemoved, STREAM_WINDOW, Watchdog, WatchedConnections};
-use crate::transport::lane::{self, DialLane, LaneToken};
+use crate::transport::lane::{self, DialLane, LaneToken, Laned};
 use crate::transport::renewal;
 use crate::transport::tunnel::EventDecoder;
 
 /// The URL path on an HBONE connection that streams the health of the gateway's paths.
 pub const PATHS: &str = "/isthmus/paths";
+/// The most connections to one service that move at once: 1,600 a second over a round trip of 40 ms.
+const MOVING_MAX: usize = 64;
 
 impl Pooled for HboneConnection {
     fn is_usable(&self) -> bool {
@@ -48,6 +53,7 @@ impl Pooled for HboneConnection {
 struct GatewayConnection {
     hbone: HboneConnection,
     paths: ReportedPaths,
+    departures: Departures,
     _events: AbortOnDropHandle<()>,
 }
 
@@ -74,13 +80,16 @@ pub struct Gateways {
     pub(super) failures: GatewayFailures,
     /// The inner connections through the gateways.
     pub(crate) watched: Arc<WatchedConnections>,
-    credentials: Credentials,
+    pub(super) credentials: Credentials,
     dialer: Dialer,
-    view: CurrentView,
+    pub(super) view: CurrentView,
     on_path_event: OnPathEvent,
     near: NearClusters,
     /// Where lanes are charged.
     shares: Shares,
+    /// Paces moves. A service whose moves hang does not hold up the others.
+    pub(super) moving: KeyedSemaphore<(ClusterName, ServiceName)>,
+    pub(super) move_metrics: MoveMetrics,
 }
 
 /// A flow through one of the local gateways; it counts against the gateway until it is dropped.
@@ -101,7 +110,28 @@ pub struct TunnelLease {
     path: String,
     was_lossy: bool,
     /// The path is followed only while its token is held.
-    _path_down: Option<Arc<CancellationToken>>,
+    pub(super) path_down: Arc<CancellationToken>,
+    /// The number of the connection between the gateways.
+    tunnel: u64,
+    is_departing: AtomicBool,
+}
+
+/// What a pool knows of the flow on which an inner connection began.
+pub enum TunnelHold {
+    /// The connection cannot move, and keeps its flow.
+    Fixed(TunnelLease),
+    /// Its mover keeps the flow until the first move.
+    Movable(Weak<TunnelLease>),
+}
+
+impl TunnelHold {
+    /// Whether the connection should get new requests. One that moves only finishes those that it has.
+    pub fn is_usable(&self) -> bool {
+        match self {
+            Self::Fixed(lease) => lease.is_usable(),
+            Self::Movable(lease) => lease.upgrade().is_some_and(|lease| lease.is_usable()),
+        }
+    }
 }
 
 impl TunnelLease {
@@ -109,13 +139,26 @@ impl TunnelLease {
     /// before this one is reset.
     pub fn is_usable(&self) -> bool {
         self.lease.is_usable()
+            && !self.is_departing.load(Ordering::Relaxed)
             && !self.lease.paths.is_spoilt(&self.path, self.was_lossy)
             && self.until.is_none_or(|until| Instant::now() < until)
     }
 
+    /// Resolves when one of the flow's gateways is leaving. The lease is no longer usable then.
+    pub(super) async fn departure(&self) {
+        self.lease.departures.announced(self.tunnel).await;
+        self.is_departing.store(true, Ordering::Relaxed);
+    }
+
+    /// Resolves when one of the flow's gateways is about to exit.
+    pub(super) async fn imminent_exit(&self) {
+        self.lease.departures.imminent(self.tunnel).await;
+    }
+
     /// Notes the connection between the gateways on which the flow was accepted.
     pub(super) fn set_accepted(&mut self, accepted: &Accepted, path_down: Arc<CancellationToken>) {
-        self._path_down = Some(path_down);
+        self.path_down = path_down;
+        self.tunnel = accepted.tunnel;
         self.was_lossy = self.lease.paths.is_lossy(&accepted.path);
         self.path.clone_from(&accepted.path);
         self.until = Some(accepted.usable_for_ms)
@@ -138,6 +181,8 @@ impl Gateways {
             on_path_event,
             near: NearClusters::default(),
             shares: Shares::default(),
+            moving: KeyedSemaphore::new(MOVING_MAX),
+            move_metrics: MoveMetrics::default(),
         }
     }
 
@@ -147,8 +192,20 @@ impl Gateways {
         Self { shares, ..self }
     }
 
-    /// Connects the lane that a gateway has offered to an inner connection.
-    pub(super) fn dial_lane(&self, gateway: &Arc<LocalGateway>, token: LaneToken) -> DialLane {
+    /// Counts moves in these metrics.
+    #[must_use]
+    pub(crate) fn with_metrics(self, move_metrics: MoveMetrics) -> Self {
+        Self { move_metrics, ..self }
+    }
+
+    /// Lets a flow take a lane when it becomes busy, if the gateway has offered one.
+    pub(super) fn take_lane_offer(&self, flow: &mut Laned<H2Io>, gateway: &Arc<LocalGateway>, accepted: &Accepted) {
+        if let Ok(token) = LaneToken::try_from(&accepted.lane[..]) {
+            flow.dial_when_busy(self.dial_lane(gateway, token));
+        }
+    }
+
+    fn dial_lane(&self, gateway: &Arc<LocalGateway>, token: LaneToken) -> DialLane {
         let (gateway, credentials, shares) = (Arc::clone(gateway), self.credentials.clone(), self.shares.clone());
         let dialer = self.dialer.chosen_by(Chooser::Proxy);
         Box::new(move || {
@@ -197,8 +254,16 @@ impl Gateways {
         let load = self.load.start(address);
         let connecting = lease.hbone.connect(authority, headers).await;
         let connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &gateway.name))?;
-        let hold =
-            TunnelLease { lease, _load: load, until: None, path: String::new(), was_lossy: false, _path_down: None };
+        let hold = TunnelLease {
+            lease,
+            _load: load,
+            until: None,
+            path: String::new(),
+            was_lossy: false,
+            path_down: Arc::default(),
+            tunnel: 0,
+            is_departing: AtomicBool::new(false),
+        };
         Ok(Tunnel { connecting, hold })
     }
 
@@ -253,8 +318,11 @@ impl Gateways {
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
         let paths = UsablePaths::new(self.near.clone());
         let reported = paths.reported.clone();
-        let events = tokio::spawn(async move { follow_events(&watched, &name, &on_path_event, paths).await });
-        Ok(GatewayConnection { hbone, paths: reported, _events: AbortOnDropHandle::new(events) })
+        let departures = Departures::default();
+        let announced = departures.clone();
+        let events =
+            tokio::spawn(async move { follow_events(&watched, &name, &on_path_event, paths, &announced).await });
+        Ok(GatewayConnection { hbone, paths: reported, departures, _events: AbortOnDropHandle::new(events) })
     }
 
     /// Closes unused connections; called every few seconds.
@@ -270,8 +338,17 @@ impl Gateways {
 }
 
 /// Follows the events of one HBONE connection until it ends. If the gateway is silent, all its paths count as down.
-async fn follow_events(hbone: &HboneConnection, gateway: &str, on_path_event: &OnPathEvent, mut paths: UsablePaths) {
+async fn follow_events(
+    hbone: &HboneConnection,
+    gateway: &str,
+    on_path_event: &OnPathEvent,
+    mut paths: UsablePaths,
+    departures: &Departures,
+) {
     let on_event = |event: PathEvent| {
+        if let Some(departure) = event.departure {
+            return departures.add(departure, tokio::time::Instant::now());
+        }
         on_path_event(gateway, &event);
         paths.update(event);
     };

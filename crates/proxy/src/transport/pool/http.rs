@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::Pooled;
 pub use super::expiry::END_GRACE;
 use super::expiry::end_with_identity;
-use super::gateways::TunnelLease;
+use super::gateways::TunnelHold;
 use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
@@ -38,7 +38,7 @@ pub struct HttpConnection {
     /// Whether the peer has answered a request that introduced this proxy's workload.
     introduced: AtomicBool,
     /// The underlying flow, through a local gateway.
-    hold: Option<Arc<TunnelLease>>,
+    hold: Option<Arc<TunnelHold>>,
     lost: Arc<CancellationToken>,
 }
 
@@ -75,7 +75,7 @@ pub struct ConnectionParts<T> {
     /// better sent elsewhere.
     pub lost: Arc<CancellationToken>,
     /// Kept as long as the connection.
-    pub hold: Option<TunnelLease>,
+    pub hold: Option<TunnelHold>,
     /// Ping the peer; not across clusters unless a policy says so: flows outlive short outages there, and the gateways watch
     /// the path.
     pub pings: Option<Pings>,
@@ -198,7 +198,7 @@ impl HttpConnection {
 }
 
 /// Keeps the tunnel below a connection until that has ended, and cancels `lost` when its peer is silent.
-async fn follow(connection: Arc<ClientState>, lost: Arc<CancellationToken>, _tunnel: Option<Arc<TunnelLease>>) {
+async fn follow(connection: Arc<ClientState>, lost: Arc<CancellationToken>, _tunnel: Option<Arc<TunnelHold>>) {
     tokio::select! {
         biased;
         () = connection.liveness.silent() => lost.cancel(),

@@ -1,0 +1,96 @@
+//! What a proxy asks a local gateway for, and what the gateway answers.
+
+use std::sync::Arc;
+
+use api::tunnel::{Accepted, GroupSelector, Header, Mode, Reply, reply};
+use http::{HeaderMap, HeaderName, HeaderValue};
+use identity::Credentials;
+use mesh::model::{ClusterName, Denial, GroupKey, ServiceName};
+
+use crate::error::UpstreamError;
+use crate::http::body::chain;
+use crate::transport::hbone::ResponseError;
+use crate::transport::tunnel::{reply_of, to_header_value};
+
+/// A group of servers in another cluster.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RemoteKey {
+    /// The cluster that receives the request.
+    pub cluster: ClusterName,
+    /// The exported service that is called.
+    pub service: ServiceName,
+    /// The service port.
+    pub port: u16,
+    /// Whether it is a UDP port.
+    pub udp: bool,
+    /// The group of endpoints in that cluster.
+    pub group: Arc<GroupKey>,
+    /// Only this pod of it.
+    pub pod: Option<String>,
+    /// Its servers have no sidecars: a gateway there serves on their behalf.
+    pub unmeshed: bool,
+}
+
+impl RemoteKey {
+    pub(super) fn authority(&self) -> String {
+        format!("{}:{}", self.service.clusterset_host(), self.port)
+    }
+
+    /// The pods that it can lead to, if its group has so many healthy ones.
+    pub(crate) fn pods_of(&self, healthy: u32) -> usize {
+        if self.pod.is_some() { 1 } else { healthy as usize }
+    }
+}
+
+/// What a gateway reports about a flow that it forwards.
+pub(super) fn accepted(headers: &HeaderMap) -> Accepted {
+    match reply_of(headers).and_then(|reply| reply.reply) {
+        Some(reply::Reply::Accepted(accepted)) => accepted,
+        _ => Accepted::default(),
+    }
+}
+
+pub(super) fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credentials: &Credentials) -> Header {
+    Header {
+        version: 1,
+        namespace: key.service.namespace().to_string(),
+        service: key.service.name().to_owned(),
+        port: u32::from(key.port),
+        cluster: key.cluster.to_string(),
+        group: Some(GroupSelector {
+            service_account: key.group.service_account.clone(),
+            labels: key.group.labels.clone().into_iter().collect(),
+            locality: key.group.locality.clone(),
+        }),
+        pod: key.pod.clone().unwrap_or_default(),
+        mode: if key.unmeshed { Mode::Plain } else { Mode::Mesh }.into(),
+        source: credentials.svid().map(|svid| svid.id().to_string()).unwrap_or_default(),
+        traceparent: String::new(),
+        udp: key.udp,
+        avoided_pods: avoided_pods.to_vec(),
+        watch_pods: false,
+        is_move: false,
+    }
+}
+
+/// Why a gateway did not forward a flow; the reason is in a header of its response.
+pub(super) fn refusal(error: &ResponseError, upstream: &str) -> UpstreamError {
+    if let ResponseError::Refused(parts) = error
+        && let Some(Reply { reply: Some(reply::Reply::Denied(denied)) }) = reply_of(&parts.headers)
+        && let Some(denial) = Denial::from_wire(&denied.reason)
+    {
+        let message = format!("{upstream}: {} denied it ({}): {}", denied.by, denial, denied.message);
+        return UpstreamError::denied(denial, message);
+    }
+    UpstreamError::from_connect(error, upstream)
+}
+
+/// The headers of the CONNECT for a flow.
+pub(super) fn connect_headers(
+    header: &Header,
+    upstream: &str,
+) -> Result<Vec<(HeaderName, HeaderValue)>, UpstreamError> {
+    let value =
+        to_header_value(header).map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+    Ok(vec![(HeaderName::from_static(api::TUNNEL_HEADER), value)])
+}

@@ -1,0 +1,249 @@
+//! Connections between clusters while their gateways restart.
+
+use std::collections::BTreeSet;
+use std::process::Stdio;
+use std::time::Duration;
+
+use fleet::forward::Forward;
+use futures_util::{SinkExt, StreamExt};
+use multicluster_tests::application::{Dial, PATIENCE, replace_application, set_readiness};
+use multicluster_tests::{Association, LongFlow, Scenario, check_latency, eventually, require_tool, step};
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpListener, TcpStream, UdpSocket};
+use tokio::process::Command;
+use tokio::runtime::Handle;
+use tokio::time::{Instant, timeout};
+use tokio_util::sync::CancellationToken;
+
+const FAR: &str = "far.default.svc.clusterset.local";
+
+const APPLICATIONS: &str = concat!("
+name: rollouts
+hub: {nodes: 1}
+clusters:
+  - name: east
+    gateways: 2
+    spliceWith: [west]
+    ingress: [{}]
+    workloads: [{name: web}]
+  - name: west
+    gateways: 2
+    spliceWith: [east]
+    workloads:
+      - name: far
+        export: true
+        replicas: 2
+        ports: [{name: tcp, port: 9000, protocol: tcp}, {name: http, port: 9080, protocol: http}, {name: grpc, port: 9090, protocol: grpc}]
+      - {name: syslog, export: true, ports: [{name: udp, port: 9514, protocol: udp}]}
+      - name: db
+        export: true
+        ports: [{name: tcp, port: 5432, protocol: tcp}]
+        command: [sh, ", env!("CARGO_MANIFEST_DIR"), "/scripts/postgres.sh, <database>, '{host}', '{port}']
+");
+
+const INGRESS: &str = "
+apiVersion: networking.istio.io/v1
+kind: Gateway
+metadata: {name: in}
+spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ['*']}]}
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: {name: in}
+spec:
+  hosts: ['*']
+  gateways: [in]
+  http: [{route: [{destination: {host: far.default.svc.clusterset.local, port: {number: 9080}}}]}]
+";
+
+const ONE_SERVER: &str = "
+name: moves
+hub: {nodes: 1}
+clusters:
+  - {name: east, gateways: 2, workloads: [{name: web}]}
+  - {name: west, gateways: 2, workloads: [{name: far, export: true, ports: [{name: tcp, port: 9000, protocol: tcp}]}]}
+";
+
+const DENY_ALL: &str =
+    "{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: nobody}, spec: {}}";
+
+async fn forward(scenario: &Scenario, host: &str, port: u16) -> Forward {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    Forward::start(listener, scenario.proxy("east/web"), (host.to_owned(), port), |error| eprintln!("forward: {error}"))
+        .unwrap()
+}
+
+fn postgres_client(database: &Forward, line: &[&str]) -> Command {
+    let mut client = Command::new(line[0]);
+    client.args(&line[1..]).env("PGHOST", "127.0.0.1").env("PGPORT", database.local.port().to_string());
+    client.env("PGUSER", "test").env("PGDATABASE", "postgres").stdout(Stdio::piped()).kill_on_drop(true);
+    client
+}
+
+async fn until_query_returns(database: &Forward, query: &str, is_expected: impl Fn(&str) -> bool) -> String {
+    eventually(query, PATIENCE, async || {
+        let output = postgres_client(database, &["psql", "-XAtc", query]).output().await.unwrap();
+        let text = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+        if output.status.success() && is_expected(&text) { Ok(text) } else { Err(format!("{output:?}")) }
+    })
+    .await
+}
+
+/// Uploads random bytes to an echo server, and compares each with the download.
+async fn transfer(mut stream: TcpStream, done: &CancellationToken) {
+    let (mut reader, mut writer) = stream.split();
+    let mut random = StdRng::seed_from_u64(0);
+    let mut sent = vec![0_u8; 1 << 20];
+    let mut echoed = sent.clone();
+    while !done.is_cancelled() {
+        random.fill(&mut sent[..]);
+        tokio::try_join!(writer.write_all(&sent), reader.read_exact(&mut echoed)).unwrap();
+        assert!(echoed == sent, "the download differs from the upload");
+    }
+}
+
+async fn chat(stream: TcpStream, done: &CancellationToken) {
+    let mut socket = tokio_tungstenite::client_async(format!("ws://{FAR}/"), stream).await.unwrap().0;
+    let mut ticks = tokio::time::interval(Duration::from_millis(20));
+    while !done.is_cancelled() {
+        ticks.tick().await;
+        socket.send("x".into()).await.unwrap();
+        assert!(socket.next().await.unwrap().unwrap().is_text());
+    }
+}
+
+/// The server must see one source port, which shows that the flow was not opened again.
+async fn send_datagrams(client: Association, server: UdpSocket, done: &CancellationToken) {
+    let mut sources = BTreeSet::new();
+    let mut arrivals = Vec::new();
+    let mut ticks = tokio::time::interval(Duration::from_millis(20));
+    let mut datagram = [0; 16];
+    loop {
+        tokio::select! {
+            _ = ticks.tick() => client.send("syslog.default.svc.clusterset.local", 9514, b"line").await,
+            received = server.recv_from(&mut datagram) => {
+                sources.insert(received.unwrap().1);
+                arrivals.push(Instant::now());
+                if done.is_cancelled() {
+                    break;
+                }
+            }
+        }
+    }
+    assert_eq!(sources.len(), 1, "{sources:?}");
+    let longest = arrivals.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
+    check_latency("the longest gap between datagrams", longest, Duration::from_secs(1));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_application_notices_a_restart_of_every_gateway() {
+    require_tool("/usr/lib/postgresql/*/bin/pgbench", "postgresql");
+    let data = tempfile::tempdir().unwrap();
+    let wal = tempfile::tempdir().unwrap();
+    let scenario = Scenario::up(&APPLICATIONS.replace("<database>", data.path().to_str().unwrap())).await;
+    scenario.apply("east", INGRESS).await;
+
+    step("open");
+    let database = forward(&scenario, "db.default.svc.clusterset.local", 5432).await;
+    until_query_returns(&database, "select 1", |_| true).await;
+    assert!(postgres_client(&database, &["pgbench", "--initialize"]).output().await.unwrap().status.success());
+    let _pgbench =
+        postgres_client(&database, &["pgbench", "-n", "--client=4", "--rate=40", "--time=600"]).spawn().unwrap();
+    let _replica = postgres_client(&database, &["pg_receivewal", "--no-loop", "--synchronous", "-D"])
+        .arg(wal.path())
+        .spawn()
+        .unwrap();
+    let sessions = "select pid from pg_stat_activity where application_name in ('pgbench', 'pg_receivewal') order by 1";
+    until_query_returns(&database, "select count(*) > 0 from pgbench_history", |it| it == "t").await;
+    let first_sessions = until_query_returns(&database, sessions, |it| it.lines().count() == 5).await;
+    let grpc_port = forward(&scenario, FAR, 9090).await;
+    let grpc = LongFlow::grpc(&Handle::current(), grpc_port.local, FAR);
+    let ingress = Dial::Address((scenario.fleet.cluster("east").unwrap().edges[0].ip, 8080).into());
+    scenario.ok(&["fleet", "kill", "west/syslog-1/app"]).await;
+    let syslog = scenario.fleet.pod("west/syslog-1").unwrap().1;
+    let syslog = UdpSocket::bind((syslog.ip, syslog.ports[0].app)).await.unwrap();
+
+    let done = CancellationToken::new();
+    let restart = async {
+        scenario.roll_gateways().await;
+        for both_sides in [["east/gateway-1", "west/gateway-1"], ["east/gateway-2", "west/gateway-2"]] {
+            scenario.drain_gateways(&both_sides).await;
+            scenario.fleet.start_again(&both_sides).await.unwrap();
+        }
+        done.cancel();
+    };
+    let all = async {
+        tokio::join!(
+            transfer(Dial::service(&scenario, FAR, 9000).connect().await, &done),
+            chat(Dial::service(&scenario, FAR, 9080).connect().await, &done),
+            chat(ingress.connect().await, &done),
+            send_datagrams(Association::new(scenario.proxy("east/web")).await, syslog, &done),
+            restart,
+        )
+    };
+    timeout(3 * PATIENCE, Box::pin(all)).await.expect("nothing hangs");
+
+    let ended = Instant::now();
+    eventually("gRPC goes on", PATIENCE, async || grpc.first_after(ended).ok_or(format!("{:?}", grpc.ended()))).await;
+    let position = until_query_returns(&database, "select pg_current_wal_lsn()", |_| true).await;
+    until_query_returns(&database, &format!("select flush_lsn > '{position}' from pg_stat_replication"), |it| {
+        it == "t"
+    })
+    .await;
+    assert_eq!(until_query_returns(&database, sessions, |_| true).await, first_sessions);
+    assert_eq!(scenario.moves("failed").await, 0);
+    for (process, field) in [("east/web-1/sidecar", r#""moves":"#), ("west/gateway-2", r#""moved":true"#)] {
+        let log = || std::fs::read_to_string(scenario.fleet.layout.log(process)).unwrap();
+        eventually(field, PATIENCE, async || log().contains(field).then_some(()).ok_or_else(String::new)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_connection_moves_with_a_paused_reader_and_an_unready_pod_and_still_follows_policies() {
+    let scenario = Scenario::up(ONE_SERVER).await;
+    let [listener] = replace_application(&scenario, "west/far-1").await;
+    let connect = async || (Dial::service(&scenario, FAR, 9000).connect().await, listener.accept().await.unwrap().0);
+    let assert_reset =
+        async |stream: &mut TcpStream| timeout(PATIENCE, stream.read(&mut [0])).await.unwrap().unwrap_err();
+
+    step("nobody reads, and the pod is not ready");
+    let (mut client, mut server) = connect().await;
+    let sent = Vec::from_iter(0..=250).repeat(100_000);
+    let mut received = vec![0; sent.len()];
+    let read_afterwards = async {
+        set_readiness(&scenario, "west/far-1", Some(false)).await;
+        scenario.roll_gateways().await;
+        client.read_exact(&mut received).await
+    };
+    tokio::try_join!(server.write_all(&sent), read_afterwards).unwrap();
+    assert!(received == sent);
+    assert!(scenario.moves("moved").await >= 2);
+
+    step("a policy denies the moved connection");
+    set_readiness(&scenario, "west/far-1", Some(true)).await;
+    scenario.apply("west", DENY_ALL).await;
+    let applied = Instant::now();
+    assert_reset(&mut client).await;
+    check_latency("the reset", applied.elapsed(), Duration::from_secs(5));
+    scenario.delete("west", DENY_ALL).await;
+
+    step("the server's sidecar restarts while a connection is parked");
+    let (mut client, _server) = connect().await;
+    let west = ["west/gateway-1", "west/gateway-2"];
+    scenario.drain_gateways(&west).await;
+    scenario.ok(&["fleet", "kill", "west/far-1/sidecar"]).await;
+    scenario.fleet.start_again(&["west/far-1/sidecar", west[0], west[1]]).await.unwrap();
+    assert_reset(&mut client).await;
+    assert!(scenario.moves("parked").await >= 1 && scenario.moves("failed").await >= 1);
+
+    step("the client is revoked after a move");
+    let (mut client, mut server) = connect().await;
+    scenario.roll_gateways().await;
+    scenario.ok(&["trust", "revoke", "east/web"]).await;
+    let revoked = Instant::now();
+    assert_reset(&mut client).await;
+    assert_reset(&mut server).await;
+    check_latency("the reset", revoked.elapsed(), Duration::from_secs(5));
+}
