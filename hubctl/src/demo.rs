@@ -1,7 +1,8 @@
 //! `hubctl demo`: everything once, with measurements.
 //!
 //! Builds missing executables, brings two clusters up, sends requests from one to a service that only the other
-//! exports, then kills one component after another under load and counts failures. It prints only what it measured.
+//! exports, and restarts the gateways below an open connection. Then it kills one component after another under load and
+//! counts failures. It prints only what it measured.
 
 mod build;
 mod clock;
@@ -10,6 +11,7 @@ mod failures;
 mod in_namespace;
 mod report;
 mod requests;
+mod rollout;
 mod scenario;
 mod traffic;
 

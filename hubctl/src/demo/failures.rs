@@ -5,9 +5,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use fleet::load::{recovery, summarize};
 use fleet::plan::ProcessKind;
-use fleet::{Fleet, converge, process};
+use fleet::{Fleet, process};
 use hub_client::OperatorCredential;
-use tokio::time::Instant;
 
 use super::clock::Clock;
 use super::report::{DemoReport, FailureReport};
@@ -20,8 +19,6 @@ const WARMUP: Duration = Duration::from_millis(1500);
 const OBSERVATION_TIME: Duration = Duration::from_secs(4);
 /// A request that takes longer was disturbed.
 const SLOW_REQUEST: Duration = Duration::from_millis(250);
-/// How long killed processes may take to be ready again, and the mesh to converge.
-const RESTART_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) async fn run(fleet: &Fleet, rate: u32, clock: Clock, figures: &mut DemoReport) -> Result<()> {
     clock.print(&format!("now under {rate} requests per second from {FROM} to {HOST}"));
@@ -103,7 +100,7 @@ async fn kill(fleet: &Fleet, rate: u32, what: &str, processes: &[String], clock:
     for (error, count) in summary.errors.iter().take(3) {
         clock.print(&format!("  {count} × {error}"));
     }
-    restart(fleet, processes).await?;
+    fleet.start_again(processes).await?;
     Ok(FailureReport {
         killed: what.to_owned(),
         requests: summary.requests,
@@ -114,19 +111,6 @@ async fn kill(fleet: &Fleet, rate: u32, what: &str, processes: &[String], clock:
         longest_wait_ms: summary.longest_ms,
         recovery_ms: result.recovery_ms,
     })
-}
-
-/// Starts all at once (hub nodes are ready only together), then waits for each and for the mesh.
-async fn restart(fleet: &Fleet, processes: &[String]) -> Result<()> {
-    let mut started = Vec::new();
-    for name in processes {
-        let process = fleet.process(name)?;
-        fleet.spawn(&process)?;
-        started.push(process);
-    }
-    let deadline = Instant::now() + RESTART_TIMEOUT;
-    fleet::wait::until_all_ready(&fleet.layout, &started, deadline).await?;
-    converge::wait_converged(fleet, deadline).await
 }
 
 #[cfg(test)]

@@ -16,10 +16,23 @@ pub(super) struct DemoReport {
     pub(super) first_answer_s: f64,
     /// The requests of the first half.
     pub(super) answers: Vec<RequestTrace>,
+    /// One connection through a restart of every gateway.
+    pub(super) rollout: Option<RolloutReport>,
     /// The same load with nothing killed.
     pub(super) baseline: Option<FailureReport>,
     /// One entry per kill.
     pub(super) failures: Vec<FailureReport>,
+}
+
+/// What one connection saw of the restarts of gateways.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(super) struct RolloutReport {
+    /// Gateways that were restarted.
+    pub(super) restarts: usize,
+    /// Messages that were echoed in order.
+    pub(super) messages: u64,
+    /// The longest that one echo took.
+    pub(super) longest_wait_ms: f64,
 }
 
 /// The trace of one request.
