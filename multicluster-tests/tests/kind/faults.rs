@@ -1,14 +1,18 @@
 //! Parts of the mesh and of Kubernetes go away under load.
 
-use std::time::Duration;
+use std::process::Stdio;
+use std::time::{Duration, Instant};
 
-use fleet::kind::exec_command;
+use fleet::kind::{KindOptions, exec_command};
 use fleet::load::LoadProcess;
 use hub_client::OperatorCredential;
 use multicluster_tests::every_ground::{kill_under_load, load};
 use multicluster_tests::{KindScenario, REVIEWS, step};
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 
-use crate::support::{FROM_WEST, RATE, assert_none_failed, curl, exported_service, two_clusters};
+use crate::support::{FROM_WEST, RATE, SMALL, assert_none_failed, curl, exported_service, two_clusters};
 
 /// Longer than every lease, and than the kubelet's patience with a liveness probe.
 const API_SERVER_OUTAGE: Duration = Duration::from_secs(150);
@@ -45,6 +49,62 @@ async fn a_rolling_restart_of_everything_fails_no_request() {
     assert_none_failed("on kept connections", kept_alive).await;
     assert_none_failed("on new connections", resolving).await;
     assert_new_export_arrives(&scenario, "after-restart").await;
+}
+
+#[tokio::test]
+async fn tcp_connections_survive_restarts_upgrades_and_scaling_of_gateways() {
+    let file = SMALL.replace("ports: [", "ports: [{name: tcp, port: 9000, protocol: tcp}, ");
+    let scenario = KindScenario::up(&file, KindOptions::default()).await;
+    scenario.until(&curl("web", "reviews"), FROM_WEST).await;
+    let mut command = exec_command(&scenario.fleet, "east/web").await.expect("the pod runs");
+    let url = format!("telnet://{REVIEWS}:9000");
+    command.args(["curl", "-sSN", &url]).stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true);
+    let mut client = command.spawn().expect("kubectl runs");
+    let mut input = client.stdin.take().unwrap();
+    let mut output = BufReader::new(client.stdout.take().unwrap()).lines();
+    // Not in lockstep: after a pause, curl reads its socket again only when it gets more input.
+    let _sender = AbortOnDropHandle::new(tokio::spawn(async move {
+        let mut ticks = tokio::time::interval(Duration::from_millis(50));
+        for number in 1_u64.. {
+            ticks.tick().await;
+            input.write_all(format!("{number}\n").as_bytes()).await.expect("the connection is open");
+        }
+    }));
+    let mut expected = 0;
+    let mut echo = async || {
+        let began = Instant::now();
+        expected += 1;
+        let echoed = tokio::time::timeout(Duration::from_secs(100), output.next_line()).await;
+        assert_eq!(echoed.expect("an echo comes").unwrap(), Some(expected.to_string()));
+        began.elapsed()
+    };
+    echo().await;
+    let values = scenario.write_test_file("values.yaml", "config: {gateway: {drain_seconds: 10}}");
+    let restart = "$cluster -n isthmus-system rollout restart statefulset/gateway";
+    let install = format!("hubctl install --context kind-$cluster --values {values}");
+    let scale = "$cluster -n isthmus-system scale statefulset/gateway --replicas=1
+        $cluster -n isthmus-system wait --for=delete pod/gateway-1 --timeout=90s";
+    for (name, change) in
+        [("restart", restart), ("install", &install), ("scale down", scale), ("restart of the only gateway", restart)]
+    {
+        let script = format!(
+            "for cluster in east west; do {change}; done
+            for cluster in east west; do $cluster -n isthmus-system rollout status statefulset/gateway --timeout=300s; done"
+        );
+        let done = CancellationToken::new();
+        let mut longest = Duration::ZERO;
+        let talk = async {
+            while !done.is_cancelled() {
+                longest = longest.max(echo().await);
+            }
+        };
+        let apply = async {
+            scenario.sh(&script).await;
+            done.cancel();
+        };
+        tokio::join!(talk, apply);
+        step(&format!("{name}: the longest gap between echoes was {longest:.1?}"));
+    }
 }
 
 #[tokio::test]

@@ -18,10 +18,13 @@ pub(super) async fn replicate_between_clusters(scenario: &KindScenario) {
     assert_both_replicate(scenario, "first").await;
 
     step("databases, after all gateways were replaced");
+    let sender = sql("west", "select pid, backend_start from pg_stat_replication");
+    let first_sender = scenario.sh(&sender).await;
     let gateways = "-n isthmus-system rollout";
     scenario.sh(&format!("east {gateways} restart sts/gateway; west {gateways} restart sts/gateway")).await;
     scenario.sh(&format!("east {gateways} status sts/gateway; west {gateways} status sts/gateway")).await;
     assert_both_replicate(scenario, "second").await;
+    assert_eq!(scenario.sh(&sender).await, first_sender, "replication has reconnected");
 }
 
 fn sql(cluster: &str, statement: &str) -> String {
