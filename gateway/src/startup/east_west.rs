@@ -336,6 +336,9 @@ pub(super) async fn run(
     });
     let drained = running.finish(config.drain).await;
     reporter.finish().await;
+    if !drained {
+        tracing::warn!("flows that had neither ended nor moved were reset; hint: on a slow link, raise drain_seconds");
+    }
     tracing::info!(drained, "gateway stopped");
     match serving.await {
         Ok(served) => Ok(served?),

@@ -15,6 +15,8 @@ pub use records::{Framing, LEAVE};
 
 /// The most flows that a connection holds while it still reads the oldest.
 const FLOWS_MAX: usize = 8;
+/// Bytes that an end writes on a new flow before the peer has read the old one. Messages fit, and do not pause.
+const AHEAD_MAX: usize = 64 << 10;
 /// The time that a connection gets to leave a gateway if there is no other.
 const PARKING_TIME: Duration = Duration::from_secs(5);
 
@@ -60,6 +62,10 @@ pub struct TooManyFlows;
 pub struct Migration {
     attached: usize,
     released: usize,
+    /// Flows that the peer has read to their end.
+    delivered: usize,
+    /// Bytes on the flow that is being written.
+    ahead: usize,
     /// The flow to which writing has to move.
     target: usize,
     /// `None` after the end of the direction.
@@ -76,6 +82,8 @@ impl Migration {
         Self {
             attached: 1,
             released: 0,
+            delivered: 0,
+            ahead: 0,
             target: 0,
             writing: Some(0),
             reading: Some(0),
@@ -123,11 +131,24 @@ impl Migration {
     /// Takes bytes of the connection that were written.
     pub fn wrote(&mut self, bytes: &[u8]) {
         self.written.advance(bytes);
+        self.ahead = self.ahead.saturating_add(bytes.len());
     }
 
     /// [`LEAVE`] was written.
     pub fn wrote_leave(&mut self) {
         self.writing = self.writing.map(|flow| flow + 1);
+        self.ahead = 0;
+    }
+
+    /// Whether writes should wait for an old flow. The peer cannot use later bytes yet, and they would take the link from
+    /// those that have to leave a gateway before it exits.
+    pub fn should_yield(&self) -> bool {
+        self.writing.is_some_and(|flow| flow > self.delivered) && self.ahead >= AHEAD_MAX
+    }
+
+    /// The peer has closed a released flow.
+    pub fn delivered(&mut self) {
+        self.delivered += 1;
     }
 
     /// The flow that was being written has been shut down, which ends this direction of the connection.

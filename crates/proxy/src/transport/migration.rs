@@ -5,6 +5,7 @@
 
 mod claim;
 mod movable;
+mod old_flows;
 mod server;
 
 pub use claim::Claim;

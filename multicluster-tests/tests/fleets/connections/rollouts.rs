@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fleet::forward::Forward;
 use futures_util::{SinkExt, StreamExt};
-use multicluster_tests::application::{Dial, PATIENCE, replace_application, set_readiness};
+use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application, set_readiness};
 use multicluster_tests::{Association, LongFlow, Scenario, check_latency, eventually, require_tool, step};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -246,4 +246,21 @@ async fn a_connection_moves_with_a_paused_reader_and_an_unready_pod_and_still_fo
     assert_reset(&mut client).await;
     assert_reset(&mut server).await;
     check_latency("the reset", revoked.elapsed(), Duration::from_secs(5));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_request_that_awaits_its_response_outlasts_the_only_remote_gateway() {
+    let scenario = Scenario::up(&ONE_SERVER.replace("gateways: 2", "gateways: 1").replace("tcp", "http")).await;
+    let [listener] = replace_application(&scenario, "west/far-1").await;
+    let mut client = Dial::service(&scenario, FAR, 9000).connect().await;
+    client.write_all(format!("GET / HTTP/1.1\r\nhost: {FAR}:9000\r\n\r\n").as_bytes()).await.unwrap();
+    let mut server = listener.accept().await.unwrap().0;
+    read_head(&mut server).await.unwrap();
+    // A repeated request would be refused.
+    drop(listener);
+    scenario.drain_gateways(&["west/gateway-1"]).await;
+    server.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").await.unwrap();
+    scenario.fleet.start_again(&["west/gateway-1"]).await.unwrap();
+    let head = timeout(PATIENCE, read_head(&mut client)).await.unwrap().unwrap();
+    assert!(head.starts_with("HTTP/1.1 204"), "{head}");
 }

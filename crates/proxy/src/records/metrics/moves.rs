@@ -7,7 +7,8 @@ use prometheus_client::metrics::family::Family;
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct MoveLabels {
     /// `moved`: a connection continues through other gateways. `retried`: no gateway took it, and it tries again. `parked`: it
-    /// left its gateway to wait for a replacement. `failed`: it ended while it was parked, or after its move was refused.
+    /// left its gateway to wait for a replacement. `failed`: it ended while it was parked, after its move was refused, or
+    /// before its old gateways had delivered its data.
     outcome: &'static str,
 }
 

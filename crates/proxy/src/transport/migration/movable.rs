@@ -2,20 +2,20 @@
 
 use std::io::{self, IoSlice};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use mesh::transport::{Framing, LEAVE, Migration, ReadStep, WriteStep};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
-use tokio::sync::mpsc;
-use tokio::time::{Sleep, sleep, timeout};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::sync::{mpsc, oneshot};
+use tokio::time::{Sleep, sleep};
 
+use super::old_flows::OldFlows;
 use crate::io::stream::{Io, written_parts};
 
 /// How long a parked connection waits for a gateway: as long as a tunnel survives an outage by default.
 pub(super) const PARKED_MAX: Duration = Duration::from_secs(90);
-/// How long the peer may take to read the rest of a flow that was left.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(120);
 
 enum Command<S> {
     /// Boxed, because every channel has room for 32 commands.
@@ -24,21 +24,29 @@ enum Command<S> {
 }
 
 /// Moves a connection. After it is dropped, the connection stays on its newest flow, or fails if it is parked.
-pub(crate) struct MoveHandle<S>(mpsc::UnboundedSender<Command<S>>);
+pub(crate) struct MoveHandle<S> {
+    commands: mpsc::UnboundedSender<Command<S>>,
+    old_flows: Arc<OldFlows>,
+}
 
 impl<S> MoveHandle<S> {
     pub(crate) fn attach(&self, flow: S) {
         // A connection that has ended needs no flow.
-        let _ = self.0.send(Command::Attach(Box::new(flow)));
+        let _ = self.commands.send(Command::Attach(Box::new(flow)));
     }
 
     pub(crate) fn park(&self) {
-        let _ = self.0.send(Command::Park);
+        let _ = self.commands.send(Command::Park);
+    }
+
+    /// Whether a connection that has ended broke off before an old flow was empty.
+    pub(crate) fn was_cut(&self) -> bool {
+        self.old_flows.was_cut()
     }
 
     /// Resolves when the connection has ended.
     pub(crate) async fn ended(&self) {
-        self.0.closed().await;
+        self.commands.closed().await;
     }
 }
 
@@ -55,6 +63,9 @@ pub struct Movable<S> {
 struct Moving<S> {
     migration: Migration,
     commands: mpsc::UnboundedReceiver<Command<S>>,
+    old_flows: Arc<OldFlows>,
+    /// One for each released flow that the peer has not closed yet.
+    deliveries: Vec<oneshot::Receiver<()>>,
     /// How much of [`LEAVE`] has been written.
     leave_written: usize,
     /// The flow whose shutdown is under way. It takes no more bytes, not even [`LEAVE`].
@@ -68,15 +79,18 @@ impl<S: Io> Movable<S> {
     /// Wraps the first flow before its first byte.
     pub(crate) fn new(flow: S, framing: Framing) -> (Self, MoveHandle<S>) {
         let (handle, commands) = mpsc::unbounded_channel();
+        let old_flows = Arc::default();
         let moving = Moving {
             migration: Migration::new(framing),
             commands,
+            old_flows: Arc::clone(&old_flows),
+            deliveries: Vec::new(),
             leave_written: 0,
             shutting_down: None,
             parked_until: None,
             failure: None,
         };
-        (Self { flows: vec![flow], moving: Some(Box::new(moving)) }, MoveHandle(handle))
+        (Self { flows: vec![flow], moving: Some(Box::new(moving)) }, MoveHandle { commands: handle, old_flows })
     }
 
     /// The newest flow, to configure it.
@@ -100,6 +114,7 @@ impl<S: Io> Movable<S> {
         let Some(moving) = &self.moving else { return Poll::Ready(Ok((0, usize::MAX))) };
         moving.check()?;
         match moving.migration.next_write() {
+            _ if moving.migration.should_yield() => Poll::Pending,
             WriteStep::Flow(flow) => Poll::Ready(Ok((flow, usize::MAX))),
             WriteStep::RestOfRecord(flow, most) => Poll::Ready(Ok((flow, most))),
             WriteStep::Leave(_) | WriteStep::Parked => Poll::Pending,
@@ -123,7 +138,10 @@ impl<S: Io> Moving<S> {
         while let Poll::Ready(command) = self.commands.poll_recv(cx) {
             match command {
                 Some(Command::Attach(flow)) => match self.migration.attach() {
-                    Ok(()) => flows.push(*flow),
+                    Ok(()) => {
+                        self.old_flows.note_move();
+                        flows.push(*flow);
+                    }
                     Err(error) => self.fail(cx, error),
                 },
                 Some(Command::Park) => self.migration.park(),
@@ -143,7 +161,12 @@ impl<S: Io> Moving<S> {
             return self.fail(cx, error);
         }
         while self.migration.release() {
-            tokio::spawn(timeout(CLOSE_TIMEOUT, close(flows.remove(0))));
+            self.deliveries.push(Arc::clone(&self.old_flows).close(flows.remove(0)));
+        }
+        while self.deliveries.first_mut().is_some_and(|delivery| Pin::new(delivery).poll(cx).is_ready()) {
+            drop(self.deliveries.remove(0));
+            self.migration.delivered();
+            cx.waker().wake_by_ref();
         }
         if !self.migration.is_parked() {
             self.parked_until = None;
@@ -180,14 +203,6 @@ impl<S: Io> Moving<S> {
     fn check(&self) -> io::Result<()> {
         self.failure.as_ref().map_or(Ok(()), |why| Err(io::Error::new(io::ErrorKind::ConnectionReset, why.clone())))
     }
-}
-
-/// Dropping a flow before the peer has closed it would reset it, with the bytes that the peer has not read yet.
-async fn close(mut flow: impl Io) -> io::Result<()> {
-    flow.shutdown().await?;
-    let mut discarded = [0; 512];
-    while flow.read(&mut discarded).await? > 0 {}
-    Ok(())
 }
 
 impl<S: Io> AsyncRead for Movable<S> {
@@ -256,6 +271,7 @@ impl<S: Io> AsyncWrite for Movable<S> {
         ready!(Pin::new(&mut this.flows[flow]).poll_shutdown(cx))?;
         moving.shutting_down = None;
         moving.migration.finish();
+        moving.old_flows.note_shutdown();
         this.upkeep(cx);
         Poll::Ready(Ok(()))
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use mesh::transport::Framing;
+use mesh::transport::{Framing, LEAVE};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
@@ -120,4 +120,21 @@ async fn both_ends_of_a_parked_connection_fail_if_no_gateway_comes() {
     assert!(echo(&mut client).await.unwrap_err().to_string().contains("no other has taken over"));
     world.server.await.unwrap().unwrap_err();
     assert_eq!(began.elapsed().as_secs(), PARKED_MAX.as_secs());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_transfer_yields_to_its_old_flow_until_the_peer_has_read_it() {
+    let (old, mut old_peer) = duplex(1 << 20);
+    let (new, _new_peer) = duplex(1 << 20);
+    let (mut client, handle) = Movable::new(old, Framing::Tls);
+    handle.attach(new);
+    old_peer.write_all(&LEAVE).await.unwrap();
+    let second = Duration::from_secs(1);
+    timeout(second, client.read(&mut [0])).await.unwrap_err();
+    client.write_all(&RECORD.repeat(7000)).await.unwrap();
+    timeout(second, client.write(RECORD)).await.unwrap_err();
+    assert!(handle.was_cut(), "if it ended now");
+    old_peer.shutdown().await.unwrap();
+    timeout(second, client.write_all(RECORD)).await.unwrap().unwrap();
+    assert!(!handle.was_cut());
 }

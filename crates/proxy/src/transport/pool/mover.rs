@@ -82,7 +82,7 @@ impl Mover {
         loop {
             tokio::select! {
                 biased;
-                () = self.handle.ended() => return,
+                () = self.handle.ended() => return self.report_if_cut(),
                 // A gateway reports a departure first, and then that the path takes no new flows.
                 () = lease.departure() => {}
                 () = lease.path_down.cancelled(), if !self.lost.is_cancelled() => {
@@ -104,23 +104,31 @@ impl Mover {
         let mut last_error = None;
         let next = tokio::select! {
             () = self.handle.ended() => None,
-            next = self.keep_trying(lease, attempts, &progress, &mut last_error) => next,
+            next = self.keep_trying(attempts, &progress, &mut last_error) => next,
             never = self.park_in_time(lease, &progress) => match never {},
         };
         if next.is_some() {
             self.moves.add();
             self.gateways.move_metrics.count("moved");
         } else if progress.is_parked.load(Ordering::Relaxed) || progress.is_hopeless() {
-            self.gateways.move_metrics.count("failed");
-            tracing::warn!(
-                service = %self.servers.service,
-                cluster = %self.servers.cluster,
-                pod = self.pod,
-                error = last_error.map(|error| error.message),
-                "a connection ended before it could move to another gateway; hint: run `hubctl check`"
-            );
+            self.report_failure(&last_error.map(|error| error.message).unwrap_or_default(), "run `hubctl check`");
+        } else {
+            self.report_if_cut();
         }
         next
+    }
+
+    fn report_if_cut(&self) {
+        if self.handle.was_cut() {
+            let hint = "if the link is slow or full, raise the drain time of the gateways";
+            self.report_failure("it broke off while its old gateways still held data", hint);
+        }
+    }
+
+    fn report_failure(&self, error: &str, hint: &str) {
+        self.gateways.move_metrics.count("failed");
+        let RemoteKey { cluster, service, .. } = &self.servers;
+        tracing::warn!(%service, %cluster, pod = self.pod, error, "a connection could not move to another gateway; hint: {hint}");
     }
 
     async fn park_in_time(&self, lease: &TunnelLease, progress: &Progress) -> std::convert::Infallible {
@@ -139,7 +147,6 @@ impl Mover {
 
     async fn keep_trying(
         &self,
-        lease: &TunnelLease,
         attempts: &mut u64,
         progress: &Progress,
         last_error: &mut Option<UpstreamError>,
@@ -150,6 +157,7 @@ impl Mover {
                 Ok(next) => return Some(next),
                 Err(error) => last_error.insert(error),
             };
+            tracing::debug!(%error, "no gateway has taken over a connection yet");
             self.gateways.move_metrics.count("retried");
             if is_refusal(error) {
                 progress.refusals.fetch_add(1, Ordering::Relaxed);
@@ -158,9 +166,6 @@ impl Mover {
             }
             if progress.is_hopeless() && progress.is_parked.load(Ordering::Relaxed) {
                 return None;
-            }
-            if lease.path_down.is_cancelled() {
-                self.lost.cancel();
             }
             let delay = backoff.next_delay(&mut rand::rng());
             sleep(delay).await;
