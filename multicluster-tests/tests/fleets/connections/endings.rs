@@ -2,7 +2,9 @@
 
 mod ends;
 
-use futures_util::future::{join_all, select_all};
+use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application};
 use multicluster_tests::{Certificates, Scenario, binaries, curl, eventually, step};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -291,15 +293,31 @@ async fn only_a_completed_transfer_ends_without_an_error() {
     assert_broken(transfers).await;
 }
 
+/// Adds transfers that nobody reads until a proxy runs out of memory. How many that takes depends on their windows. Unread
+/// data is shed first, so the transfer that is just beginning is safe.
+async fn flood_until_shed(route: &Route<'_>, kind: Kind) -> Transfer {
+    let mut floods = FuturesUnordered::new();
+    loop {
+        tokio::select! {
+            biased;
+            Some(shed) = floods.next() => return shed,
+            mut transfer = route.begin(kind) => floods.push(async move {
+                transfer.sender.flood().await;
+                transfer
+            }),
+        }
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_transfer_that_is_shed_ends_with_an_error() {
     let scenario = Scenario::up(FLEET).await;
-    for proxy in [WEB, FAR] {
+    let restart_small = async |proxy| {
         scenario.ok(&["fleet", "kill", proxy]).await;
         let mut start = tokio::process::Command::new(binaries().join("hubctl"));
         start.arg("--fleet").arg(scenario.path()).args(["fleet", "start", proxy]);
         assert!(start.env(telemetry::MEMORY_LIMIT_VARIABLE, "24Mi").output().await.unwrap().status.success());
-    }
+    };
     let route = Route {
         proxies: &[WEB, FAR],
         dials: [9000, 9080].map(|port| Dial::service(&scenario, "far.default.svc.clusterset.local", port)),
@@ -307,14 +325,14 @@ async fn a_transfer_that_is_shed_ends_with_an_error() {
     };
     for kind in KINDS {
         step(&format!("{kind:?}"));
-        let mut transfers = Vec::new();
-        for _ in 0..40 {
-            transfers.push(timeout(PATIENCE, route.begin(kind)).await.unwrap());
+        // A proxy that is still full from the previous kind would shed transfers while they begin.
+        join_all([WEB, FAR].map(&restart_small)).await;
+        for server in route.servers {
+            // The transfer that was about to begin.
+            while server.accept().now_or_never().is_some() {}
         }
-        // No receiver reads, so the proxies run out of memory.
-        let floods = select_all(transfers.iter_mut().map(|transfer| Box::pin(transfer.sender.flood())));
-        let shed = timeout(PATIENCE, floods).await.expect("a transfer is shed").1;
-        assert_broken(vec![transfers.swap_remove(shed)]).await;
+        let shed = timeout(PATIENCE, flood_until_shed(&route, kind)).await.expect("a transfer is shed");
+        assert_broken(vec![shed]).await;
     }
 }
 
