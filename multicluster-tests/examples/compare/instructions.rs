@@ -39,9 +39,21 @@ exec valgrind --quiet --tool=callgrind --compress-strings=no --callgrind-out-fil
     wrapped
 }
 
-pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Report {
-    let mut table = Table::new("for one request, 64 in flight");
-    let (near, far) = (("near", "east/near-1/sidecar"), ("far.default.svc.clusterset.local", "west/far-1/sidecar"));
+/// One kind of traffic.
+struct Case {
+    name: String,
+    client: Client,
+    url: String,
+    /// The server's sidecar, if it has one.
+    server: Option<&'static str>,
+    traced_percent: Option<u8>,
+    /// What it needs besides the fleet.
+    objects: Option<String>,
+}
+
+fn between_sidecars() -> impl Iterator<Item = Case> {
+    let near = ("near", "east/near-1/sidecar");
+    let far = ("far.default.svc.clusterset.local", "west/far-1/sidecar");
     let traffic = [
         ("HTTP/1.1", Client::Http1, near, 9080, None),
         ("gRPC", Client::Grpc, near, 9082, None),
@@ -50,20 +62,65 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
         ("HTTP/1.1, 100 % traced", Client::Http1, near, 9080, Some(100)),
         ("HTTP/1.1 across clusters", Client::Http1, far, 9080, None),
     ];
-    let mut dumps = BTreeMap::<i32, u32>::new();
-    for (name, client, (host, server), port, percent) in traffic.into_iter().filter(|(name, ..)| arguments.wants(name))
-    {
-        step(&format!("instructions: {name}"));
-        let ends = [("client's", "east/web-1/sidecar"), ("server's", server)];
-        let ends = ends.map(|(end, name)| (end, scenario.fleet.record(name).expect("it runs").pid));
+    traffic.into_iter().map(|(name, client, (host, server), port, traced_percent)| {
         let url = format!("http://{host}:{port}/");
+        Case { name: name.to_owned(), client, url, server: Some(server), traced_percent, objects: None }
+    })
+}
+
+/// Each balancer with one pod and with many. The pods have no sidecars.
+fn by_balancer() -> impl Iterator<Item = Case> {
+    let balancers = [
+        ("least-request", "simple: LEAST_REQUEST"),
+        ("round-robin", "simple: ROUND_ROBIN"),
+        ("hash", "consistentHash: {useSourceIp: true}"),
+    ];
+    let case = |(balancer, setting): (&str, &str), pods: u8| {
+        let service = format!("{balancer}-{pods}");
+        let endpoints: Vec<_> = (1..=pods).map(|pod| format!("{{addresses: [127.0.20.{pod}]}}")).collect();
+        let endpoints = endpoints.join(", ");
+        let objects = format!(
+            "
+{{apiVersion: v1, kind: Service, metadata: {{name: {service}}}, spec: {{ports: [{{name: http, port: 9080}}]}}}}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {{name: {service}, labels: {{kubernetes.io/service-name: {service}}}}}
+addressType: IPv4
+ports: [{{name: http, port: 9080}}]
+endpoints: [{endpoints}]
+---
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: {{name: {service}}}
+spec: {{host: {service}, trafficPolicy: {{loadBalancer: {{{setting}}}}}}}
+"
+        );
+        let name = format!("balancing by {balancer} over {pods}");
+        let url = format!("http://{service}:9080/");
+        Case { name, client: Client::Http1, url, server: None, traced_percent: None, objects: Some(objects) }
+    };
+    balancers.into_iter().flat_map(move |balancer| [case(balancer, 1), case(balancer, 200)])
+}
+
+pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Report {
+    let mut table = Table::new("for one request, 64 in flight");
+    let mut dumps = BTreeMap::<i32, u32>::new();
+    for case in between_sidecars().chain(by_balancer()).filter(|case| arguments.wants(&case.name)) {
+        let Case { name, client, url, server, traced_percent, objects } = case;
+        step(&format!("instructions: {name}"));
+        if let Some(objects) = objects {
+            scenario.apply("east", &objects).await;
+        }
+        let ends = [("client's", "east/web-1/sidecar")].into_iter().chain(server.map(|server| ("server's", server)));
+        let ends: Vec<_> = ends.map(|(end, name)| (end, scenario.fleet.record(name).expect("it runs").pid)).collect();
         let rounds = async {
             // Connections are opened, and valgrind translates the code.
             load::saturate(scenario, (OUR_CLIENT, &url), client, 3).await;
             for _ in 0..arguments.rounds {
                 ends.iter().for_each(|(_, pid)| control(*pid, "zero"));
                 let run = load::saturate(scenario, (OUR_CLIENT, &url), client, arguments.seconds).await;
-                for (end, pid) in ends {
+                for &(end, pid) in &ends {
                     control(pid, "dump");
                     let number = *dumps.entry(pid).and_modify(|number| *number += 1).or_insert(1);
                     let dump =
@@ -89,7 +146,7 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
                 }
             }
         };
-        Box::pin(tracing::sampling(scenario, percent, rounds)).await;
+        Box::pin(tracing::sampling(scenario, traced_percent, rounds)).await;
     }
     Report { tables: vec![table], svg: None }
 }

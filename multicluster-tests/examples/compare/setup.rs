@@ -141,7 +141,8 @@ clusters:
 "
     );
     match part {
-        Part::Instructions => pair + &west,
+        // The server in the client's pod stands for the pods of large services, at one loopback address each.
+        Part::Instructions => pair.replace("name: web", &format!("name: web, {app}")) + &west,
         Part::Wan | Part::Long => pair + &others + "wan: [{between: [east, west], delay: 40ms}]\n",
         _ => pair + &others,
     }
