@@ -24,6 +24,7 @@ use discovery::Kind;
 use discovery::server::Snapshot;
 use mesh::model::{ServiceName, Visibility, changed_keys};
 
+use crate::exports::{ExportedConfigs, is_exported};
 use crate::listeners::ServicePortKey;
 use addresses::AddressIndex;
 use changes::Changes;
@@ -113,6 +114,13 @@ impl Compiler {
     /// The services that other clusters export to this one.
     pub(crate) fn imported(&self) -> Arc<BTreeMap<ServiceName, ImportedService>> {
         Arc::clone(&self.imported)
+    }
+
+    pub(crate) fn exported_configs(&self) -> ExportedConfigs {
+        let exported = self.local.services.iter().filter(|(_, service)| is_exported(service));
+        exported
+            .map(|(name, _)| (name.clone(), self.configured.services.get(name).cloned().unwrap_or_default()))
+            .collect()
     }
 
     /// What became of the objects of the Gateway API.

@@ -4,6 +4,7 @@
 //! the hub in sync with it.
 
 pub(crate) mod conditions;
+mod groups;
 mod outbox;
 mod quota;
 pub(crate) mod reconcile;
@@ -13,18 +14,22 @@ pub(crate) mod signed_exports;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::trust::{Export, Group, Pod, Port, UnmeshedPod};
-use mesh::model::{ClusterName, Endpoint, HostPort, PortTransport, ServiceName};
+use mesh::model::{ClusterName, Endpoint, HostPort, PortTransport, ServiceConfig, ServiceName};
 
 use config::local::Unmeshed;
 use config::resolve::lost::Losses;
 use config::{LocalCluster, LocalService};
 
-/// Groups of one export; the smallest are merged beyond.
-pub const MAX_GROUPS: usize = 32;
+pub use groups::MAX_GROUPS;
+
 /// Pods of one headless export; others are reachable by the service's name only.
 pub const MAX_PODS: usize = 256;
 /// Target ports of one headless export; others are reachable at their service port only.
 pub const MAX_TARGET_PORTS: usize = 256;
+
+/// The compiled configuration of each exported service.
+pub type ExportedConfigs = BTreeMap<ServiceName, ServiceConfig>;
+
 /// One change towards the requested exports. Serials are assigned when it is applied.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "made and applied in one step, never stored")]
@@ -33,7 +38,7 @@ pub enum ExportChange {
     Publish {
         /// The new export.
         export: Export,
-        /// Only counts above zero differ from the signed export: it may be delayed.
+        /// Only counts above zero and the hashed pods differ from the signed export: it may be delayed.
         only_counts: bool,
     },
     /// Remove the export.
@@ -46,15 +51,20 @@ pub fn plan_exports(
     cluster: &ClusterName,
     labels: &BTreeSet<String>,
     local: &LocalCluster,
+    configs: &ExportedConfigs,
     signed: &BTreeMap<ServiceName, Export>,
     now: u64,
 ) -> Vec<ExportChange> {
     let mut steps = Vec::new();
     for (name, service) in &local.services {
         let Some(requested) = &service.export else { continue };
+        // A new export waits for its routes, or a canary would get requests meanwhile.
+        let Some(config) = configs.get(name) else { continue };
+        let routing = config::exported_routing(cluster, local, name, config);
         let previous = signed.get(name);
         let created_at = requested.created_at.or(previous.map(|previous| previous.created_at)).unwrap_or(now);
-        let groups = groups(service.endpoints.iter().filter(|it| it.belongs_to(name.namespace())), labels);
+        let endpoints: Vec<_> = service.endpoints.iter().filter(|it| it.belongs_to(name.namespace())).collect();
+        let groups = groups::groups(&endpoints, labels, &routing);
         let network = local.network.as_ref().filter(|_| service.headless && requested.unmeshed != Unmeshed::Deny);
         let export = Export {
             cluster: cluster.to_string(),
@@ -64,6 +74,7 @@ pub fn plan_exports(
             ports: service.ports.iter().map(Port::from).collect(),
             pods: pods(name, service, &groups),
             groups,
+            routes: routing.routes.iter().map(Into::into).collect(),
             to_clusters: requested.to_clusters.iter().map(ToString::to_string).collect(),
             created_at,
             headless: service.headless,
@@ -101,32 +112,6 @@ fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &BTreeMap<ServiceName,
     }
 }
 
-/// Endpoints, grouped by what remote sidecars choose between. A group without a healthy endpoint is listed with 0, so
-/// that its recovery changes a number only.
-fn groups<'a>(endpoints: impl IntoIterator<Item = &'a Endpoint>, labels: &BTreeSet<String>) -> Vec<Group> {
-    let mut counts: BTreeMap<(String, BTreeMap<String, String>, String, bool), u32> = BTreeMap::new();
-    for endpoint in endpoints {
-        // Without an authenticated identity there is no account to expect.
-        let proven = endpoint.identity.as_ref().or(endpoint.unmeshed_identity.as_ref());
-        let account = proven.map(|identity| identity.account().to_owned()).unwrap_or_default();
-        // Remote clients report the app and version of a group, which many charts give only as recommended labels.
-        let label = |key: &str| endpoint.labels.get_key_value(key);
-        let labels =
-            labels.iter().filter_map(|key| label(key).or_else(|| label(canonical_labels::recommended_for(key)?)));
-        let labels = labels.map(|(key, value)| (key.clone(), value.clone()));
-        let key = (account, labels.collect(), endpoint.locality.clone(), endpoint.identity.is_some());
-        *counts.entry(key).or_default() += u32::from(endpoint.ready);
-    }
-    let group = |((service_account, labels, locality, meshed), healthy)| Group {
-        service_account,
-        labels,
-        locality,
-        meshed,
-        healthy,
-    };
-    merge(counts.into_iter().map(group).collect())
-}
-
 /// The pods of a headless service that remote clients may address: ready, meshed, each with its group.
 fn pods(name: &ServiceName, service: &LocalService, groups: &[Group]) -> Vec<Pod> {
     if !service.headless {
@@ -135,10 +120,11 @@ fn pods(name: &ServiceName, service: &LocalService, groups: &[Group]) -> Vec<Pod
     let of_group = |endpoint: &Endpoint, group: &Group| {
         let account = endpoint.identity.as_ref().map(|identity| identity.account());
         let labels = group.labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value));
-        account == Some(group.service_account.as_str()) && labels && endpoint.locality == group.locality
+        let is_in_locality = group.locality.is_empty() || endpoint.locality == group.locality;
+        account == Some(group.service_account.as_str()) && labels && is_in_locality
     };
     let pod = |endpoint: &Endpoint| {
-        let group = groups.iter().position(|group| group.meshed && of_group(endpoint, group))?;
+        let group = groups.iter().rposition(|group| group.meshed && of_group(endpoint, group))?;
         let names = service.names.pods.get(&endpoint.name);
         let hostname = names.and_then(|names| names.hostname.clone()).unwrap_or_default();
         Some(Pod { name: endpoint.name.clone(), hostname, group: u32::try_from(group).ok()? })
@@ -173,48 +159,14 @@ fn sctp_ports(service: &LocalService) -> Vec<Port> {
     service.names.ports.iter().filter(|port| port.transport == PortTransport::Sctp).map(port).collect()
 }
 
-/// Reduces the groups to [`MAX_GROUPS`]: first localities are dropped, then labels; account and mesh membership never
-/// are, because they determine the peer identity to expect. Groups beyond that are left out.
-fn merge(groups: Vec<Group>) -> Vec<Group> {
-    let mut groups = groups;
-    let coarsen: [fn(&mut Group); 2] = [|group| group.locality.clear(), |group| group.labels.clear()];
-    for coarsen in coarsen {
-        if groups.len() <= MAX_GROUPS {
-            break;
-        }
-        groups.iter_mut().for_each(coarsen);
-        groups = sum_equal_groups(groups);
-    }
-    if groups.len() > MAX_GROUPS {
-        tracing::error!(
-            groups = groups.len(),
-            "a service has more than {MAX_GROUPS} service accounts; some are not exported"
-        );
-        groups.sort_by_key(|group| std::cmp::Reverse(group.healthy));
-        groups.truncate(MAX_GROUPS);
-        groups = sum_equal_groups(groups);
-    }
-    groups
-}
-
-/// Adds up equal groups, in a fixed order.
-fn sum_equal_groups(groups: Vec<Group>) -> Vec<Group> {
-    let mut sums: BTreeMap<_, Group> = BTreeMap::new();
-    for group in groups {
-        let key = (group.service_account.clone(), group.labels.clone(), group.locality.clone(), group.meshed);
-        match sums.get_mut(&key) {
-            Some(sum) => sum.healthy += group.healthy,
-            None => drop(sums.insert(key, group)),
-        }
-    }
-    sums.into_values().collect()
-}
-
-/// Whether two exports are the same but for counts that stay above zero or stay zero.
+/// Whether two exports are the same but for counts and lists of pods, of which none becomes or stops being empty.
 fn differ_in_counts_only(previous: &Export, next: &Export) -> bool {
     let zeroed = |export: &Export| {
         let mut export = export.clone();
-        export.groups.iter_mut().for_each(|group| group.healthy = u32::from(group.healthy > 0));
+        for group in &mut export.groups {
+            group.healthy = u32::from(group.healthy > 0);
+            group.hashed_pods = group.hashed_pods.first().map(|_| String::new()).into_iter().collect();
+        }
         export
     };
     zeroed(previous) == zeroed(next)

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::compile::{Compiler, LeavingPods, Recompiled, Sources, WorkloadRegistration};
+use crate::exports::ExportedConfigs;
 use crate::facts::RemoteFacts;
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;
@@ -47,6 +48,8 @@ pub(crate) struct Publisher {
     pub(crate) findings: watch::Sender<Arc<Vec<Finding>>>,
     /// What the newest snapshot was compiled from, for the conditions of the objects.
     pub(crate) compiled: watch::Sender<Option<Arc<InForce>>>,
+    /// For the weights in the exports.
+    pub(crate) exported_configs: watch::Sender<Arc<ExportedConfigs>>,
     /// The files that the newest snapshot was compiled from, with hashes.
     pub(crate) in_force: watch::Sender<Arc<BTreeMap<String, String>>>,
     pub(crate) revisions: RevisionAllocator,
@@ -197,6 +200,10 @@ impl Publisher {
         if matches!(recompiled, Recompiled::Everything | Recompiled::Routes) {
             self.report(compiler.findings().to_vec());
             self.report_lost(&content.inventory.lost);
+            let configs = compiler.exported_configs();
+            if configs != **self.exported_configs.borrow() {
+                self.exported_configs.send_replace(Arc::new(configs));
+            }
         }
         // What an interim snapshot has revoked must not come back.
         self.send(if was_slow { compiler.interim(&self.newest_sources(&from)) } else { compiler.snapshot().clone() });

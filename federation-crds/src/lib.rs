@@ -38,8 +38,8 @@ pub use error::{ManifestError, ManifestErrors};
 pub use fields::fields;
 pub use manifest::{Kind, Manifest, ManifestKey};
 pub use mcs::{
-    EXPORT_TO_ANNOTATION, ServiceExport, ServiceImport, UNMESHED_ACCOUNT_ANNOTATION, UNMESHED_ANNOTATION, Unmeshed,
-    export_to, unmeshed,
+    EXPORT_ROUTING_ANNOTATION, EXPORT_TO_ANNOTATION, ServiceExport, ServiceImport, UNMESHED_ACCOUNT_ANNOTATION,
+    UNMESHED_ANNOTATION, Unmeshed, export_to, unmeshed,
 };
 pub use parse::{
     FILE_MAX, Purpose, Reading, TlsTarget, admit_served, decode, is_of_other_kind, parse_manifests, parse_served,

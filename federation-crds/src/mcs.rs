@@ -12,6 +12,10 @@ use serde::{Deserialize, Serialize};
 /// The annotation of a ServiceExport with the clusters that may see it, separated by commas; absent = every member.
 pub const EXPORT_TO_ANNOTATION: &str = "isthmus.dev/export-to";
 
+/// The annotation of a ServiceExport that decides whether it carries subset labels, weights and the pods for consistent
+/// hashing: `true` (the default) or `false`.
+pub const EXPORT_ROUTING_ANNOTATION: &str = "isthmus.dev/export-routing";
+
 /// The annotation of a ServiceExport that decides whether gateways serve its unmeshed pods: `allow` or `deny` (the default).
 pub const UNMESHED_ANNOTATION: &str = "isthmus.dev/unmeshed";
 

@@ -114,7 +114,16 @@ fuzz_target!(|text: &str| {
     let entropy = text.len() as u64;
     for http in [Some(&request), None] {
         let entry_point = EntryPoint::Workload;
-        let asked = RouteRequest { host: &host, port: 9080, http, connection, claims: None, entry_point, entropy };
+        let asked = RouteRequest {
+            host: &host,
+            port: 9080,
+            http,
+            connection,
+            claims: None,
+            session: None,
+            entry_point,
+            entropy,
+        };
         let decision = mesh::request::route(&world.view, &asked);
         let _edits = mesh::request::rewrite(&decision, &request);
         let asked = AccessRequest { peer: None, port: 9080, http, claims: None, connection };

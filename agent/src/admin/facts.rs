@@ -1,8 +1,8 @@
 //! The documents about signed facts: this cluster's exports, and the facts of other clusters.
 
 use admin_api::agent::{
-    Condition, Export, ExportContent, Exports, Gateway, GatewaySet, Group, ImportedBundle, ImportedCluster,
-    ImportedExport, ImportedGateways, Imports, RefusedFact,
+    Condition, Export, ExportContent, ExportedWeights, Exports, Gateway, GatewaySet, Group, ImportedBundle,
+    ImportedCluster, ImportedExport, ImportedGateways, Imports, RefusedFact, SplitWeight,
 };
 use config::LocalCluster;
 
@@ -36,6 +36,7 @@ pub(super) fn imports(facts: &RemoteFacts) -> Imports {
             present: fact.present,
             protocols: protocols(&fact.value.ports),
             groups: fact.value.groups.iter().map(group).collect(),
+            weights: weights(&fact.value),
         });
         ImportedCluster {
             cluster: cluster.to_string(),
@@ -80,6 +81,7 @@ fn content(export: &api::trust::Export) -> ExportContent {
         ports: export.ports.iter().map(|port| port.number).collect(),
         protocols: protocols(&export.ports),
         groups: export.groups.iter().map(group).collect(),
+        weights: weights(export),
         headless: export.headless,
         session_affinity_seconds: export.session_affinity_seconds,
         labels: export.labels.clone(),
@@ -98,8 +100,17 @@ fn protocols(ports: &[api::trust::Port]) -> Vec<String> {
 }
 
 fn group(group: &api::trust::Group) -> Group {
-    let api::trust::Group { service_account, labels, locality, meshed, healthy } = group.clone();
+    let api::trust::Group { service_account, labels, locality, meshed, healthy, .. } = group.clone();
     Group { service_account, labels, locality, meshed, healthy }
+}
+
+fn weights(export: &api::trust::Export) -> Vec<ExportedWeights> {
+    export.routes.iter().filter(|route| !route.splits.is_empty()).map(weights_of_route).collect()
+}
+
+fn weights_of_route(route: &api::trust::ExportedRoute) -> ExportedWeights {
+    let splits = route.splits.iter().map(|split| SplitWeight { name: split.name.clone(), weight: split.weight });
+    ExportedWeights { ports: route.ports.clone(), rule: route.rule.clone(), splits: splits.collect() }
 }
 
 fn gateways(gateways: &[api::trust::Gateway]) -> Vec<Gateway> {

@@ -74,6 +74,7 @@ pub(super) fn imports_of<'a>(
                 serial: export.serial,
                 ports: constituent.ports.clone(),
                 pods: hosts::remote_pods(inputs, cluster, name, export),
+                routes: export.routes.iter().map(Into::into).collect(),
                 target_ports: export.valid_target_ports(),
                 groups: export.groups.iter().filter_map(|group| Group::try_from(group).ok()).collect(),
             };

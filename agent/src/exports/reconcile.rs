@@ -17,7 +17,7 @@ use super::outbox::{Outbox, Subject};
 use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
 use super::signed_exports::{SignedExports, SignedExportsError};
-use super::{ExportChange, name_of, plan_exports};
+use super::{ExportChange, ExportedConfigs, name_of, plan_exports};
 use crate::facts::{HubMirror, now_ms};
 use crate::hub::{BACKOFF, wait_for_retry};
 use crate::leadership::Leadership;
@@ -38,6 +38,7 @@ pub(crate) struct Exporter {
     pub(crate) cluster: ClusterName,
     pub(crate) authority: LiveAuthority,
     pub(crate) content: watch::Receiver<Arc<Content>>,
+    pub(crate) configs: watch::Receiver<Arc<ExportedConfigs>>,
     pub(crate) group_labels: BTreeSet<String>,
     /// For the revoked identities, which are announced with the gateways.
     pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
@@ -66,6 +67,7 @@ impl Exporter {
                 changed = self.local.changed() => if changed.is_err() { return },
                 changed = self.mirror.changed() => if changed.is_err() { return },
                 Ok(()) = self.authority.changed() => {}
+                Ok(()) = self.configs.changed() => {}
                 Ok(()) = self.trust.changed() => {}
                 () = self.leadership.changed() => {}
             }
@@ -126,7 +128,8 @@ impl Exporter {
         let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let now = Instant::now();
         let signed = signed_exports.exports();
-        let mut steps = plan_exports(&self.cluster, &self.group_labels, &content.local, &signed, unix);
+        let configs = Arc::clone(&self.configs.borrow());
+        let mut steps = plan_exports(&self.cluster, &self.group_labels, &content.local, &configs, &signed, unix);
         super::keep_while_lost(&mut steps, &signed, &content.losses());
         let unsigned = quota::hold_back_signing(&mut steps, &signed, quota);
         steps.retain(|step| !is_rate_limited(step, published, now));

@@ -40,6 +40,7 @@ fn local(endpoints: Vec<Endpoint>, exported: bool) -> LocalCluster {
         headless: false,
         addresses: Vec::new(),
         ports: vec![ServicePort { name: "http".into(), number: 80, protocol: Protocol::Http }],
+        selector: BTreeMap::new(),
         endpoints,
         session_affinity: None,
         visible_to: Default::default(),
@@ -51,10 +52,15 @@ fn local(endpoints: Vec<Endpoint>, exported: bool) -> LocalCluster {
             labels: BTreeMap::new(),
             annotations: BTreeMap::new(),
             unmeshed: Default::default(),
+            has_routing: true,
         }),
         names: Default::default(),
     };
     LocalCluster { services: imbl::OrdMap::unit("default/web".parse().unwrap(), service), ..LocalCluster::default() }
+}
+
+fn unconfigured() -> ExportedConfigs {
+    [("default/web".parse().unwrap(), ServiceConfig::default())].into()
 }
 
 fn by_default() -> BTreeSet<String> {
@@ -62,7 +68,7 @@ fn by_default() -> BTreeSet<String> {
 }
 
 fn plan(local: &LocalCluster, signed: &BTreeMap<ServiceName, Export>) -> Vec<ExportChange> {
-    plan_exports(&ClusterName::new("east").unwrap(), &by_default(), local, signed, 1000)
+    plan_exports(&ClusterName::new("east").unwrap(), &by_default(), local, &unconfigured(), signed, 1000)
 }
 
 /// The exports after the changes.
@@ -121,8 +127,14 @@ fn counts_may_wait_but_not_to_or_from_zero() {
 #[test]
 fn the_date_of_an_export_stays() {
     let signed = apply_changes(plan(&local(Vec::new(), true), &BTreeMap::new()), BTreeMap::new());
-    let later =
-        plan_exports(&ClusterName::new("east").unwrap(), &by_default(), &local(Vec::new(), true), &signed, 9999);
+    let later = plan_exports(
+        &ClusterName::new("east").unwrap(),
+        &by_default(),
+        &local(Vec::new(), true),
+        &unconfigured(),
+        &signed,
+        9999,
+    );
     assert!(later.is_empty());
 }
 
@@ -170,7 +182,8 @@ fn a_recommended_label_is_published_only_in_place_of_app_or_version() {
     let mut pod = endpoint(1, "web", "v1", true);
     pod.labels.remove("app");
     pod.labels.extend(["name", "version"].map(|key| (format!("app.kubernetes.io/{key}"), "shop".to_owned())));
-    let keys = |chosen| groups([&pod], &chosen).remove(0).labels.into_keys().collect::<Vec<_>>();
+    let keys =
+        |chosen| groups::groups(&[&pod], &chosen, &Default::default()).remove(0).labels.into_keys().collect::<Vec<_>>();
     assert_eq!(keys(by_default()), ["app.kubernetes.io/name", "version"]);
     assert_eq!(keys(["pod".to_owned()].into()), ["pod"]);
 }
@@ -180,7 +193,9 @@ fn the_labels_that_form_groups_are_the_clusters_choice() {
     let local = local(vec![endpoint(1, "web", "v1", true), endpoint(2, "web", "v2", true)], true);
     let groups = |labels: &[&str]| {
         let labels = labels.iter().map(|label| (*label).to_owned()).collect();
-        match plan_exports(&ClusterName::new("east").unwrap(), &labels, &local, &BTreeMap::new(), 1000).as_slice() {
+        match plan_exports(&ClusterName::new("east").unwrap(), &labels, &local, &unconfigured(), &BTreeMap::new(), 1000)
+            .as_slice()
+        {
             [ExportChange::Publish { export, .. }] => export.groups.clone(),
             other => panic!("{other:?}"),
         }
@@ -201,8 +216,40 @@ fn addresses_of_unmeshed_pods_leave_the_cluster_only_on_a_network_and_with_permi
         local.network = network.map(str::to_owned);
         let service = only_service(&mut local);
         (service.headless, service.export.as_mut().unwrap().unmeshed) = (true, unmeshed);
-        let steps = plan_exports(&"east".parse().unwrap(), &BTreeSet::new(), &local, &BTreeMap::new(), 0);
+        let steps =
+            plan_exports(&"east".parse().unwrap(), &BTreeSet::new(), &local, &unconfigured(), &BTreeMap::new(), 0);
         let [ExportChange::Publish { export, .. }] = &steps[..] else { panic!("{steps:?}") };
         assert_eq!((export.unmeshed_pods.len(), export.pods.len()), (expected, 1), "{network:?}");
+    }
+}
+
+#[test]
+fn merged_groups_keep_splits_apart_and_list_a_bounded_number_of_pods() {
+    let pod = |number: usize| {
+        let mut pod = endpoint(number, "web", &format!("v{number}"), true);
+        pod.labels.insert("track".into(), if number < 100 { "canary" } else { "stable" }.into());
+        pod
+    };
+    let pods: Vec<_> = (0..1000).map(pod).collect();
+    let split =
+        mesh::model::Split { name: "stable".into(), weight: 1, labels: [("track".into(), "stable".into())].into() };
+    let routing = config::ExportedRouting {
+        routes: vec![mesh::model::ExportedRoute { splits: vec![split], ..Default::default() }],
+        subsets: (0..50).map(|number| [("pod".into(), number.to_string())].into()).collect(),
+        lists_pods: true,
+        findings: Vec::new(),
+    };
+    let groups = groups::groups(&pods.iter().collect::<Vec<_>>(), &by_default(), &routing);
+    let [others, stable] = &groups[..] else { panic!("{groups:?}") };
+    assert_eq!((others.healthy, stable.healthy, stable.labels["track"].as_str()), (100, 900, "stable"));
+    assert_eq!(others.hashed_pods.len() + stable.hashed_pods.len(), 256);
+    assert!((5..60).contains(&others.hashed_pods.len()));
+}
+
+#[test]
+fn an_export_neither_appears_nor_disappears_before_its_routes_are_compiled() {
+    let local = local(Vec::new(), true);
+    for signed in [BTreeMap::new(), apply_changes(plan(&local, &BTreeMap::new()), BTreeMap::new())] {
+        assert_eq!(plan_exports(&"east".parse().unwrap(), &by_default(), &local, &BTreeMap::new(), &signed, 0), []);
     }
 }

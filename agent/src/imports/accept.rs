@@ -8,7 +8,9 @@ use api::trust::{Bundle, Export, GatewaySet, Signed};
 use hub_client::SignedBundle;
 use hub_client::ca_rotation::is_acknowledgement;
 use identity::{SignedPayload, TrustBundle, verify_signed};
-use mesh::model::{ClusterExport, ClusterName, Group, Namespace, ServiceName, TrustDomain};
+use mesh::model::{
+    ClusterExport, ClusterName, Group, HASHED_PODS_MAX, Namespace, SPLITS_MAX, ServiceName, TrustDomain,
+};
 use prost::Message;
 
 use super::succession::{Lineage, fingerprints};
@@ -22,6 +24,8 @@ const MAX_PORTS: usize = 64;
 const MAX_AFFINITY: u32 = 86_400;
 /// Bytes in the name of a network or of a traffic distribution.
 const MAX_NAME: usize = 63;
+/// Enough for the kind, namespace, name and field of a rule.
+const MAX_ROUTING_NAME: usize = 512;
 /// Gateways of one cluster.
 const MAX_GATEWAYS: usize = 64;
 /// Roots in one bundle.
@@ -253,8 +257,26 @@ pub(crate) fn check_export(export: &Export) -> Result<(), Reason> {
     if export.traffic_distribution.len().max(export.network.len()) > MAX_NAME {
         return Err(Reason::Malformed(format!("its traffic distribution or network has more than {MAX_NAME} bytes")));
     }
+    check_routing(export)?;
     ClusterExport::try_from(export).map_err(|error| malformed(&error))?;
     export.groups.iter().try_for_each(|group| Group::try_from(group).map(drop)).map_err(|error| malformed(&error))
+}
+
+fn check_routing(export: &Export) -> Result<(), Reason> {
+    if export.routes.len() > MAX_PORTS || export.routes.iter().any(|route| route.splits.len() > SPLITS_MAX) {
+        return Err(Reason::Malformed(format!("it has more than {MAX_PORTS} routes or {SPLITS_MAX} splits in one")));
+    }
+    let pods = export.groups.iter().flat_map(|group| &group.hashed_pods);
+    if pods.clone().count() > HASHED_PODS_MAX {
+        return Err(Reason::Malformed(format!("it lists more than {HASHED_PODS_MAX} pods")));
+    }
+    let splits = export.routes.iter().flat_map(|route| &route.splits).map(|split| &split.name);
+    let mut names = export.routes.iter().map(|route| &route.rule).chain(splits).chain(pods);
+    // They appear in access logs and on terminals.
+    if names.any(|name| name.len() > MAX_ROUTING_NAME || name.contains(char::is_control)) {
+        return Err(Reason::Malformed("a rule, split or pod has an invalid name".to_owned()));
+    }
+    Ok(())
 }
 
 fn is_usable(pod: &api::trust::UnmeshedPod) -> bool {

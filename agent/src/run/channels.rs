@@ -9,6 +9,7 @@ use hub_client::HubClient;
 use tokio::sync::watch;
 
 use super::restored::RestoredState;
+use crate::exports::ExportedConfigs;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::{HubMirror, RemoteFacts};
 use crate::kubernetes::status::InForce;
@@ -35,6 +36,8 @@ pub(super) struct Receivers {
     pub(super) findings: watch::Receiver<Arc<Vec<Finding>>>,
     /// What the newest snapshot was compiled from, for object status and the webhooks.
     pub(super) compiled: watch::Receiver<Option<Arc<InForce>>>,
+    /// The compiled routes and DestinationRules of the exported services.
+    pub(super) exported_configs: watch::Receiver<Arc<ExportedConfigs>>,
     /// The digests of the manifest files that are in effect.
     pub(super) in_force: watch::Receiver<Arc<BTreeMap<String, String>>>,
 }
@@ -58,6 +61,7 @@ pub(super) struct PublisherSenders {
     pub(super) snapshots: watch::Sender<Option<Arc<Snapshot>>>,
     pub(super) findings: watch::Sender<Arc<Vec<Finding>>>,
     pub(super) compiled: watch::Sender<Option<Arc<InForce>>>,
+    pub(super) exported_configs: watch::Sender<Arc<ExportedConfigs>>,
     pub(super) in_force: watch::Sender<Arc<BTreeMap<String, String>>>,
 }
 
@@ -86,6 +90,7 @@ pub(super) fn open(restored: RestoredState) -> (Senders, Receivers) {
             snapshots: watch::Sender::new(None),
             findings: watch::Sender::new(Arc::default()),
             compiled: watch::Sender::new(None),
+            exported_configs: watch::Sender::new(Arc::default()),
             in_force: watch::Sender::new(Arc::default()),
         },
         hub: HubSenders {
@@ -105,6 +110,7 @@ pub(super) fn open(restored: RestoredState) -> (Senders, Receivers) {
         snapshots: senders.publisher.snapshots.subscribe(),
         findings: senders.publisher.findings.subscribe(),
         compiled: senders.publisher.compiled.subscribe(),
+        exported_configs: senders.publisher.exported_configs.subscribe(),
         in_force: senders.publisher.in_force.subscribe(),
     };
     (senders, receivers)

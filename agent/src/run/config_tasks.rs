@@ -62,6 +62,7 @@ pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, al
         snapshots: senders.snapshots,
         findings: senders.findings,
         compiled: senders.compiled,
+        exported_configs: senders.exported_configs,
         in_force: senders.in_force,
         revisions: allocators.revisions,
         listeners: Arc::new(allocators.listeners.shared(wiring.leadership.clone()).into()),

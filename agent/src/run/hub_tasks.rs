@@ -31,6 +31,7 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
         cluster: config.cluster.clone(),
         authority: authority.clone(),
         content: receivers.content.clone(),
+        configs: receivers.exported_configs.clone(),
         group_labels: config.group_labels.clone(),
         trust: receivers.trust.clone(),
         local: receivers.local.clone(),

@@ -9,7 +9,9 @@ mod trust;
 use crate::route::route;
 use crate::view::MeshIdentity;
 pub use discovery::{Addresses, Client, Clients, Progress, Snapshot, VirtualPort};
-pub use exports::{Condition, Export, ExportContent, Exports, Gateway, GatewaySet, Group};
+pub use exports::{
+    Condition, Export, ExportContent, ExportedWeights, Exports, Gateway, GatewaySet, Group, SplitWeight,
+};
 pub use imports::{
     AwaitedCluster, ImportedBundle, ImportedCluster, ImportedExport, ImportedGateways, Imports, RefusedFact,
 };

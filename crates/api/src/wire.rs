@@ -125,8 +125,15 @@ mod tests {
             addresses: vec!["242.0.0.1".parse().unwrap()],
             group: key.clone().into(),
         };
-        let groups = vec![Group { key: key.into(), meshed: true, healthy: 2 }];
-        let import = Import { serial: 3, ports: Vec::new(), groups, pods: vec![pod], target_ports: Default::default() };
+        let groups = vec![Group { key: key.into(), meshed: true, healthy: 2, hashed_pods: Vec::new() }];
+        let import = Import {
+            serial: 3,
+            routes: Vec::new(),
+            ports: Vec::new(),
+            groups,
+            pods: vec![pod],
+            target_ports: Default::default(),
+        };
         let clusters: Vec<ClusterName> = clusters.into_iter().map(|name| ClusterName::new(name).unwrap()).collect();
         let endpoint = Endpoint {
             name: "pod".into(),

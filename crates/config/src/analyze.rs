@@ -13,6 +13,7 @@ mod credentials;
 mod effect;
 mod entries;
 mod excerpt;
+mod exported_routing;
 mod findings;
 mod gateways;
 mod hidden_hosts;

@@ -4,6 +4,7 @@
 //! hold what they share, and the limits on the result.
 
 pub(crate) mod compiled;
+pub mod exported;
 pub mod gateway_api;
 pub(crate) mod istio;
 mod json_size;

@@ -41,6 +41,7 @@ pub mod incremental;
 pub mod analyze;
 
 pub use compile::compiled::{Compiled, SharedSecret};
+pub use compile::exported::{ExportedRouting, exported_routing};
 pub use compile::secrets::read_secret;
 pub use compile::{compile, gateway_api};
 pub use finding::{Code, Finding, Severity};

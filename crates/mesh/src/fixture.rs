@@ -91,8 +91,9 @@ impl Mesh {
             let key = GroupKey { service_account: name.into(), labels: Labels::new(), locality: String::new() };
             let import = Import {
                 serial: 1,
+                routes: Vec::new(),
                 ports: service.ports.clone(),
-                groups: vec![Group { key: key.into(), meshed: true, healthy }],
+                groups: vec![Group { key: key.into(), meshed: true, healthy, hashed_pods: Vec::new() }],
                 pods: Vec::new(),
                 target_ports: BTreeMap::new(),
             };

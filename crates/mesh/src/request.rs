@@ -32,6 +32,7 @@ mod resolve;
 mod response_policy;
 mod retry;
 mod route;
+mod session;
 mod source_connection_cap;
 mod spillover;
 mod stale_target;
@@ -40,6 +41,7 @@ mod telemetry;
 mod token_keys;
 mod udp_eviction;
 mod upstream_wait;
+mod weights;
 
 pub use address_family::{in_other_family, order_addresses};
 pub use authorize::{
@@ -91,10 +93,11 @@ pub use response_policy::{
 pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
-    LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest,
-    ServiceScope, SetCookie, Target, Tier, apply_cors, apply_headers, cors, has_address, must_reroute, retarget,
-    rewrite, route, route_call, route_check, route_to,
+    LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession, RouteDecision, RouteOutcome,
+    RouteRequest, ServiceScope, SetCookie, Target, Tier, apply_cors, apply_headers, cors, has_address, must_reroute,
+    retarget, rewrite, route, route_call, route_check, route_to, session_after, session_cookie,
 };
+pub use session::{Session, default_session_name};
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};
 pub use stale_target::{StaleTarget, pause_after_stale_target, propagation_time};

@@ -30,6 +30,7 @@ mod proxy_requests;
 mod refusing_pods;
 mod remote_dialer;
 mod remote_flows;
+mod sessions;
 mod spillover;
 mod stream;
 mod target_key;

@@ -94,7 +94,7 @@ pub struct File {
     /// How other clusters are accepted.
     #[serde(default)]
     pub acceptance: Acceptance,
-    /// Pod label keys that other clusters can see and select by, at most 8. Pods of an exported service that have
+    /// Pod label keys that other clusters can see and select by, besides those of subsets; at most 8. Pods of an exported service that have
     /// different values for these labels form separate endpoint groups. For a pod without `app` or `version`,
     /// `app.kubernetes.io/name` or `app.kubernetes.io/version` is used in its place.
     #[serde(default = "default_group_labels")]

@@ -6,8 +6,8 @@ use super::metadata::{check_annotation_keys, check_labels};
 use super::rules;
 use crate::error::FieldErrors;
 use crate::mcs::{
-    EXPORT_TO_ANNOTATION, ImportType, IpFamily, ServiceExport, ServiceImport, ServiceImportSpec,
-    UNMESHED_ACCOUNT_ANNOTATION, UNMESHED_ANNOTATION, export_to,
+    EXPORT_ROUTING_ANNOTATION, EXPORT_TO_ANNOTATION, ImportType, IpFamily, ServiceExport, ServiceImport,
+    ServiceImportSpec, UNMESHED_ACCOUNT_ANNOTATION, UNMESHED_ANNOTATION, export_to,
 };
 
 pub(super) fn check_export(export: &ServiceExport, errors: &mut FieldErrors) {
@@ -23,6 +23,10 @@ pub(super) fn check_export(export: &ServiceExport, errors: &mut FieldErrors) {
                 errors.add(&path, format!("cluster {cluster} is listed twice"), "remove one of the two");
             }
         }
+    }
+    if let Some(value) = export.metadata.annotations.as_ref().and_then(|all| all.get(EXPORT_ROUTING_ANNOTATION)) {
+        let path = format!("metadata.annotations[{EXPORT_ROUTING_ANNOTATION:?}]");
+        errors.check(path, rules::one_of(value, &["true", "false"]));
     }
     check_unmeshed(export, errors);
     if let Some(spec) = &export.spec.spec {

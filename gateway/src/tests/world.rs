@@ -148,11 +148,12 @@ pub(crate) fn east_view(gateways: &[SocketAddr]) -> View {
     let import = |name: &str| {
         let mut service = reviews(name);
         let key = GroupKey { service_account: name.into(), labels: Labels::new(), locality: String::new() };
-        let groups = vec![Group { key: key.into(), meshed: true, healthy: 1 }];
+        let groups = vec![Group { key: key.into(), meshed: true, healthy: 1, hashed_pods: Vec::new() }];
         service.imports.insert(
             cluster("west"),
             Import {
                 serial: 1,
+                routes: Vec::new(),
                 ports: service.ports.clone(),
                 groups,
                 pods: Vec::new(),

@@ -83,6 +83,7 @@ impl Clusters {
     pub(crate) fn sign(&self, export: Export, serial: usize) -> Result<Change> {
         let service = format!("service-{:02}", export.number);
         let endpoints = |zone: &str| trust::Group {
+            hashed_pods: Vec::new(),
             service_account: service.clone(),
             labels: [("app".to_owned(), service.clone())].into(),
             locality: format!("europe-west/{zone}"),

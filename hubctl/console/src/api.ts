@@ -242,6 +242,8 @@ export interface Presence {
   endpoints: number;
   ready: number;
   exported: boolean;
+  /** How this cluster divides the requests of other clusters. */
+  weights?: { ports: number[]; rule: string; splits: { name: string; weight: number }[] }[];
 }
 
 export interface Service {

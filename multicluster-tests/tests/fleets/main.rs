@@ -15,6 +15,7 @@ mod differential;
 mod docs_examples;
 mod edge_hygiene;
 mod envoy_edges;
+mod exported_routing;
 mod foreign;
 mod gateway_api;
 mod gateway_api_auth;

@@ -51,6 +51,7 @@ fn reviews(exports: &[ClusterExport]) -> ClustersetService {
     let merged = merge_exports(exports).expect("an export");
     let import = |export: &ClusterExport| Import {
         serial: 1,
+        routes: Vec::new(),
         ports: export.ports.clone(),
         pods: vec![],
         groups: vec![],

@@ -68,6 +68,7 @@ impl Agent {
             cluster: "east".parse().expect("valid"),
             authority: watch::channel(Arc::new(crate::trust::authority::Authority::new(Arc::clone(ca)))).1,
             content: content.subscribe(),
+            configs: watch::channel(Arc::default()).1,
             group_labels: BTreeSet::new(),
             local: local.subscribe(),
             mirror: self.mirror.subscribe(),

@@ -44,6 +44,9 @@ pub struct ExportContent {
     /// The groups of endpoints.
     #[serde(default)]
     pub groups: Vec<Group>,
+    /// How the cluster divides requests among the groups.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub weights: Vec<ExportedWeights>,
     /// Whether the Service is headless.
     #[serde(default)]
     pub headless: bool,
@@ -56,6 +59,28 @@ pub struct ExportContent {
     /// The exported annotations.
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
+}
+
+/// The weights of one rule of the exporting cluster.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ExportedWeights {
+    /// The ports that the rule applies to.
+    pub ports: Vec<u32>,
+    /// The object and the field of the rule.
+    pub rule: String,
+    /// Its destinations.
+    pub splits: Vec<SplitWeight>,
+}
+
+/// One destination of an exported rule.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SplitWeight {
+    /// The subset or the Service.
+    pub name: String,
+    /// Its share of the sum of weights.
+    pub weight: u32,
 }
 
 /// Endpoints with the same service account, labels and locality.

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
 
-use super::exports::{Gateway, Group};
+use super::exports::{ExportedWeights, Gateway, Group};
 use crate::ordered_map::OrderedMap;
 
 /// The facts of other clusters. The agent keeps them while the hub is unavailable.
@@ -87,6 +87,9 @@ pub struct ImportedExport {
     pub protocols: Vec<String>,
     /// The groups of endpoints.
     pub groups: Vec<Group>,
+    /// How that cluster divides requests among the groups.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub weights: Vec<ExportedWeights>,
 }
 
 /// A fact that the agent rejected.

@@ -175,6 +175,8 @@ pub struct NamedTarget {
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct RemoteTarget {
+    /// Set if the target is one pod of the group.
+    pub pod: Option<String>,
     /// The cluster of the group.
     pub cluster: String,
     /// What the endpoints have in common.

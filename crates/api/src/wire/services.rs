@@ -110,7 +110,7 @@ impl TryFrom<&discovery::ImportPod> for ImportPod {
 
 impl From<&ImportPod> for discovery::ImportPod {
     fn from(pod: &ImportPod) -> Self {
-        let group = Group { key: pod.group.clone(), meshed: true, healthy: 1 };
+        let group = Group { key: pod.group.clone(), meshed: true, healthy: 1, hashed_pods: Vec::new() };
         Self {
             name: pod.name.clone(),
             hostname: pod.hostname.clone().unwrap_or_default(),
@@ -175,7 +175,8 @@ fn imports(imports: &[discovery::Import]) -> Result<BTreeMap<ClusterName, Import
         let ports = convert_all(&import.ports)?;
         let (groups, pods) = (convert_all(&import.groups)?, convert_all(&import.pods)?);
         let target_ports = target_ports(&import.target_ports);
-        Ok((cluster, Import { serial: import.serial, ports, groups, pods, target_ports }))
+        let routes = import.routes.iter().map(Into::into).collect();
+        Ok((cluster, Import { serial: import.serial, ports, groups, pods, target_ports, routes }))
     };
     imports.iter().map(import).collect()
 }
@@ -194,6 +195,7 @@ impl From<&Service> for discovery::Service {
             serial: import.serial,
             ports: import.ports.iter().map(Into::into).collect(),
             groups: import.groups.iter().map(Into::into).collect(),
+            routes: import.routes.iter().map(Into::into).collect(),
             pods: import.pods.iter().map(Into::into).collect(),
             target_ports: import.target_ports.iter().map(|(own, port)| ((*own).into(), (*port).into())).collect(),
         };

@@ -1,6 +1,6 @@
-//! Ports and groups of signed exports and discovery; revocations and federated bundles.
+//! Ports, groups and routes of signed exports and discovery; revocations and federated bundles.
 
-use mesh::model::{FederatedBundle, Group, GroupKey, Revocations, ServicePort};
+use mesh::model::{ExportedRoute, FederatedBundle, Group, GroupKey, Revocations, ServicePort, Split};
 
 use super::{WireError, parse, parse_all, port_number, protocol};
 use crate::{discovery, trust};
@@ -27,14 +27,50 @@ impl TryFrom<&trust::Group> for Group {
             labels: group.labels.clone(),
             locality: group.locality.clone(),
         };
-        Ok(Self { key: key.into(), meshed: group.meshed, healthy: group.healthy })
+        Ok(Self {
+            key: key.into(),
+            meshed: group.meshed,
+            healthy: group.healthy,
+            hashed_pods: group.hashed_pods.clone(),
+        })
     }
 }
 
 impl From<&Group> for trust::Group {
     fn from(group: &Group) -> Self {
         let GroupKey { service_account, labels, locality } = GroupKey::clone(&group.key);
-        Self { service_account, labels, locality, meshed: group.meshed, healthy: group.healthy }
+        Self {
+            service_account,
+            labels,
+            locality,
+            meshed: group.meshed,
+            healthy: group.healthy,
+            hashed_pods: group.hashed_pods.clone(),
+        }
+    }
+}
+
+impl From<&trust::ExportedRoute> for ExportedRoute {
+    fn from(route: &trust::ExportedRoute) -> Self {
+        let split = |trust::Split { name, weight, labels }| Split { name, weight, labels };
+        Self {
+            ports: route.ports.iter().filter_map(|port| u16::try_from(*port).ok()).collect(),
+            rule: route.rule.clone(),
+            splits: route.splits.iter().cloned().map(split).collect(),
+            hash_key: serde_json::from_str(&route.hash_key).ok(),
+        }
+    }
+}
+
+impl From<&ExportedRoute> for trust::ExportedRoute {
+    fn from(route: &ExportedRoute) -> Self {
+        let split = |Split { name, weight, labels }| trust::Split { name, weight, labels };
+        Self {
+            ports: route.ports.iter().copied().map(u32::from).collect(),
+            rule: route.rule.clone(),
+            splits: route.splits.iter().cloned().map(split).collect(),
+            hash_key: route.hash_key.as_ref().and_then(|key| serde_json::to_string(key).ok()).unwrap_or_default(),
+        }
     }
 }
 

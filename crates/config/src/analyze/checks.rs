@@ -1,6 +1,7 @@
 //! Runs all checks of one cluster.
 
 use super::excerpt::Gaps;
+use super::exported_routing::{self, Hashing};
 use super::findings::Findings;
 use super::{
     aliases, calls, captures, entries, gateways, hidden_hosts, hosts, http_only_rules, mtls, objects, references,
@@ -13,6 +14,11 @@ use crate::resolve::input::Input;
 
 /// All findings about the manifests of one cluster, sorted, including those of compilation.
 pub(super) fn run(input: &Input<'_>, gaps: &Gaps) -> Vec<Finding> {
+    run_in_mesh(input, gaps).0
+}
+
+/// The same, with what the checks between clusters need of the compiled configuration.
+pub(super) fn run_in_mesh(input: &Input<'_>, gaps: &Gaps) -> (Vec<Finding>, Hashing) {
     let resolved = &Resolved::new(input);
     let compiled = compile_resolved(resolved);
     let routes: Vec<_> = resolved.routes().collect();
@@ -30,9 +36,10 @@ pub(super) fn run(input: &Input<'_>, gaps: &Gaps) -> Vec<Finding> {
     hidden_hosts::check(&compiled, &mut found);
     http_only_rules::check(resolved, &compiled, &mut found);
     mtls::check(resolved, &compiled, &mut found);
+    let hashing = exported_routing::check(input, &compiled, &mut found);
     found.0.extend(compiled.findings);
     gaps.excuse(input.manifests, &mut found.0);
     found.0.sort();
     found.0.dedup();
-    found.0
+    (found.0, hashing)
 }

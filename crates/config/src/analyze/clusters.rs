@@ -119,18 +119,25 @@ pub fn imports(clusters: &[ClusterManifests], to: &ClusterName) -> BTreeMap<Serv
 /// All findings about the clusters of a mesh: about each cluster, and between clusters.
 pub fn analyze_mesh(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<Finding>> {
     let mut between = compare_clusters(clusters);
-    let of = |cluster: &ClusterManifests| {
-        let imported = imports(clusters, &cluster.mesh.cluster);
-        let manifests = &cluster.manifests;
-        let local = &cluster.local;
-        let mesh = &cluster.mesh;
-        let mut findings = checks::run(&Input { manifests, local, mesh, imported: &imported }, &cluster.gaps);
-        findings.extend(between.remove(&cluster.mesh.cluster).unwrap_or_default());
-        findings.extend(cluster.found.iter().cloned());
-        findings.sort();
-        (cluster.mesh.cluster.clone(), findings)
+    let check = |ClusterManifests { manifests, local, mesh, gaps, .. }: &ClusterManifests| {
+        checks::run_in_mesh(&Input { manifests, local, mesh, imported: &imports(clusters, &mesh.cluster) }, gaps)
     };
-    clusters.iter().map(of).collect()
+    let (findings, hashing): (Vec<_>, Vec<_>) = clusters.iter().map(check).unzip();
+    let mut all = BTreeMap::new();
+    for ((cluster, here), findings) in clusters.iter().zip(&hashing).zip(findings) {
+        let own = &cluster.mesh.cluster;
+        let mut found = Findings(findings);
+        for (exporter, there) in clusters.iter().zip(&hashing).filter(|(other, _)| other.mesh.cluster != *own) {
+            for (service, _) in exporter.exported_to(own) {
+                here.compare(service, &exporter.mesh.cluster, there, &mut found);
+            }
+        }
+        found.0.extend(between.remove(own).unwrap_or_default());
+        found.0.extend(cluster.found.iter().cloned());
+        found.0.sort();
+        all.insert(own.clone(), found.0);
+    }
+    all
 }
 
 fn compare_clusters(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<Finding>> {

@@ -32,6 +32,7 @@ mod rule;
 mod rules;
 mod servers;
 mod service_parents;
+mod sessions;
 mod tls_options;
 mod tls_targets;
 

@@ -148,6 +148,15 @@ codes! {
         "The certificate of a Gateway, ListenerSet or DestinationRule expires within 14 days.";
     GATEWAY_DOWN = "ISM0022", "GatewayNotServing", Error:
         "A Gateway on Kubernetes has no ready pod, or its status says that it is not programmed.";
+    RULE_NOT_EXPORTED = "ISM0023", "RuleNotExported", Info:
+        "Clients in other clusters skip a rule for an exported service, or a part of it. Only the weights of the rule for \
+         all requests travel with the export.";
+    WEIGHT_NOT_EXPORTED = "ISM0024", "WeightNotExported", Warning:
+        "Clients in other clusters ignore a weight in the route of an exported service, usually because its destination is \
+         not a part of that service.";
+    SESSIONS_NOT_STICKY = "ISM0025", "SessionsNotSticky", Warning:
+        "Consistent hashing or session affinity does not reach every pod of a service in another cluster: the export lists \
+         no pods, or the service has more than 256.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

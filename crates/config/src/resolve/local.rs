@@ -166,6 +166,7 @@ fn add_service(local: &mut LocalCluster, object: &Service, scoping: &Scoping) {
         headless,
         addresses: addresses.iter().filter_map(|address| address.parse().ok()).collect(),
         ports,
+        selector: spec.selector.unwrap_or_default(),
         endpoints: Vec::new(),
         session_affinity,
         visible_to: distribution::visible_to(object, name.namespace(), scoping),
@@ -210,7 +211,13 @@ fn add_export(local: &mut LocalCluster, export: &ServiceExport, unmeshed_servers
                 federation_crds::Unmeshed::Deny => Unmeshed::Deny,
                 federation_crds::Unmeshed::Allow(account) => Unmeshed::Allow(account.map(str::to_owned)),
             };
-            service.export = Some(LocalExport { to_clusters, created_at, labels, annotations, unmeshed });
+            let routing = export
+                .metadata
+                .annotations
+                .as_ref()
+                .and_then(|all| all.get(federation_crds::EXPORT_ROUTING_ANNOTATION));
+            let has_routing = routing.is_none_or(|value| value != "false");
+            service.export = Some(LocalExport { to_clusters, created_at, labels, annotations, unmeshed, has_routing });
         }
         // Exporting to every cluster instead would publish the service to clusters that were not named.
         Err(error) => {

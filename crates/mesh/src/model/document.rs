@@ -37,12 +37,13 @@ const ELEMENTS: [&str; 17] = [
     "upsert",
 ];
 /// Settings that can be left out of what contains them.
-const SETTINGS: [(&str, &str); 17] = [
+const SETTINGS: [(&str, &str); 18] = [
     ("http", "cors"),
     // The rule then answers 500 (`HttpRule::require_external_auth`).
     ("http", "external_auth"),
     ("http", "fault"),
     ("http", "retry"),
+    ("http", "sessions"),
     ("any", "balancer"),
     ("any", "locality"),
     ("any", "outlier"),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Labels;
-use crate::model::{ClusterName, Namespace, ServiceConfig, ServiceName, SpiffeId};
+use crate::model::{ClusterName, ExportedRoute, Namespace, ServiceConfig, ServiceName, SpiffeId};
 
 /// The protocol of a port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -139,6 +139,11 @@ impl Service {
 }
 
 impl Import {
+    /// The exporter's route for a port. Routes do not apply to UDP.
+    pub fn route(&self, port: u16, udp: bool) -> Option<&ExportedRoute> {
+        self.routes.iter().find(|route| !udp && route.ports.contains(&port))
+    }
+
     /// The service port that a client means by dialling one of the pods at `dialled`.
     pub fn service_port(&self, dialled: u16, udp: bool) -> u16 {
         let of_target = self.target_ports.get(&dialled).copied();
@@ -250,13 +255,16 @@ pub struct Import {
     pub serial: u64,
     /// The ports that this cluster offers.
     pub ports: Vec<ServicePort>,
-    /// Its groups, never pods.
+    /// Its groups.
     pub groups: Vec<Group>,
     /// The ready pods of a headless service: clients address them one by one.
     pub pods: Vec<ImportPod>,
     /// Port of those pods → service port, where they differ. Clients of a headless service dial the pods' ports.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub target_ports: BTreeMap<u16, u16>,
+    /// How that cluster divides requests among its groups.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub routes: Vec<ExportedRoute>,
 }
 
 /// A pod of a headless service in another cluster.
@@ -293,6 +301,9 @@ pub struct Group {
     pub meshed: bool,
     /// Healthy endpoints at the last announcement.
     pub healthy: u32,
+    /// The names of its ready pods, if the exporter uses consistent hashing or session affinity.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub hashed_pods: Vec<String>,
 }
 
 impl Group {

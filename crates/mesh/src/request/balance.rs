@@ -7,8 +7,10 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::hash::hash_of;
 use super::priority::choose_level;
 use super::spillover::LocalHealth;
+use super::weights::Weights;
 use crate::model::{Balancer, LocalityPolicy, Warmup};
 use crate::request::{HashMember, HashRing, RouteDecision, RouteOutcome, Target, Tier};
 
@@ -29,6 +31,23 @@ pub struct Load {
     pub age: Option<Duration>,
 }
 
+/// Which targets are acceptable, from the best to the last resort.
+const CLASSES: [fn(&Load) -> bool; 3] = [Load::is_preferred, Load::is_untried, Load::is_open];
+
+impl Load {
+    fn is_preferred(&self) -> bool {
+        self.is_untried() && !self.backing_off
+    }
+
+    fn is_untried(&self) -> bool {
+        self.is_open() && !self.tried
+    }
+
+    fn is_open(&self) -> bool {
+        !self.outlier_ejected && !self.capped
+    }
+}
+
 /// Decides between equal targets.
 #[derive(Clone, Copy)]
 pub struct TieBreak<'a> {
@@ -36,18 +55,29 @@ pub struct TieBreak<'a> {
     pub entropy: u64,
     /// The round-robin counter: grows by one with each pick of the destination.
     pub round_robin_counter: u64,
-    /// Cached hash rings, by the number of the tier; without them they are built for each pick.
+    /// The hash rings of earlier views. Without them, each view builds its own.
     pub hash_rings: Option<&'a HashRingLookup<'a>>,
     /// So many tiers, from the first, are tried last: the request spills over (see [`crate::request::decide_spillover`]).
     pub deferred_tiers: usize,
+    /// `false` if no target is ejected, so that the healthy ones need not be counted.
+    pub may_have_ejected: bool,
+    /// `false` if no target is in its slow start, so that the weights apply as they are.
+    pub may_be_warming: bool,
 }
 
 /// Returns the hash ring of a tier, see [`hash_ring`].
-pub type HashRingLookup<'a> = dyn Fn(usize, &Tier) -> Option<Arc<HashRing>> + 'a;
+pub type HashRingLookup<'a> = dyn Fn(&Tier) -> Option<Arc<HashRing>> + 'a;
 
 impl From<u64> for TieBreak<'_> {
     fn from(entropy: u64) -> Self {
-        Self { entropy, round_robin_counter: entropy, hash_rings: None, deferred_tiers: 0 }
+        Self {
+            entropy,
+            round_robin_counter: entropy,
+            hash_rings: None,
+            deferred_tiers: 0,
+            may_have_ejected: true,
+            may_be_warming: true,
+        }
     }
 }
 
@@ -62,7 +92,8 @@ pub struct Pick {
 
 /// Picks a target: from the first tier with one that is neither in backoff nor tried; else an untried one in backoff;
 /// else a tried one (a single endpoint that restarts is worth a second attempt). One that outlier detection has ejected
-/// is never picked, unless so many are that the policy ignores ejections.
+/// is never picked, unless so many are that the policy ignores ejections. The pod of a persistent session comes before
+/// all targets that are in no better state.
 pub fn pick<'a>(
     decision: &RouteDecision,
     load: &dyn Fn(&Target) -> Load,
@@ -70,22 +101,25 @@ pub fn pick<'a>(
 ) -> Option<Pick> {
     let RouteOutcome::Forward { tiers } = &decision.outcome else { return None };
     let tie_break = tie_break.into();
-    let first = first_tier(decision, tiers, load, &tie_break)?;
-    if let Some(pick) = pick_fast_path(decision, (first, &tiers[first]), load, &tie_break) {
+    let of_session = |class: fn(&Load) -> bool| {
+        let resumed = decision.resumed.as_ref()?;
+        let load = load(&resumed.target);
+        (class(&load) && !load.tried).then(|| Pick { tier: resumed.tier, target: resumed.target.clone() })
+    };
+    if let Some(pick) = of_session(Load::is_preferred) {
         return Some(pick);
     }
+    let picked = |tier: usize, index: usize| Pick { tier, target: tiers[tier].targets[index].clone() };
+    let first = first_tier(decision, tiers, load, &tie_break)?;
+    if let Some(index) = choose_from_tables(decision, &tiers[first], load, &tie_break) {
+        return Some(picked(first, index));
+    }
     let loads: Vec<Vec<Load>> = tiers.iter().map(|tier| loads(decision, tier, load)).collect();
-    let open = |load: &Load| !load.outlier_ejected && !load.capped;
-    let classes: [&dyn Fn(&Load) -> bool; 3] =
-        [&|load| open(load) && !load.backing_off && !load.tried, &|load| open(load) && !load.tried, &open];
-    let order: Vec<usize> =
-        std::iter::once(first).chain(tier_order(tiers, &tie_break).filter(|tier| *tier != first)).collect();
-    classes.iter().find_map(|class| {
-        order.iter().find_map(|&number| {
-            let (tier, loads) = (tiers.get(number)?, loads.get(number)?);
-            let index = choose(decision, (number, tier), loads, class, &tie_break)?;
-            Some(Pick { tier: number, target: tier.targets.get(index)?.clone() })
-        })
+    let order = || std::iter::once(first).chain(tier_order(tiers, &tie_break).filter(|tier| *tier != first));
+    CLASSES.into_iter().find_map(|class| {
+        let in_tier =
+            |tier: usize| Some(picked(tier, choose(decision, &tiers[tier], &loads[tier], class, &tie_break)?));
+        of_session(class).or_else(|| order().find_map(in_tier))
     })
 }
 
@@ -102,7 +136,7 @@ fn first_tier(
         matches!(decision.policy.locality, LocalityPolicy::Failover { .. } | LocalityPolicy::Priority { .. });
     let is_local = |tier: &&Tier| tier.targets.iter().all(|target| target.cluster().is_none());
     let local = || tiers[first..].iter().take_while(is_local);
-    if !by_locality || decision.policy.outlier.is_none() || local().nth(1).is_none() {
+    if !by_locality || decision.policy.outlier.is_none() || !tie_break.may_have_ejected || local().nth(1).is_none() {
         return Some(first);
     }
     let health = |tier: &Tier| LocalHealth {
@@ -122,40 +156,41 @@ fn tier_order(tiers: &[Tier], tie_break: &TieBreak<'_>) -> impl Iterator<Item = 
 /// The hash ring of a tier, if the policy needs one.
 pub fn hash_ring(decision: &RouteDecision, tier: &Tier) -> Option<HashRing> {
     let Balancer::ConsistentHash { table, .. } = &decision.policy.balancer else { return None };
-    let member = |target: &Target| HashMember { name: hash_name(target), weight: weight(target) };
+    let member = |target: &Target| HashMember { name: target.hash_name(), weight: target.weight() };
     let members: Vec<HashMember> = tier.targets.iter().map(member).collect();
-    Some(HashRing::build(*table, &members))
+    let has_remote_pods = tier.targets.iter().any(Target::is_remote_pod);
+    Some(if has_remote_pods { HashRing::stable(&members) } else { HashRing::build(*table, &members) })
 }
 
-fn hash_name(target: &Target) -> String {
-    match target {
-        Target::Local { address, .. } => address.to_string(),
-        Target::Hostname { host, port, .. } => format!("{host}:{port}"),
-        Target::Remote { cluster, group, unmeshed: false, .. } => format!("{cluster}/{group:?}"),
-        Target::Remote { cluster, group, .. } => format!("{cluster}/{group:?}/unmeshed"),
-    }
+/// The tier's ring and the request's hash, if the request has one.
+fn hashed<'t>(decision: &RouteDecision, tier: &'t Tier, tie_break: &TieBreak<'_>) -> Option<(&'t HashRing, u64)> {
+    let hash = decision.affinity.as_ref()?.hash;
+    let build = || match tie_break.hash_rings {
+        Some(kept) => kept(tier),
+        None => hash_ring(decision, tier).map(Arc::new),
+    };
+    Some((tier.ring(build)?, hash))
 }
 
-/// Two random choices of the first tier: nearly always both are usable, and a thousand others need no check.
-fn pick_fast_path(
+/// The choice among all targets of a tier, if it is usable. It nearly always is, and a thousand others need no check.
+fn choose_from_tables(
     decision: &RouteDecision,
-    (tier, Tier { targets }): (usize, &Tier),
+    tier: &Tier,
     load: &dyn Fn(&Target) -> Load,
     tie_break: &TieBreak<'_>,
-) -> Option<Pick> {
-    if decision.policy.balancer != Balancer::LeastRequest || decision.policy.warmup.is_some() {
+) -> Option<usize> {
+    let usable = |index: usize| {
+        let target = &tier.targets[index];
+        let load = Some(load(target)).filter(Load::is_preferred)?;
+        Some(WeightedTarget { index, weight: target.weight().into(), active: load.active })
+    };
+    if let Some((ring, hash)) = hashed(decision, tier, tie_break) {
+        return ring.lookup(hash, &|_| true).filter(|index| usable(*index).is_some());
+    }
+    if decision.policy.warmup.is_some() && tie_break.may_be_warming {
         return None;
     }
-    let total: u64 = targets.iter().map(|target| u64::from(weight(target))).sum();
-    let at = |point: u64| {
-        let target = &targets[index_at_weight(targets.iter().map(|target| u64::from(weight(target))), total, point)?];
-        let load = load(target);
-        (!load.outlier_ejected && !load.backing_off && !load.tried && !load.capped).then_some((target, load))
-    };
-    let (first, second) = (at(tie_break.entropy >> 32)?, at(tie_break.entropy & 0xffff_ffff)?);
-    let [one, two] = [&first, &second].map(|(target, load)| (load.active, u64::from(weight(target))));
-    let chosen = if less_busy(one, two) { first.0 } else { second.0 };
-    Some(Pick { tier, target: chosen.clone() })
+    by_balancer(&decision.policy.balancer, tier.weights(), usable, tie_break)
 }
 
 /// The state of a tier's targets. When fewer than the policy's share are healthy, ejections are ignored.
@@ -172,81 +207,67 @@ fn loads(decision: &RouteDecision, tier: &Tier, load: &dyn Fn(&Target) -> Load) 
 /// The index of one of a tier's targets that belong to the class.
 fn choose(
     decision: &RouteDecision,
-    (number, tier): (usize, &Tier),
+    tier: &Tier,
     loads: &[Load],
-    class: &dyn Fn(&Load) -> bool,
+    class: fn(&Load) -> bool,
     tie_break: &TieBreak<'_>,
 ) -> Option<usize> {
+    if !loads.iter().any(class) {
+        return None;
+    }
     let usable = |index: usize| loads.get(index).is_some_and(class);
-    if let (Balancer::ConsistentHash { .. }, Some(affinity)) = (&decision.policy.balancer, &decision.affinity) {
-        let ready = tie_break.hash_rings.and_then(|tables| tables(number, tier));
-        let ring = ready.or_else(|| hash_ring(decision, tier).map(Arc::new))?;
-        return ring.lookup(affinity.hash, &usable);
+    if let Some((ring, hash)) = hashed(decision, tier, tie_break) {
+        return ring.lookup(hash, &usable);
     }
     let warmup = decision.policy.warmup.as_ref();
     let candidates: Vec<WeightedTarget> = (0..tier.targets.len())
         .filter(|index| usable(*index))
         .map(|index| WeightedTarget {
             index,
-            weight: warmup_weight(weight(&tier.targets[index]), loads[index].age, warmup),
+            weight: warmup_weight(tier.targets[index].weight(), loads[index].age, warmup),
             active: loads[index].active,
         })
         .collect();
-    let total: u64 = candidates.iter().map(|candidate| candidate.weight).sum();
-    let at = |point: u64| Some(&candidates[index_at_weight(candidates.iter().map(|c| c.weight), total, point)?]);
-    let chosen = match decision.policy.balancer {
-        Balancer::LeastRequest => {
-            // The two halves of the entropy are independent random numbers.
-            let (first, second) = (at(tie_break.entropy >> 32)?, at(tie_break.entropy & 0xffff_ffff)?);
-            if less_busy((first.active, first.weight), (second.active, second.weight)) { first } else { second }
-        }
-        Balancer::RoundRobin => at(round_robin_point(&candidates, total, tie_break.round_robin_counter))?,
-        Balancer::Random | Balancer::Passthrough | Balancer::ConsistentHash { .. } => at(tie_break.entropy >> 16)?,
+    let weights = candidates.iter().map(|candidate| candidate.weight).collect();
+    // Only the turns and random numbers that hit an unusable target come here, and they could all hit one candidate.
+    let balancer = match &decision.policy.balancer {
+        Balancer::RoundRobin if candidates.len() < tier.targets.len() => &Balancer::Random,
+        balancer => balancer,
     };
-    Some(chosen.index)
+    let tie_break = TieBreak { entropy: hash_of("", tie_break.entropy), ..*tie_break };
+    by_balancer(balancer, &weights, |index| candidates.get(index).copied(), &tie_break)
 }
 
+#[derive(Clone, Copy)]
 struct WeightedTarget {
     index: usize,
     weight: u64,
     active: u32,
 }
 
-/// The point for a value of the round-robin counter. With equal weights the targets follow each other; otherwise steps
-/// of the golden ratio mix them while each gets its share of every round.
-fn round_robin_point(candidates: &[WeightedTarget], total: u64, turn: u64) -> u64 {
-    let Some(first) = candidates.first() else { return 0 };
-    if candidates.iter().all(|candidate| candidate.weight == first.weight) {
-        return (turn % candidates.len() as u64) * first.weight;
-    }
-    #[expect(
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        clippy::cast_precision_loss,
-        reason = "a share of the total"
-    )]
-    let near = (total as f64 * 0.618_033_988_75) as u64;
-    let coprime = (near.max(1)..).find(|step| gcd(*step, total) == 1).unwrap_or(1);
-    u64::try_from(u128::from(turn) * u128::from(coprime) % u128::from(total.max(1))).unwrap_or(0)
+/// `candidate` returns the target that has a weight, unless it is unusable.
+fn by_balancer(
+    balancer: &Balancer,
+    weights: &Weights,
+    candidate: impl Fn(usize) -> Option<WeightedTarget>,
+    tie_break: &TieBreak<'_>,
+) -> Option<usize> {
+    let at = |random: u64| candidate(weights.at(random)?);
+    let chosen = match balancer {
+        Balancer::LeastRequest => {
+            // The two halves of the entropy are independent random numbers.
+            less_busy(at(tie_break.entropy >> 32)?, at(tie_break.entropy & 0xffff_ffff)?)
+        }
+        Balancer::RoundRobin => candidate(weights.at_turn(tie_break.round_robin_counter)?)?,
+        Balancer::Random | Balancer::Passthrough | Balancer::ConsistentHash { .. } => at(tie_break.entropy >> 16)?,
+    };
+    Some(chosen.index)
 }
 
-fn gcd(a: u64, b: u64) -> u64 {
-    if b == 0 { a } else { gcd(b, a % b) }
-}
-
-/// Fewer requests per weight, compared without division.
-fn less_busy(one: (u32, u64), two: (u32, u64)) -> bool {
-    u64::from(one.0).saturating_mul(two.1) <= u64::from(two.0).saturating_mul(one.1)
-}
-
-/// The index at a point of the weights laid end to end.
-fn index_at_weight(weights: impl Iterator<Item = u64>, total: u64, point: u64) -> Option<usize> {
-    let mut left = point.checked_rem(total)?;
-    weights.enumerate().find_map(|(index, weight)| {
-        let hit = left < weight;
-        left = left.saturating_sub(weight);
-        hit.then_some(index)
-    })
+/// The one with fewer requests per weight, compared without division.
+fn less_busy(one: WeightedTarget, two: WeightedTarget) -> WeightedTarget {
+    let is_one = u64::from(one.active).saturating_mul(two.weight) <= u64::from(two.active).saturating_mul(one.weight);
+    if is_one { one } else { two }
 }
 
 /// The weight of a target in its slow start (Envoy: the greater of the minimum share and time ^ (1 / aggression)).
@@ -262,194 +283,5 @@ fn warmup_weight(weight: u32, age: Option<Duration>, warmup: Option<&Warmup>) ->
     warmed.max(u64::from(weight > 0))
 }
 
-fn weight(target: &Target) -> u32 {
-    match target {
-        Target::Local { weight, .. } | Target::Hostname { weight, .. } | Target::Remote { weight, .. } => *weight,
-    }
-}
-
 #[cfg(test)]
-mod tests {
-    use std::collections::BTreeMap;
-
-    use proptest::prelude::*;
-
-    use super::*;
-    use crate::fixture::Mesh;
-    use crate::model::{HashKey, HashTable, Host, Namespace, OutlierDetection, TrafficPolicy};
-    use crate::request::{Affinity, RouteRequest, route};
-
-    fn decision(local: u8, remote: u32) -> RouteDecision {
-        let mut mesh = Mesh::east().local("reviews", local);
-        if remote > 0 {
-            mesh = mesh.import("reviews", "west", remote);
-        }
-        let host = Host::parse("reviews.default.svc.clusterset.local", &Namespace::new("default").unwrap());
-        route(&mesh.view(), &RouteRequest::to(&host, 9080))
-    }
-
-    fn name(pick: &Pick) -> String {
-        match &pick.target {
-            Target::Local { endpoint, .. } => endpoint.clone(),
-            Target::Hostname { host, .. } => host.clone(),
-            Target::Remote { cluster, .. } => cluster.to_string(),
-        }
-    }
-
-    /// Picks with the named targets in the given state.
-    fn check(decision: &RouteDecision, states: &[(&str, Load)], expected: &[&str]) {
-        let states: BTreeMap<&str, Load> = states.iter().copied().collect();
-        for entropy in [0, 1, 7 << 32, (1 << 32) | 1, u64::MAX] {
-            let load = |target: &Target| {
-                let pick = Pick { tier: 0, target: target.clone() };
-                states.get(name(&pick).as_str()).copied().unwrap_or_default()
-            };
-            let picked = name(&pick(decision, &load, entropy).unwrap());
-            assert!(expected.contains(&picked.as_str()), "{picked} is not one of {expected:?}");
-        }
-    }
-
-    #[test]
-    fn another_cluster_is_used_only_when_no_local_target_is_left() {
-        let ejected = Load { backing_off: true, ..Load::default() };
-        let tried = Load { tried: true, ..Load::default() };
-        let both = decision(2, 3);
-        check(&both, &[], &["reviews-1", "reviews-2"]);
-        check(&both, &[("reviews-1", ejected)], &["reviews-2"]);
-        check(&both, &[("reviews-1", ejected), ("reviews-2", tried)], &["west"]);
-        check(&both, &[("reviews-1", ejected), ("reviews-2", ejected), ("west", ejected)], &["reviews-1", "reviews-2"]);
-        check(&decision(1, 0), &[("reviews-1", tried)], &["reviews-1"]);
-    }
-
-    fn with(local: u8, change: impl FnOnce(&mut TrafficPolicy)) -> RouteDecision {
-        let mut decision = decision(local, 0);
-        let mut policy = (*decision.policy).clone();
-        change(&mut policy);
-        decision.policy = policy.into();
-        decision
-    }
-
-    /// How often each of the named targets is picked in `turns` picks.
-    fn counts(decision: &RouteDecision, load: &dyn Fn(&Target) -> Load, turns: u64) -> BTreeMap<String, u32> {
-        let mut counts = BTreeMap::new();
-        for turn in 0..turns {
-            // A cheap mix is random enough here.
-            let entropy = (turn + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ (turn << 7);
-            let draw = TieBreak { entropy, round_robin_counter: turn, hash_rings: None, deferred_tiers: 0 };
-            *counts.entry(name(&pick(decision, load, draw).unwrap())).or_insert(0) += 1;
-        }
-        counts
-    }
-
-    #[test]
-    fn an_endpoint_that_outlier_detection_ejected_gets_nothing() {
-        let out = Load { outlier_ejected: true, ..Load::default() };
-        check(&decision(2, 3), &[("reviews-1", out)], &["reviews-2"]);
-        check(&decision(1, 3), &[("reviews-1", out)], &["west"]);
-        assert_eq!(pick(&decision(1, 0), &|_| out, 7), None);
-        let panics = with(2, |policy| {
-            policy.outlier = Some(OutlierDetection { min_health_percent: 60, ..OutlierDetection::default() });
-        });
-        check(&panics, &[("reviews-1", out)], &["reviews-1", "reviews-2"]);
-    }
-
-    #[test]
-    fn a_locality_gets_the_load_that_its_healthy_endpoints_can_carry() {
-        let mut decision = with(20, |policy| {
-            policy.locality = LocalityPolicy::Failover { regions: Vec::new() };
-            policy.outlier = Some(OutlierDetection::default());
-        });
-        let RouteOutcome::Forward { tiers } = &mut decision.outcome else { panic!("{decision:?}") };
-        let all = tiers[0].targets.clone();
-        *tiers = all.chunks(10).map(|targets| Tier { targets: targets.to_vec() }).collect();
-        for (healthy, percent) in
-            [([8, 10], 100), ([5, 10], 70), ([1, 10], 14), ([0, 10], 0), ([1, 3], 25), ([1, 0], 100)]
-        {
-            let load = |target: &Target| {
-                let index = all.iter().position(|known| known == target).unwrap();
-                Load { outlier_ejected: index % 10 >= healthy[index / 10], ..Load::default() }
-            };
-            let near = (0..2000_u64).filter(|entropy| pick(&decision, &load, *entropy).unwrap().tier == 0).count();
-            assert!(near.abs_diff(percent * 20) <= 40, "{healthy:?}: {near} of 2000");
-        }
-    }
-
-    #[test]
-    fn round_robin_takes_turns_by_weight() {
-        let mut decision = with(3, |policy| policy.balancer = Balancer::RoundRobin);
-        let load = |_: &Target| Load::default();
-        let turn = |decision: &RouteDecision, turn| {
-            name(
-                &pick(
-                    decision,
-                    &load,
-                    TieBreak { entropy: 9, round_robin_counter: turn, hash_rings: None, deferred_tiers: 0 },
-                )
-                .unwrap(),
-            )
-        };
-        let names: Vec<String> = (0..4).map(|number| turn(&decision, number)).collect();
-        assert_eq!(names, ["reviews-1", "reviews-2", "reviews-3", "reviews-1"]);
-        let RouteOutcome::Forward { tiers } = &mut decision.outcome else { panic!("{decision:?}") };
-        let tiers = Arc::make_mut(tiers);
-        for (target, share) in tiers[0].targets.iter_mut().zip([5, 3, 2]) {
-            let Target::Local { weight, .. } = target else { panic!("{target:?}") };
-            *weight = share;
-        }
-        assert_eq!(counts(&decision, &load, 20).into_values().collect::<Vec<_>>(), [10, 6, 4]);
-        assert_ne!(turn(&decision, 0), turn(&decision, 1), "the heaviest does not take all its turns at once");
-    }
-
-    #[test]
-    fn equal_hashes_get_the_same_endpoint_until_it_is_gone() {
-        for table in [HashTable::Ring { minimum_size: 1024 }, HashTable::Maglev { size: 65537 }] {
-            let mut decision = with(5, |policy| {
-                policy.balancer = Balancer::ConsistentHash { key: HashKey::SourceIp, table };
-            });
-            decision.affinity = Some(Affinity { hash: 0x1234_5678_9abc_def0, set_cookie: None });
-            let first = counts(&decision, &|_| Load::default(), 50);
-            assert_eq!(first.len(), 1, "{first:?}");
-            let gone = first.into_keys().next().unwrap();
-            let load = |target: &Target| match target {
-                Target::Local { endpoint, .. } if *endpoint == gone => Load { backing_off: true, ..Load::default() },
-                _ => Load::default(),
-            };
-            let second = counts(&decision, &load, 50);
-            assert!(second.len() == 1 && !second.contains_key(&gone), "{second:?}");
-            decision.affinity = None;
-            assert!(counts(&decision, &|_| Load::default(), 50).len() > 1, "without a hash any endpoint does");
-        }
-    }
-
-    #[test]
-    fn a_new_endpoint_starts_slowly() {
-        let decision = with(2, |policy| {
-            policy.balancer = Balancer::Random;
-            policy.warmup = Some(Warmup { duration: Duration::from_secs(100), minimum_percent: 10.0, aggression: 1.0 });
-        });
-        for (seconds, least, most) in [(0, 40, 150), (50, 270, 400), (100, 450, 550)] {
-            let load = |target: &Target| match target {
-                Target::Local { endpoint, .. } if endpoint == "reviews-1" => {
-                    Load { age: Some(Duration::from_secs(seconds)), ..Load::default() }
-                }
-                _ => Load::default(),
-            };
-            let count = counts(&decision, &load, 1000).get("reviews-1").copied().unwrap_or(0);
-            assert!((least..=most).contains(&count), "after {seconds} s: {count} of 1000");
-        }
-    }
-
-    proptest! {
-        #[test]
-        fn the_busier_of_the_two_choices_is_never_picked(busy in 1..50_u32, entropy: u64) {
-            let decision = decision(2, 0);
-            let load = |target: &Target| match target {
-                Target::Local { endpoint, .. } if endpoint == "reviews-1" => Load { active: busy, ..Load::default() },
-                _ => Load::default(),
-            };
-            let both_first = (entropy >> 32) % 2 == 0 && (entropy & 0xffff_ffff) % 2 == 0;
-            let picked = name(&pick(&decision, &load, entropy).unwrap());
-            prop_assert_eq!(picked == "reviews-1", both_first);
-        }
-    }
-}
+mod tests;

@@ -8,6 +8,9 @@ use crate::model::HashTable;
 /// Maximum size of a table, whatever is configured (Envoy's `maximum_ring_size` is 8 Mi; a proxy has many tables).
 const SIZE_MAX: u64 = 1 << 20;
 
+/// The points of the lightest member of a stable ring. Equal members then get loads that differ by about a tenth.
+const STABLE_POINTS: u64 = 128;
+
 /// One target of a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HashMember {
@@ -33,6 +36,12 @@ impl HashRing {
             HashTable::Ring { minimum_size } => Self::Ring(ring(u64::from(minimum_size), members)),
             HashTable::Maglev { size } => Self::Maglev(maglev(u64::from(size), members)),
         }
+    }
+
+    /// Builds a ring on which a member's points do not depend on the number of members. When one leaves, no request of
+    /// another moves.
+    pub fn stable(members: &[HashMember]) -> Self {
+        Self::Ring(ring_points(STABLE_POINTS, members))
     }
 
     /// The index of the first usable target for a hash; `None` when none is.
@@ -65,9 +74,16 @@ impl HashRing {
 /// Every target gets points in proportion to its weight, at least one; together at least the minimum.
 fn ring(minimum: u64, members: &[HashMember]) -> Vec<(u64, u32)> {
     let total: u64 = members.iter().map(|member| u64::from(member.weight)).sum();
-    let least = members.iter().map(|member| u64::from(member.weight)).filter(|weight| *weight > 0).min().unwrap_or(1);
     // As in Envoy, the target with the least weight gets whole points, so the ring may grow beyond the minimum.
-    let per_least = (minimum.clamp(1, SIZE_MAX) * least).div_ceil(total.max(1)).max(1);
+    ring_points((minimum.clamp(1, SIZE_MAX) * least_weight(members)).div_ceil(total.max(1)).max(1), members)
+}
+
+fn least_weight(members: &[HashMember]) -> u64 {
+    members.iter().map(|member| u64::from(member.weight)).filter(|weight| *weight > 0).min().unwrap_or(1)
+}
+
+fn ring_points(per_least: u64, members: &[HashMember]) -> Vec<(u64, u32)> {
+    let least = least_weight(members);
     let mut points = Vec::new();
     for (index, member) in (0_u32..).zip(members) {
         let count = (per_least * u64::from(member.weight)).div_ceil(least).min(SIZE_MAX / members.len() as u64 + 1);
@@ -125,7 +141,7 @@ fn prime_from(number: u64) -> u64 {
 }
 
 /// FNV-1a with a final mix (MurmurHash3's), so that names that differ in one digit spread.
-fn hash_of(name: &str, number: u64) -> u64 {
+pub(super) fn hash_of(name: &str, number: u64) -> u64 {
     let bytes = name.bytes().chain(number.to_le_bytes());
     let mut hash = bytes
         .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3));

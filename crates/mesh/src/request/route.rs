@@ -3,8 +3,8 @@
 //! The steps, each in a file of its own: find the service of the host ([`lookup`]) and whether the client may reach it
 //! ([`scope`]); at a gateway the server and its routes ([`gateway`]); find the rule ([`rules`], [`matching`],
 //! [`opaque`]) and choose one of its destinations ([`weighted`], [`draw`]); find its traffic policy and its targets
-//! ([`destination`], [`targets`], [`clusters`], [`locality`], [`affinity`]). The rule's changes are applied when the
-//! request is forwarded ([`rewrite`], [`apply_headers`], [`cors`]).
+//! ([`destination`], [`targets`], [`remote`], [`splits`], [`clusters`], [`locality`], [`affinity`], [`sessions`]). The
+//! rule's changes are applied when the request is forwarded ([`rewrite`], [`apply_headers`], [`cors`]).
 
 mod affinity;
 mod call;
@@ -23,11 +23,15 @@ mod matching;
 mod newer_view;
 mod opaque;
 mod redirect;
+mod remote;
 mod request;
 mod request_overrides;
 mod rules;
 mod scope;
+mod sessions;
+mod splits;
 mod targets;
+mod tier;
 mod unanswered;
 mod weighted;
 mod withdrawn;
@@ -39,14 +43,16 @@ use lookup::LookupResult;
 pub use call::{CallPurpose, OwnCall, route_call, route_check};
 pub use cors::{CorsDecision, apply_cors, cors};
 pub use decision::{
-    Affinity, CrossClusterRouting, InjectedFault, LocalTiers, RouteDecision, RouteOutcome, ServiceScope, SetCookie,
-    Target, Tier,
+    Affinity, CrossClusterRouting, InjectedFault, LocalTiers, ResumedSession, RouteDecision, RouteOutcome,
+    ServiceScope, SetCookie,
 };
 pub use edits::{RequestEdits, apply_headers, rewrite};
 pub use index::has_address;
 pub use newer_view::{must_reroute, retarget};
 pub use request::{EntryPoint, RouteRequest};
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
+pub use sessions::{session_after, session_cookie};
+pub use tier::{Target, Tier};
 
 /// Decides where a request may go. Ignores load and health: [`crate::request::pick`] chooses among the targets.
 pub fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {

@@ -20,7 +20,7 @@ pub struct TunnelRequest {
     pub cluster: ClusterName,
     /// Only endpoints of this group; `None` = any.
     pub group: Option<GroupKey>,
-    /// One pod of a headless service; `None` = any.
+    /// One pod of the service; `None` = any.
     pub pod: Option<String>,
     /// Whether the port is one of UDP.
     pub udp: bool,
@@ -194,7 +194,9 @@ fn candidate(view: &View, endpoint: &Endpoint, request: &TunnelRequest) -> Optio
 fn matches_request(endpoint: &Endpoint, identity: &SpiffeId, request: &TunnelRequest) -> bool {
     let in_group = |group: &GroupKey| {
         let labels = group.labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value));
-        identity.account() == group.service_account && labels && endpoint.locality == group.locality
+        // An export with too many groups merges their localities.
+        let is_in_locality = group.locality.is_empty() || endpoint.locality == group.locality;
+        identity.account() == group.service_account && labels && is_in_locality
     };
     // Open connections outlive the readiness of their pod.
     (endpoint.ready || (request.is_move && request.pod.is_some() && request.mode == TunnelMode::Mesh))

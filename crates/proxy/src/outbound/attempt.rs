@@ -119,20 +119,24 @@ impl<'a> Attempts<'a> {
             Load {
                 active: self.engine.load.active(&key),
                 backing_off: self.engine.backoff.is_backing_off(&key)
-                    || (self.decision.protocol.is_udp() && self.engine.refusing_pods.are_all(&key, target.weight())),
+                    || TargetKey::of_cluster(self.decision, target)
+                        .is_some_and(|it| self.engine.backoff.is_backing_off(&it))
+                    || (self.decision.protocol.is_udp() && self.engine.refusing_pods.are_all(&key, target)),
                 outlier_ejected: self.destination.is_ejected(self.decision, &key),
-                tried: self.tried.contains(&key) || self.is_outside_pinned_tier(target),
+                tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
                 capped: self.capped && target.cluster().is_some(),
                 age: self.destination.age(self.decision, &key),
             }
         };
-        let tables = |_: usize, tier: &Tier| self.destination.hash_ring(self.decision, tier);
+        let tables = |tier: &Tier| self.destination.hash_ring(self.decision, tier);
         let deferred_tiers = self.deprioritized_tiers;
         let tie_break = TieBreak {
             entropy: rand::random(),
             round_robin_counter: self.destination.turn(),
             hash_rings: Some(&tables),
             deferred_tiers,
+            may_have_ejected: self.destination.has_ejected(self.decision),
+            may_be_warming: self.destination.is_warming(self.decision),
         };
         let pick = mesh::request::pick(self.current(), &load, tie_break)?;
         let key = TargetKey::of(self.decision, &pick.target)?;
@@ -178,9 +182,16 @@ impl<'a> Attempts<'a> {
         tokio::time::timeout_at(until, connecting).await.unwrap_or_else(|_| Err(over()))
     }
 
+    fn end_backoff(&self, chosen: &SelectedTarget) {
+        self.engine.backoff.record_success(&chosen.key);
+        if let Some(cluster) = TargetKey::of_cluster(self.decision, &chosen.target) {
+            self.engine.backoff.record_success(&cluster);
+        }
+    }
+
     /// Records that the target accepted a connection.
     pub(super) fn record_connected(&self, chosen: &SelectedTarget) {
-        self.engine.backoff.record_success(&chosen.key);
+        self.end_backoff(chosen);
         self.observe(chosen, Some(Outcome::Connected));
     }
 
@@ -190,7 +201,7 @@ impl<'a> Attempts<'a> {
         chosen: &SelectedTarget,
         response: &Response<Body>,
     ) -> Option<DeferredOutcome> {
-        self.engine.backoff.record_success(&chosen.key);
+        self.end_backoff(chosen);
         let observed = OutlierContext::of(self.decision);
         if !(observed.is_enabled() && awaits_grpc_trailers(response)) {
             self.observe(chosen, self.client.outcome_of(&chosen.key, status_of(response)));
@@ -239,20 +250,24 @@ impl<'a> Attempts<'a> {
         blame: Blame,
         repeatable: RetrySafety,
     ) -> Result<(), NoRetry> {
-        let SelectedTarget { key, load, tier, .. } = chosen;
+        let SelectedTarget { target, key, load, tier } = chosen;
         drop(load);
         if let Some(propagation) = blame.propagation {
             return self.after_stale_target(key, propagation, repeatable).await;
         }
         let policy = &self.decision.retry;
         let unreachable = blame.is_unreachable;
+        let cluster = TargetKey::of_cluster(self.decision, &target);
+        let key = cluster.filter(|_| error.denial == Some(Denial::ClusterUnreachable)).unwrap_or(key);
         if unreachable {
             self.engine.backoff.record_failure(key.clone());
         }
-        if unreachable || policy.avoids_previous(&self.decision.policy.balancer) {
+        // An error of the application is no reason to give up the state that its pod has for the session.
+        let is_balanced = self.decision.resumed.is_none();
+        if unreachable || (is_balanced && policy.avoids_previous(&self.decision.policy.balancer)) {
             self.tried.push(key);
         }
-        self.pinned_tier = (!unreachable && !policy.remote_localities).then_some(tier);
+        self.pinned_tier = (is_balanced && !unreachable && !policy.remote_localities).then_some(tier);
         if unreachable {
             self.take_newest_targets();
         }

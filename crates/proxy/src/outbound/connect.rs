@@ -278,9 +278,9 @@ impl Engine {
                 let origin = Origin { host, addresses, party: server_party(view, decision, target, host, None) };
                 self.connect_origin((view, decision), origin, ingress).await
             }
-            Target::Remote { expected, weight, .. } => {
+            Target::Remote { expected, pods, .. } => {
                 let key = remote_key(decision, target).ok_or_else(|| UpstreamError::connect("no service"))?;
-                let (target, servers) = ((target, &key), (expected, *weight));
+                let (target, servers) = ((target, &key), (expected, *pods));
                 Box::pin(self.connect_remote(flow, target, servers, early)).await
             }
         }
@@ -296,7 +296,7 @@ impl Engine {
         let avoided_pods = &self.refusing_pods.of(&TargetKey::Remote(key.clone()));
         let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
         let (timeout, ended) = (decision.connect_timeout, &self.config.life.ended);
-        let request = FlowRequest { key, expected, pods: key.pods_of(healthy), avoided_pods, timeout, pings, ended };
+        let request = FlowRequest { key, expected, pods: healthy as usize, avoided_pods, timeout, pings, ended };
         let lease = self.remote_flows.lease(&self.remote_dialer, request).await?;
         // Early data saves little on a near path, and would forbid a retry if the pooled connection turns out to be dead.
         let mut none = EarlyData::default();

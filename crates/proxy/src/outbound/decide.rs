@@ -156,7 +156,7 @@ impl Engine {
     }
 
     pub(super) async fn decide(&self, view: &mut Arc<View>, query: &RouteQuery<'_>) -> RouteDecision {
-        self.decide_with(view, query, mesh::request::route).await
+        self.decide_with(view, query, super::sessions::route).await
     }
 
     /// The decision of `route`, after demanding the services that it needs.
@@ -185,7 +185,8 @@ impl Engine {
         // The same random choice in every round, so that all rounds need the same services.
         let entropy = rand::random();
         let (http, connection, claims) = (http.as_ref(), *connection, *claims);
-        let request = RouteRequest { host, port: *port, http, connection, claims, entry_point: *entry, entropy };
+        let request =
+            RouteRequest { host, port: *port, http, connection, claims, session: None, entry_point: *entry, entropy };
         let mut rounds = 0..ROUNDS_MAX;
         loop {
             let missing = match route(view, &request) {

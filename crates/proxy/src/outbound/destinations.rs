@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use foldhash::fast::RandomState;
@@ -71,7 +71,7 @@ pub(super) struct Destination {
     health: Mutex<Health>,
     turn: AtomicU64,
     hash_rings: Mutex<Vec<(u64, Arc<HashRing>)>>,
-    first_seen: Mutex<HashMap<TargetKey, Instant>>,
+    ages: Mutex<Ages>,
     /// What records say about its servers without a sidecar.
     unmeshed: PerView<(), Arc<Parties>>,
     used: Mutex<Instant>,
@@ -81,6 +81,16 @@ pub(super) struct Destination {
 struct Health {
     outliers: Outliers<TargetKey>,
     rules: Option<OutlierDetection>,
+}
+
+/// What slow start needs.
+#[derive(Debug, Default)]
+struct Ages {
+    first_seen: HashMap<TargetKey, Instant>,
+    /// The latest of those times.
+    newest: Option<Instant>,
+    /// The targets that were recorded last.
+    of_tiers: Option<Weak<[Tier]>>,
 }
 
 /// All destinations.
@@ -142,7 +152,7 @@ impl Destination {
             health: Mutex::default(),
             turn: AtomicU64::new(rand::random::<u32>().into()),
             hash_rings: Mutex::default(),
-            first_seen: Mutex::default(),
+            ages: Mutex::default(),
             unmeshed: PerView::default(),
             used: Mutex::new(Instant::now()),
         }
@@ -202,6 +212,12 @@ impl Destination {
         }
     }
 
+    /// Whether any endpoint is ejected.
+    pub(super) fn has_ejected(&self, decision: &RouteDecision) -> bool {
+        decision.policy.outlier.is_some()
+            && lock(&self.health).outliers.iter(Instant::now().into_std()).any(|(_, is_ejected, _)| is_ejected)
+    }
+
     /// Reports the outcome of an attempt at an endpoint to outlier detection.
     pub(super) fn observe(&self, policy: &OutlierContext, key: &TargetKey, outcome: Outcome, metrics: &Metrics) {
         let mut health = lock(&self.health);
@@ -231,26 +247,35 @@ impl Destination {
     /// How long ago an endpoint was first seen. Those that existed when the destination was first used are not new.
     pub(super) fn age(&self, decision: &RouteDecision, key: &TargetKey) -> Option<Duration> {
         decision.policy.warmup.as_ref()?;
-        lock(&self.first_seen).get(key).map(Instant::elapsed)
+        lock(&self.ages).first_seen.get(key).map(Instant::elapsed)
+    }
+
+    /// Whether any endpoint is in its slow start.
+    pub(super) fn is_warming(&self, decision: &RouteDecision) -> bool {
+        let Some(warmup) = &decision.policy.warmup else { return false };
+        lock(&self.ages).newest.is_some_and(|newest| newest.elapsed() < warmup.duration)
     }
 
     /// Records new endpoints, for slow start.
     pub(super) fn track_new_endpoints(&self, decision: &RouteDecision, keys: impl Iterator<Item = TargetKey>) {
         let Some(warmup) = &decision.policy.warmup else { return };
-        let mut first_seen = lock(&self.first_seen);
+        let RouteOutcome::Forward { tiers } = &decision.outcome else { return };
+        let Ages { first_seen, newest, of_tiers } = &mut *lock(&self.ages);
+        if of_tiers.replace(Arc::downgrade(tiers)).is_some_and(|last| last.ptr_eq(&Arc::downgrade(tiers))) {
+            return;
+        }
         let now = Instant::now();
         let first = first_seen.is_empty();
         let birth = if first { now.checked_sub(warmup.duration).unwrap_or(now) } else { now };
-        let keys: Vec<TargetKey> = keys.take(ENDPOINTS_MAX).collect();
-        for key in &keys {
-            first_seen.entry(key.clone()).or_insert(birth);
-        }
-        if first_seen.len() > keys.len() {
-            first_seen.retain(|key, _| keys.contains(key));
-        }
+        let with_birth = |key| {
+            let birth = first_seen.get(&key).copied().unwrap_or(birth);
+            (key, birth)
+        };
+        *first_seen = keys.take(ENDPOINTS_MAX).map(with_birth).collect();
+        *newest = first_seen.values().max().copied();
     }
 
-    /// The hash ring of a tier; rebuilt when its targets change.
+    /// The hash ring of a tier. Each view asks once, and gets that of an earlier view if the targets are the same.
     pub(super) fn hash_ring(&self, decision: &RouteDecision, tier: &Tier) -> Option<Arc<HashRing>> {
         let mut hasher = DefaultHasher::new();
         tier.targets.hash(&mut hasher);

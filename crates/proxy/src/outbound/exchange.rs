@@ -126,10 +126,9 @@ impl Engine {
                 };
                 return Box::pin(exchange).await;
             }
-            Target::Remote { expected, weight, .. } => {
+            Target::Remote { expected, pods, .. } => {
                 let TargetKey::Remote(key) = key else { return Err(UpstreamError::connect("no service")) };
-                return Box::pin(self.exchange_with_remote(attempts, (target, key), (expected, *weight), outgoing))
-                    .await;
+                return Box::pin(self.exchange_with_remote(attempts, (target, key), (expected, *pods), outgoing)).await;
             }
         };
         let key = LocalKey::of(*address, expected);
@@ -180,7 +179,7 @@ impl Engine {
             false => (Policy::REMOTE.within(pool), is_short_request(outgoing.head)),
         };
         let pool_request =
-            PoolRequest { policy, short_request, pods: key.pods_of(healthy), ended: &self.config.life.ended };
+            PoolRequest { policy, short_request, pods: healthy as usize, ended: &self.config.life.ended };
         self.remote.get_preconnected(key, &pool_request, dial).await
     }
 

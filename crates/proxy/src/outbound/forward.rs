@@ -10,6 +10,7 @@ use super::Engine;
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::exchange::{Exchange, Origin, OutgoingRequest, unreached_server, upstream_protocol};
 use super::outcome::{DeferredOutcome, status_of};
+use super::sessions::Tokens;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{Body, Oversize, TimeoutBody};
 use crate::policy::circuit_breaker::Permit;
@@ -119,7 +120,8 @@ impl Engine {
                 () = expired.as_mut() => Err(UpstreamError::timeout(decision.timeout.unwrap_or_default())),
             };
             let (error, blame, failed_response) = match tried {
-                Ok((exchange, permit)) => {
+                Ok((mut exchange, permit)) => {
+                    add_session_token(decision, outgoing, &chosen, &mut exchange);
                     let deferred_outcome = attempts.record_response(&chosen, &exchange.response);
                     let error = retriable_response_error(decision, &exchange.response);
                     let response =
@@ -208,6 +210,19 @@ impl Engine {
         let host = outgoing.ingress.server_name(outgoing.authority);
         let addresses = self.passthrough_addresses(decision, host, outgoing.ingress).await?;
         self.exchange_with_origin(decision, Origin { host, addresses, party: Party::default() }, outgoing).await
+    }
+}
+
+fn add_session_token(
+    decision: &RouteDecision,
+    outgoing: &OutgoingRequest<'_>,
+    chosen: &SelectedTarget,
+    exchange: &mut Exchange,
+) {
+    if let Some(tokens) = Tokens::of(outgoing.view, decision)
+        && let Some(token) = tokens.header(&chosen.target, &exchange.server.party.workload, outgoing.ingress.scheme())
+    {
+        token.add_to(exchange.response.headers_mut());
     }
 }
 

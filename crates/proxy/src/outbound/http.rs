@@ -18,6 +18,7 @@ use super::edits::{self, ResponseEdits};
 use super::exchange::{Exchange, OutgoingRequest};
 use super::external_auth::GuardedRule;
 use super::forward::{ForwardError, ForwardedResponse};
+use super::sessions::Tokens;
 use super::stream::authority_of;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TimeoutBody, TrackedBody};
@@ -282,9 +283,16 @@ impl Outbound {
             record.attempts = attempts;
             record.set_server(&connected.server);
         });
+        let token = Tokens::of(routed.0, routed.1).and_then(|tokens| {
+            tokens.header(&chosen.as_ref()?.target, &connected.server.party.workload, ingress.scheme())
+        });
         upgrade.hold = Box::new((connected.hold, chosen.map(|chosen| chosen.load), permit));
         let carried = upgrade::forward_upgrade(connected.upstream, upgrade).await;
-        carried.unwrap_or_else(|(error, record)| error_reply(&error, record, ingress, false))
+        let mut response = carried.unwrap_or_else(|(error, record)| error_reply(&error, record, ingress, false));
+        if let Some(token) = token {
+            token.add_to(response.headers_mut());
+        }
+        response
     }
 }
 

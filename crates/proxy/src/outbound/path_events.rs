@@ -31,9 +31,12 @@ pub(super) fn on_path_event(
             paths.mark_unready(&[&pod.cluster, &pod.namespace, &pod.service, &pod.name].map(String::clone));
         } else if event.usable {
             paths.mark_up(gateway, &event.path);
-            let is_in_cluster =
-                |key: &TargetKey| matches!(key, TargetKey::Remote(key) if key.cluster.as_str() == event.cluster);
-            backoff.retry_now(is_in_cluster);
+            backoff.retry_now(|key| match key {
+                TargetKey::Remote(RemoteKey { cluster, .. }) | TargetKey::Cluster(cluster) => {
+                    cluster.as_str() == event.cluster
+                }
+                TargetKey::Local(_) | TargetKey::Named(..) => false,
+            });
         } else {
             paths.mark_down(gateway, &event.path);
         }

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use mesh::request::Target;
 use tokio::time::Instant;
 
 use super::TargetKey;
@@ -34,10 +35,10 @@ impl RefusingPods {
         self.table().get(target).into_iter().flat_map(BTreeMap::keys).take(PODS_MAX).cloned().collect()
     }
 
-    /// Whether a target has no other pod. The `weight` of a remote group is the number of its healthy pods.
-    pub(super) fn are_all(&self, target: &TargetKey, weight: u32) -> bool {
-        let pods = if matches!(target, TargetKey::Remote(_)) { weight as usize } else { 1 };
-        self.table().get(target).is_some_and(|refusing| refusing.len() >= pods)
+    /// Whether a target has no other pod.
+    pub(super) fn are_all(&self, key: &TargetKey, target: &Target) -> bool {
+        let pods = if let Target::Remote { pods, .. } = target { *pods as usize } else { 1 };
+        self.table().get(key).is_some_and(|refusing| refusing.len() >= pods)
     }
 
     /// Forgets the pods that have been avoided for long enough.

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use mesh::model::ClusterName;
 use mesh::request::{RouteDecision, Target};
 
 use crate::transport::pool::dial::RemoteKey;
@@ -12,6 +13,8 @@ pub(super) enum TargetKey {
     Local(SocketAddr),
     Named(String, u16),
     Remote(RemoteKey),
+    /// All targets of sessions in a cluster, while it is unreachable.
+    Cluster(ClusterName),
 }
 
 impl std::fmt::Display for TargetKey {
@@ -21,13 +24,21 @@ impl std::fmt::Display for TargetKey {
             Self::Named(host, port) => write!(f, "{host}:{port}"),
             Self::Remote(key) => {
                 write!(f, "{}/{}", key.cluster, key.group.service_account)?;
-                key.group.labels.iter().try_for_each(|(name, value)| write!(f, " {name}={value}"))
+                key.group.labels.iter().try_for_each(|(name, value)| write!(f, " {name}={value}"))?;
+                key.pod.iter().try_for_each(|pod| write!(f, " {pod}"))
             }
+            Self::Cluster(cluster) => write!(f, "{cluster}"),
         }
     }
 }
 
 impl TargetKey {
+    /// The key under which a session remembers that a target's cluster is unreachable. With a key for each pod, it would
+    /// try them all before another cluster, and change its pod when their backoffs end at different times.
+    pub(super) fn of_cluster(decision: &RouteDecision, target: &Target) -> Option<Self> {
+        target.cluster().filter(|_| decision.is_sticky()).cloned().map(Self::Cluster)
+    }
+
     pub(super) fn of(decision: &RouteDecision, target: &Target) -> Option<Self> {
         match target {
             Target::Local { address, .. } => Some(Self::Local(*address)),

@@ -180,8 +180,9 @@ impl ViewBuilder {
                 west,
                 Import {
                     serial: 1,
+                    routes: Vec::new(),
                     ports,
-                    groups: vec![Group { key: key.into(), meshed: true, healthy: 1 }],
+                    groups: vec![Group { key: key.into(), meshed: true, healthy: 1, hashed_pods: Vec::new() }],
                     pods: Vec::new(),
                     target_ports: Default::default(),
                 },

@@ -97,7 +97,7 @@ fn describe_target(target: &Target, originates_tls: bool) -> String {
             format!("{endpoint} at {address} in this cluster, {how}")
         }
         Target::Named(NamedTarget { host, port, .. }) => format!("{host}:{port}, outside the mesh"),
-        Target::Remote(RemoteTarget { cluster, group, expected, weight, unmeshed }) => {
+        Target::Remote(RemoteTarget { cluster, group, pod, expected, weight, unmeshed }) => {
             let labels: Vec<_> = group.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
             let labels = if labels.is_empty() { String::new() } else { format!(" ({})", labels.join(", ")) };
             let account = &group.service_account;
@@ -107,7 +107,8 @@ fn describe_target(target: &Target, originates_tls: bool) -> String {
             } else {
                 ""
             };
-            format!("{cluster}: {account}{labels}, weight {weight}, expecting {expected}{last}")
+            let pod = pod.as_ref().map(|pod| format!("pod {pod} of ")).unwrap_or_default();
+            format!("{cluster}: {pod}{account}{labels}, weight {weight}, expecting {expected}{last}")
         }
         Target::Unknown { target } => format!("{target}; view it with -o json"),
     }

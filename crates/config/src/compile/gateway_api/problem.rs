@@ -1,8 +1,10 @@
 //! A mistake in an object, which becomes both a condition and a finding.
 
 use std::fmt;
+use std::time::Duration;
 
 use federation_crds::Manifest;
+use federation_crds::istio::parse_duration;
 
 use crate::finding::{Finding, codes};
 use crate::gateway_status::Condition;
@@ -101,4 +103,12 @@ where
             format!("use {} to {}", allowed.start(), allowed.end()),
         )
     })
+}
+
+/// Zero is no limit.
+pub(super) fn limit(text: Option<&String>, path: &str) -> Result<Option<Duration>, Problem> {
+    let duration = text.map(|text| parse_duration(text)).transpose();
+    Ok(duration
+        .map_err(|why| Problem::unsupported(path, why, "use a duration such as 500ms or 1m30s"))?
+        .filter(|it| !it.is_zero()))
 }

@@ -151,8 +151,8 @@ impl Rule for HttpRouteRule {
         let Self { name, filters, backend_refs: backends, timeouts, retry, session_persistence, matches: _ } = self;
         let timeouts = timeouts.as_ref();
         let retry = retry.as_ref();
-        let has_sessions = session_persistence.is_some();
-        RuleSpec { name: name.as_deref(), filters, backends, timeouts, retry, has_sessions, is_grpc: false }
+        let sessions = session_persistence.as_ref();
+        RuleSpec { name: name.as_deref(), filters, backends, timeouts, retry, sessions, is_grpc: false }
     }
 
     fn matches(&self, path: &str) -> Result<Vec<(Rank, HttpMatch)>, Problem> {
@@ -169,8 +169,8 @@ impl Rule for GrpcRouteRule {
 
     fn spec(&self) -> RuleSpec<'_> {
         let Self { name, filters, backend_refs: backends, session_persistence, matches: _ } = self;
-        let has_sessions = session_persistence.is_some();
-        RuleSpec { name: name.as_deref(), filters, backends, has_sessions, is_grpc: true, ..RuleSpec::default() }
+        let sessions = session_persistence.as_ref();
+        RuleSpec { name: name.as_deref(), filters, backends, sessions, is_grpc: true, ..RuleSpec::default() }
     }
 
     fn matches(&self, path: &str) -> Result<Vec<(Rank, HttpMatch)>, Problem> {

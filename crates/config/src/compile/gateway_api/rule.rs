@@ -4,15 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use federation_crds::gateway_api::{Backend, Filter, Retry, Timeouts};
-use federation_crds::istio::parse_duration;
 use mesh::model::{
     HeaderOperations, HttpAction, HttpRule, Origin, RetryCondition, RetryPolicy, TcpRule, WeightedDestination,
 };
 
 use super::backends::{Backends, invalid};
 use super::filters::{self, Place};
-use super::problem::{Problem, number};
+use super::problem::{Problem, limit, number};
 use super::rules::close_without_authorizer;
+use super::sessions;
 
 /// The largest weight that the API allows.
 const WEIGHT_MAX: u32 = 1_000_000;
@@ -29,7 +29,7 @@ pub(super) struct RuleSpec<'a> {
     pub(super) backends: &'a [Backend],
     pub(super) timeouts: Option<&'a Timeouts>,
     pub(super) retry: Option<&'a Retry>,
-    pub(super) has_sessions: bool,
+    pub(super) sessions: Option<&'a serde_json::Value>,
     pub(super) is_grpc: bool,
 }
 
@@ -46,6 +46,7 @@ pub(super) fn failing(origin: Origin, why: &str) -> HttpRule {
         mirrors: Vec::new(),
         cors: None,
         external_auth: None,
+        sessions: None,
         headers: HeaderOperations::default(),
     }
 }
@@ -59,16 +60,13 @@ pub(super) fn compile(
 ) -> Result<HttpRule, Problem> {
     let path = origin.path.clone();
     let mut rule = failing(origin, NO_BACKEND);
-    let destinations = destinations(spec.backends, &path, backends)?;
-    if spec.has_sessions {
-        let hint = "use sessionAffinity in the Service, or consistentHash in a DestinationRule";
-        return Err(Problem::unsupported(
-            format!("{path}.sessionPersistence"),
-            "session persistence is not implemented",
-            hint,
-        ));
+    let mut destinations = destinations(spec.backends, &path, backends)?;
+    match spec.sessions {
+        // A backend of weight 0 keeps the sessions that it has.
+        Some(written) => rule.sessions = Some(Arc::new(sessions::compile(written, &rule.origin, backends.route)?)),
+        None => destinations.retain(has_weight),
     }
-    if !destinations.is_empty() {
+    if destinations.iter().any(has_weight) {
         rule.action = HttpAction::Route(destinations);
     }
     let place = if spec.is_grpc { Place::GrpcRule } else { Place::HttpRule { has_only_prefixes } };
@@ -99,11 +97,15 @@ pub(super) fn of_connections(
         None => destinations(written, &origin.path, backends),
     };
     let (destinations, problem) = match found {
-        Ok(all) if all.is_empty() => (nowhere(NO_BACKEND), None),
-        Ok(all) => (all, None),
+        Ok(all) if !all.iter().any(has_weight) => (nowhere(NO_BACKEND), None),
+        Ok(all) => (all.into_iter().filter(has_weight).collect(), None),
         Err(problem) => (nowhere(&problem.message), Some(problem)),
     };
     (TcpRule { origin, matches: Vec::new(), destinations }, problem)
+}
+
+fn has_weight(destination: &WeightedDestination) -> bool {
+    destination.weight > 0
 }
 
 fn nowhere(why: &str) -> Vec<WeightedDestination> {
@@ -121,7 +123,7 @@ fn destinations(
         let destination = backends.destination(backend, &path);
         let weight = number(backend.weight.unwrap_or(1), 0..=WEIGHT_MAX, &format!("{path}.weight"))?;
         let headers = filters::of_backend(&backend.filters, &path)?;
-        destinations.extend((weight > 0).then_some(WeightedDestination { destination, weight, headers }));
+        destinations.push(WeightedDestination { destination, weight, headers });
     }
     Ok(destinations)
 }
@@ -143,12 +145,4 @@ fn retry(spec: Option<&Retry>, per_try_timeout: Option<Duration>, path: &str) ->
         policy.backoff_is_minimum = true;
     }
     Ok(Some(policy))
-}
-
-/// Zero is no limit.
-fn limit(text: Option<&String>, path: &str) -> Result<Option<Duration>, Problem> {
-    let duration = text.map(|text| parse_duration(text)).transpose();
-    Ok(duration
-        .map_err(|why| Problem::unsupported(path, why, "use a duration such as 500ms or 1m30s"))?
-        .filter(|it| !it.is_zero()))
 }

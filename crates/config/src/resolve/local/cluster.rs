@@ -47,6 +47,8 @@ pub struct LocalService {
     pub addresses: Vec<IpAddr>,
     /// Its ports, by number.
     pub ports: Vec<ServicePort>,
+    /// `spec.selector`.
+    pub selector: BTreeMap<String, String>,
     /// Its pods, by name.
     pub endpoints: Vec<Endpoint>,
     /// `sessionAffinity: ClientIP`: its timeout in seconds.
@@ -77,6 +79,8 @@ pub struct LocalExport {
     pub annotations: BTreeMap<String, String>,
     /// Whether gateways serve its unmeshed endpoints.
     pub unmeshed: Unmeshed,
+    /// Whether its weights and consistent hashing apply to other clusters.
+    pub has_routing: bool,
 }
 
 /// Whether gateways serve the unmeshed endpoints of an export.

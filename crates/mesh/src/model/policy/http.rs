@@ -7,8 +7,8 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ClaimMatch, Destination, HeaderEdits, HeaderOperations, ObjectRef, Origin, Pattern, StringMatch, TcpRule, TlsRule,
-    Visibility, WeightedDestination,
+    ClaimMatch, Destination, HeaderEdits, HeaderOperations, ObjectRef, Origin, Pattern, SessionPersistence,
+    StringMatch, TcpRule, TlsRule, Visibility, WeightedDestination,
 };
 use crate::model::{Labels, Namespace, RetryPolicy};
 
@@ -94,6 +94,9 @@ pub struct HttpRule {
     /// The authorizer that must allow each request. Set it with [`Self::require_external_auth`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_auth: Option<Arc<ExternalAuth>>,
+    /// Keeps each session at one pod.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sessions: Option<Arc<SessionPersistence>>,
 }
 
 impl HttpRule {

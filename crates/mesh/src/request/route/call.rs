@@ -6,8 +6,9 @@
 use std::sync::Arc;
 
 use super::context::{CallScope, Context};
-use super::decision::{RouteDecision, RouteOutcome, Target, Tier};
+use super::decision::{RouteDecision, RouteOutcome};
 use super::lookup::{self, LookupResult};
+use super::tier::{Target, Tier};
 use super::{RouteRequest, destination, index, scope};
 use crate::model::{
     CallTarget, ClientTls, Destination, Host, OriginateTls, Reason, Service, TrafficPolicy, View, may_mean_service,
@@ -94,7 +95,7 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
             weight: 1,
             one_address: false,
         };
-        decision.outcome = RouteOutcome::Forward { tiers: [Tier { targets: vec![target] }].into() };
+        decision.outcome = RouteOutcome::Forward { tiers: [Tier::new(vec![target])].into() };
     }
     decision
 }

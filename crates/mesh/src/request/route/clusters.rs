@@ -3,9 +3,10 @@
 use std::sync::{Arc, LazyLock};
 
 use super::context::Context;
-use super::decision::{CrossClusterRouting, LocalTiers, RouteDecision, Target, Tier};
-use super::draw::{DrawPurpose, draw};
+use super::decision::{CrossClusterRouting, LocalTiers, RouteDecision};
+use super::draw::{self, DrawPurpose, draw};
 use super::locality::{self, TargetCandidate};
+use super::tier::{Target, Tier};
 use crate::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, Reason, Service, View};
 
 /// Without a policy of the service.
@@ -16,19 +17,62 @@ pub(super) fn rules(service: &Service) -> &Arc<ClusterTraffic> {
     service.config.clusters.as_ref().unwrap_or(&DEFAULT)
 }
 
-/// Whether the order of a service's clusters may differ between requests: by weights, or while one drains.
-pub(super) fn is_order_drawn(view: &View, service: &Service) -> bool {
-    let drains = |name| view.clusters.get(name).is_some_and(|cluster| (1..100).contains(&cluster.share_percent));
-    let mut named = rules(service).tiers.iter().flat_map(|tier| &tier.clusters);
-    !service.imports.is_empty() && (named.any(|cluster| cluster.weight.is_some()) || service.imports.keys().any(drains))
+/// The most clusters whose draws are few enough to keep the targets of each: four weighted ones have 24 orders.
+const KEPT_DRAWS_MAX: usize = 4;
+
+/// The random part of the order of clusters.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct ClusterDraw {
+    /// The clusters that have weights, in the order in which this request tries them.
+    weighted: Vec<ClusterName>,
+    /// The draining clusters that this request avoids, with their remaining percentage.
+    spared: Vec<(ClusterName, u32)>,
+}
+
+impl ClusterDraw {
+    pub(super) fn new(view: &View, service: &Service, entropy: u64) -> Self {
+        let spared = service.imports.keys().filter_map(|cluster| {
+            let share = Some(view.clusters.get(cluster)?.share_percent).filter(|share| *share < 100)?;
+            let index = view.clusters.keys().position(|name| name == cluster)?;
+            (draw(entropy, DrawPurpose::Draining(index)) % 100 >= u64::from(share)).then(|| (cluster.clone(), share))
+        });
+        let mut weighted = Vec::new();
+        for (number, tier) in rules(service).tiers.iter().enumerate() {
+            let mut left: Vec<_> = weights_of(tier).collect();
+            left.retain(|(name, _)| service.imports.contains_key(*name) || view.cluster() == Some(*name));
+            let mut drawn = entropy;
+            while !left.is_empty() {
+                drawn = draw(drawn, DrawPurpose::Cluster(number));
+                let index = draw::by_weight(left.iter().map(|(_, weight)| *weight), drawn).unwrap_or(0);
+                weighted.push(left.remove(index).0.clone());
+            }
+        }
+        Self { weighted, spared: spared.collect() }
+    }
+
+    pub(super) fn is_worth_keeping(&self) -> bool {
+        self.weighted.len() <= KEPT_DRAWS_MAX
+    }
+}
+
+fn weights_of(tier: &ClusterTier) -> impl Iterator<Item = (&ClusterName, u32)> {
+    tier.clusters.iter().filter_map(|weighted| Some((&weighted.cluster, weighted.weight?)))
 }
 
 /// The targets that a service may have.
 pub(super) struct ServiceCandidates<'a> {
     pub(super) local: Vec<TargetCandidate<'a>>,
-    pub(super) remote: Vec<TargetCandidate<'a>>,
+    pub(super) remote: RemoteCandidates<'a>,
     /// Local endpoints that match, ready or not.
     pub(super) local_endpoints: usize,
+}
+
+/// The targets in other clusters.
+#[derive(Default)]
+pub(super) struct RemoteCandidates<'a> {
+    pub(super) preferred: Vec<TargetCandidate<'a>>,
+    /// For an export that is out of date: the groups of listed pods, and the other splits that have a weight.
+    pub(super) fallback: Vec<TargetCandidate<'a>>,
 }
 
 /// Orders the candidates, and records in the decision how requests are divided between clusters.
@@ -36,6 +80,7 @@ pub(super) fn tiers(
     context: &Context<'_>,
     service: &Service,
     candidates: ServiceCandidates<'_>,
+    drawn: &ClusterDraw,
     decision: &mut RouteDecision,
 ) -> Vec<Tier> {
     let rules = rules(service);
@@ -43,14 +88,15 @@ pub(super) fn tiers(
     if let Some(origin) = &rules.origin {
         decision.reasons.push(Reason::ClusterPolicy { object: origin.clone(), mode: rules.mode.as_str() });
     }
-    let (remote, draining) = split_off_draining(context, remote, decision);
+    let (fallback, draining_fallback) = split_off_draining(drawn, remote.fallback, decision);
+    let (remote, draining) = split_off_draining(drawn, remote.preferred, decision);
     let policy = Arc::clone(&decision.policy);
     let by_locality = |local, remote| locality::tiers(context, &policy.locality, local, remote);
     let mut tiers = match rules.mode {
         ClusterMode::Weighted => {
             let own = context.view.cluster();
             let all = local.into_iter().chain(remote).collect();
-            order_by_tiers(context, rules, all, own, decision)
+            order_by_tiers(drawn, rules, all, own, decision)
                 .into_iter()
                 .flat_map(|part| by_locality(Vec::new(), part))
                 .collect()
@@ -58,35 +104,30 @@ pub(super) fn tiers(
         _ if rules.tiers.is_empty() => by_locality(local, remote),
         _ => {
             let mut tiers = by_locality(local, Vec::new());
-            let parts = order_by_tiers(context, rules, remote, None, decision);
+            let parts = order_by_tiers(drawn, rules, remote, None, decision);
             tiers.extend(parts.into_iter().flat_map(|part| by_locality(Vec::new(), part)));
             tiers
         }
     };
-    tiers.extend(by_locality(Vec::new(), draining));
+    for last_resort in [fallback, draining, draining_fallback] {
+        tiers.extend(by_locality(Vec::new(), last_resort));
+    }
     decision.cross_cluster = cross_cluster(rules, &tiers, local_endpoints);
     tiers
 }
 
 /// Splits off the draining clusters that this request avoids: they are the last resort.
 fn split_off_draining<'a>(
-    context: &Context<'_>,
+    drawn: &ClusterDraw,
     remote: Vec<TargetCandidate<'a>>,
     decision: &mut RouteDecision,
 ) -> (Vec<TargetCandidate<'a>>, Vec<TargetCandidate<'a>>) {
-    let spared = |cluster: &ClusterName| {
-        let index = context.view.clusters.keys().position(|name| name == cluster)?;
-        let share = context.view.clusters.get(cluster)?.share_percent;
-        let drawn = draw(context.request.entropy, DrawPurpose::Draining(index)) % 100;
-        (drawn >= u64::from(share)).then_some(share)
-    };
-    let mut noted: Vec<&ClusterName> = Vec::new();
     remote.into_iter().partition(|candidate| {
-        let Some(cluster) = candidate.cluster else { return true };
-        let Some(percent) = spared(cluster) else { return true };
-        if !noted.contains(&cluster) {
-            noted.push(cluster);
-            decision.reasons.push(Reason::Draining { cluster: cluster.clone(), percent });
+        let spared = drawn.spared.iter().find(|(cluster, _)| candidate.cluster == Some(cluster));
+        let Some((cluster, percent)) = spared.cloned() else { return true };
+        let reason = Reason::Draining { cluster, percent };
+        if !decision.reasons.contains(&reason) {
+            decision.reasons.push(reason);
         }
         false
     })
@@ -94,7 +135,7 @@ fn split_off_draining<'a>(
 
 /// Candidates in the order of the tiers, one part after the other; clusters that no tier names come last.
 fn order_by_tiers<'a>(
-    context: &Context<'_>,
+    drawn: &ClusterDraw,
     rules: &ClusterTraffic,
     mut candidates: Vec<TargetCandidate<'a>>,
     own: Option<&ClusterName>,
@@ -108,10 +149,10 @@ fn order_by_tiers<'a>(
         taken
     };
     let mut parts: Vec<Vec<TargetCandidate<'a>>> = Vec::new();
-    for (number, tier) in rules.tiers.iter().enumerate() {
+    for tier in &rules.tiers {
         let names: Vec<&ClusterName> = tier.clusters.iter().map(|weighted| &weighted.cluster).collect();
         let part: Vec<TargetCandidate<'a>> = take(&names);
-        parts.extend(by_weight(context, (number, tier), part, own, decision));
+        parts.extend(by_weight(drawn, tier, part, own, decision));
     }
     parts.push(candidates);
     parts
@@ -120,47 +161,24 @@ fn order_by_tiers<'a>(
 /// The clusters of a weighted tier one after the other, in random order by weight; those of weight 0 come last. Without
 /// weights they are one part.
 fn by_weight<'a>(
-    context: &Context<'_>,
-    (number, tier): (usize, &ClusterTier),
+    drawn: &ClusterDraw,
+    tier: &ClusterTier,
     mut part: Vec<TargetCandidate<'a>>,
     own: Option<&ClusterName>,
     decision: &mut RouteDecision,
 ) -> Vec<Vec<TargetCandidate<'a>>> {
     let is_of = |candidate: &TargetCandidate<'_>, name: &ClusterName| candidate.cluster.or(own) == Some(name);
-    let there =
-        tier.clusters.iter().filter(|weighted| part.iter().any(|candidate| is_of(candidate, &weighted.cluster)));
-    let mut left: Vec<(&ClusterName, u32)> =
-        there.filter_map(|weighted| Some((&weighted.cluster, weighted.weight?))).collect();
-    if left.is_empty() {
+    let mut there: Vec<_> =
+        weights_of(tier).filter(|(name, _)| part.iter().any(|candidate| is_of(candidate, name))).collect();
+    if there.is_empty() {
         return vec![part];
     }
-    let mut entropy = draw(context.request.entropy, DrawPurpose::Cluster(number));
-    let mut parts = Vec::new();
-    let of: u32 = left.iter().map(|(_, weight)| *weight).sum();
-    while !left.is_empty() {
-        let (name, weight) = left.remove(index_by_weight(&left, entropy));
-        if parts.is_empty() && !left.is_empty() {
-            decision.reasons.push(Reason::Weighted { destination: format!("cluster {name}"), weight, of });
-        }
-        let (chosen, others) = part.into_iter().partition(|candidate| is_of(candidate, name));
-        part = others;
-        parts.push(chosen);
-        entropy = draw(entropy, DrawPurpose::Cluster(number));
+    there.sort_by_key(|(name, _)| drawn.weighted.iter().position(|known| known == *name));
+    if let [(name, weight), _, ..] = there[..] {
+        let of = there.iter().map(|(_, weight)| *weight).sum();
+        decision.reasons.push(Reason::Weighted { destination: format!("cluster {name}"), weight, of });
     }
-    parts
-}
-
-/// The index of one of them, by weight.
-fn index_by_weight(clusters: &[(&ClusterName, u32)], entropy: u64) -> usize {
-    let total: u64 = clusters.iter().map(|(_, weight)| u64::from(*weight)).sum();
-    let point = (u128::from(entropy) * u128::from(total)) >> 64;
-    let mut left = u64::try_from(point).unwrap_or_default();
-    let hit = clusters.iter().position(|(_, weight)| {
-        let hit = left < u64::from(*weight);
-        left = left.saturating_sub(u64::from(*weight));
-        hit
-    });
-    hit.unwrap_or(0)
+    there.iter().map(|(name, _)| part.extract_if(.., |candidate| is_of(candidate, name)).collect()).collect()
 }
 
 /// How requests are divided; `None` unless there is another cluster to use.

@@ -1,18 +1,18 @@
 //! The result of [`super::route`].
 
-use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use serde::Serialize;
 
 use super::RouteRequest;
+use super::tier::{Target, Tier};
 use crate::model::{
-    AbortStatus, BackendScope, ClusterName, ClusterTraffic, Denial, Destination, GroupKey, HttpRule, ObjectRef,
-    Protocol, Reason, ServiceName, SpiffeId, TrafficPolicy, View,
+    AbortStatus, BackendScope, ClusterTraffic, Denial, Destination, HttpRule, ObjectRef, Protocol, Reason, ServiceName,
+    TrafficPolicy, View,
 };
 use crate::model::{CONNECT_TIMEOUT, RetryCondition, RetryPolicy};
+use crate::request::session::Session;
 
 /// Where a request may go. The proxy acts on it, the access log records it, `hubctl explain` prints it.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -66,6 +66,9 @@ pub struct RouteDecision {
     /// Set when equal requests go to the same endpoint.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub affinity: Option<Affinity>,
+    /// Set when the request continues a persistent session.
+    #[serde(skip)]
+    pub resumed: Option<Box<ResumedSession>>,
     /// How requests are divided between clusters; `None` when no other cluster is considered.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "across")]
@@ -133,6 +136,17 @@ pub struct Affinity {
     pub set_cookie: Option<SetCookie>,
 }
 
+/// A persistent session whose pod the rule can still reach.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ResumedSession {
+    /// What its token says.
+    pub session: Session,
+    /// The tier of the pod.
+    pub tier: usize,
+    /// The pod, which is tried first.
+    pub target: Target,
+}
+
 /// A cookie made for affinity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SetCookie {
@@ -168,6 +182,7 @@ impl RouteDecision {
             fault: InjectedFault::default(),
             mirrors: Vec::new(),
             affinity: None,
+            resumed: None,
             cross_cluster: None,
             balanced_over: None,
             backend_scope: None,
@@ -183,6 +198,11 @@ impl RouteDecision {
             Arc::new(RetryPolicy { on, ..RetryPolicy::default() })
         });
         Self { retry: Arc::clone(&RETRY), ..Self::undecided(view, request) }
+    }
+
+    /// Whether later requests of the client should reach the same pod.
+    pub fn is_sticky(&self) -> bool {
+        self.affinity.is_some() || self.resumed.is_some()
     }
 
     /// The port to dial if the outcome is [`RouteOutcome::Passthrough`].
@@ -249,80 +269,4 @@ pub enum RouteOutcome {
     Direct,
     /// Nothing can serve it; the last reason says why.
     Refuse,
-}
-
-/// Targets of equal preference.
-#[derive(Debug, Clone, PartialEq, Serialize)]
-pub struct Tier {
-    /// At least one.
-    pub targets: Vec<Target>,
-}
-
-/// One endpoint or group to send to.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-#[serde(rename_all = "kebab-case", tag = "target")]
-pub enum Target {
-    /// An endpoint of the local cluster.
-    Local {
-        /// The name of the pod that receives the request.
-        endpoint: String,
-        /// Pod address and the port that serves the service port.
-        address: SocketAddr,
-        /// The identity expected of its sidecar on [`crate::model::MTLS_PORT`]; `None`: dial `address` itself.
-        expected: Option<SpiffeId>,
-        /// Share of the traffic of the tier.
-        weight: u32,
-    },
-    /// A host outside the mesh, resolved by DNS.
-    #[serde(rename = "named")]
-    Hostname {
-        /// The name to resolve.
-        host: String,
-        /// The port to dial.
-        port: u16,
-        /// Share of the traffic of the tier.
-        weight: u32,
-        /// One address at a time, resolved again for new connections (`DNS_ROUND_ROBIN`).
-        one_address: bool,
-    },
-    /// A group of endpoints in another cluster, reached through the local gateways.
-    Remote {
-        /// The cluster that receives the request.
-        cluster: ClusterName,
-        /// The group of endpoints in that cluster.
-        group: Arc<GroupKey>,
-        /// Only this pod of the group.
-        #[serde(skip_serializing_if = "Option::is_none")]
-        pod: Option<String>,
-        /// The server must authenticate as one of these identities.
-        expected: BTreeSet<SpiffeId>,
-        /// Its servers are unmeshed: a gateway there authenticates for them, and the last hop is plain text.
-        #[serde(skip_serializing_if = "std::ops::Not::not")]
-        unmeshed: bool,
-        /// Share of the traffic of the tier: its healthy endpoints.
-        weight: u32,
-    },
-}
-
-impl Target {
-    /// The cluster that a target is in; `None` = the local one.
-    pub fn cluster(&self) -> Option<&ClusterName> {
-        match self {
-            Self::Local { .. } | Self::Hostname { .. } => None,
-            Self::Remote { cluster, .. } => Some(cluster),
-        }
-    }
-
-    /// Its share of the traffic of its tier.
-    pub fn weight(&self) -> u32 {
-        match self {
-            Self::Local { weight, .. } | Self::Hostname { weight, .. } | Self::Remote { weight, .. } => *weight,
-        }
-    }
-
-    pub(super) fn set_weight(&mut self, new: u32) {
-        match self {
-            Self::Local { weight, .. } | Self::Hostname { weight, .. } | Self::Remote { weight, .. } => *weight = new,
-        }
-    }
 }

@@ -4,16 +4,14 @@ use std::sync::Arc;
 
 use super::affinity;
 use super::context::Context;
-use super::decision::{RouteDecision, RouteOutcome, ServiceScope, Tier};
+use super::decision::{RouteDecision, RouteOutcome, ServiceScope};
 use super::lookup::{self, LookupResult, ResolvedService};
+use super::tier::Tier;
 use super::{scope, targets};
 use crate::model::{
-    Balancer, ClientTls, ClusterName, Denial, Destination, DestinationRules, HashKey, HashTable, Host, Labels,
-    Protocol, Reason, Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy, UnknownHosts,
+    Balancer, ClientTls, ClusterName, Denial, Destination, DestinationRules, Host, Labels, Protocol, Reason,
+    Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy, UnknownHosts,
 };
-
-/// Points of the hash ring for `sessionAffinity` (Istio's default for consistent hashing).
-const AFFINITY_RING: u32 = 1024;
 
 /// Decides for a destination of a rule. `requested_service` is the service that the client requested: a rule for a
 /// clusterset name that sends to the same service by a short name does not exclude remote clusters.
@@ -117,7 +115,7 @@ pub(super) fn of_probe(
     });
     decision.reasons.push(Reason::Note { text: format!("this probe goes only to {cluster}") });
     if !targets.is_empty() {
-        decision.outcome = RouteOutcome::Forward { tiers: [Tier { targets }].into() };
+        decision.outcome = RouteOutcome::Forward { tiers: [Tier::new(targets)].into() };
     } else if view.gateways.is_empty() || view.clusters.get(cluster).is_none_or(|remote| remote.gateways.is_empty()) {
         decision.refuse(Reason::Denied { denial: Denial::ClusterUnreachable });
     } else {
@@ -178,47 +176,23 @@ pub(super) fn route_to_service(
             None => return decision.refuse(Reason::UnknownSubset { subset: name.to_owned() }),
         },
     };
-    // A call with TLS brings a policy that is not part of the view.
-    let mut cacheable = !context.call.is_some_and(|call| call.https);
-    if let (Some((policies, _)), Some(rules)) = (chosen, rules) {
-        let policy = policies.of_port(port);
+    let configured = chosen.map(|(policies, _)| policies.of_port(port));
+    if let (Some(policy), Some(rules)) = (configured, rules) {
         decision.policy = with_subject_alt_names(resolved.entry(), policy);
-        cacheable = Arc::ptr_eq(policy, &decision.policy);
         decision.connect_timeout = decision.policy.pool.connect_timeout;
         decision.policy_origin = Some(rules.origin.clone());
         let object = rules.origin.clone();
         let subset = decision.subset.clone();
         decision.reasons.push(Reason::TrafficPolicy { object, subset });
     }
-    cacheable &= !apply_session_affinity(service, decision);
+    affinity::apply_default(service, decision);
     if let Some(tls) = resolved.tls {
         let tls = ClientTls::Originate(Box::new(tls.clone()));
-        (decision.policy, cacheable) =
-            (Arc::new(TrafficPolicy { tls, ..TrafficPolicy::clone(&decision.policy) }), false);
+        decision.policy = Arc::new(TrafficPolicy { tls, ..TrafficPolicy::clone(&decision.policy) });
         decision.reasons.push(Reason::Note { text: "a BackendTLSPolicy requires TLS".to_owned() });
     }
     let labels = chosen.and_then(|(_, labels)| labels).unwrap_or(&targets::NO_LABELS);
-    select_endpoints(context, resolved, (labels, cacheable), decision);
-}
-
-/// Applies `sessionAffinity: ClientIP` by a hash of the client's address, where no policy sets a load balancer.
-/// Consistent hashing has no timeout: a client keeps its endpoint as long as that is usable, so longer than any timeout
-/// requires. Returns whether the policy was replaced.
-fn apply_session_affinity(service: &Service, decision: &mut RouteDecision) -> bool {
-    let Some(seconds) = service.config.session_affinity else { return false };
-    if decision.policy.balancer != Balancer::default() {
-        return false;
-    }
-    let mut policy = TrafficPolicy::clone(&decision.policy);
-    let table = HashTable::Ring { minimum_size: AFFINITY_RING };
-    policy.balancer = Balancer::ConsistentHash { key: HashKey::SourceIp, table };
-    decision.policy = Arc::new(policy);
-    let text = format!(
-        "the Service has sessionAffinity ClientIP ({seconds} s): the endpoint is chosen by a hash of \
-         the client's address"
-    );
-    decision.reasons.push(Reason::Note { text });
-    true
+    select_endpoints(context, resolved, (labels, configured.map(Arc::as_ref)), decision);
 }
 
 /// Selects the rules for a client. Rules in the client's namespace win, and among them the rules that select its
@@ -262,11 +236,11 @@ fn dialled_pod(context: &Context<'_>, resolved: &ResolvedService<'_>) -> Option<
     resolved.pod.map(|pod| pod.address).or_else(of_headless)
 }
 
-/// Selects the endpoints with these labels; `cacheable`: the policy belongs to the view.
+/// Selects the endpoints with these labels.
 fn select_endpoints(
     context: &Context<'_>,
     resolved: &ResolvedService<'_>,
-    (labels, cacheable): (&Labels, bool),
+    (labels, configured): (&Labels, Option<&TrafficPolicy>),
     decision: &mut RouteDecision,
 ) {
     if let Some(entry) = resolved.entry().filter(|entry| entry.resolution == Resolution::None) {
@@ -292,15 +266,19 @@ fn select_endpoints(
             return;
         }
     }
-    let filter = targets::EndpointFilter { labels, address: only, scope: scope.as_deref(), cacheable };
+    let filter = targets::EndpointFilter { labels, address: only, scope: scope.as_ref(), configured };
+    // A request that gets the targets of a newer view has its hash already.
+    if decision.affinity.is_none() {
+        decision.affinity = affinity::of(context, &decision.policy.balancer);
+    }
     let tiers = targets::tiers(context, resolved, &filter, decision);
     if tiers.is_empty() {
+        decision.affinity = None;
         return decision.refuse(Reason::NoEndpoint);
     }
     if only.is_none() && resolved.entry().is_none() && context.call.is_none() {
         decision.balanced_over =
             Some(if resolved.clusterset { ServiceScope::Clusterset } else { ServiceScope::Cluster });
     }
-    decision.affinity = affinity::of(context, &decision.policy.balancer);
     decision.outcome = RouteOutcome::Forward { tiers };
 }

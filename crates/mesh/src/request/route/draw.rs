@@ -14,6 +14,8 @@ pub(super) enum DrawPurpose {
     Cluster(usize),
     /// Whether a draining cluster takes part, by its index.
     Draining(usize),
+    /// The split of each exporter.
+    Split,
 }
 
 /// A number that depends on the entropy and the purpose only, evenly distributed (splitmix64).
@@ -26,6 +28,7 @@ pub(super) fn draw(entropy: u64, purpose: DrawPurpose) -> u64 {
         DrawPurpose::Mirror(index) => 5_u64.wrapping_add(index as u64),
         DrawPurpose::Cluster(tier) => (1_u64 << 32).wrapping_add(tier as u64),
         DrawPurpose::Draining(index) => (1_u64 << 33).wrapping_add(index as u64),
+        DrawPurpose::Split => 1 << 34,
     };
     let state = entropy.wrapping_add(position.wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -40,16 +43,18 @@ pub(super) fn hits(share: FractionalPercent, entropy: u64, purpose: DrawPurpose)
 
 /// One of several destinations by weight: its index, and the sum. Without any weight the first one counts.
 pub(super) fn destination(destinations: &[WeightedDestination], entropy: u64) -> Option<(usize, u64)> {
-    let total: u64 = destinations.iter().map(|destination| u64::from(destination.weight)).sum();
-    if total == 0 {
-        return (!destinations.is_empty()).then_some((0, 0));
-    }
-    let point = (u128::from(draw(entropy, DrawPurpose::Destination)) * u128::from(total)) >> 64;
-    let mut left = u64::try_from(point).unwrap_or_default();
-    let index = destinations.iter().position(|destination| {
-        let hit = left < u64::from(destination.weight);
-        left = left.saturating_sub(u64::from(destination.weight));
-        hit
-    });
-    index.map(|index| (index, total))
+    let weights = destinations.iter().map(|destination| destination.weight);
+    let index = by_weight(weights.clone(), draw(entropy, DrawPurpose::Destination)).unwrap_or(0);
+    (!destinations.is_empty()).then(|| (index, weights.map(u64::from).sum()))
+}
+
+/// The index of one of a few weights, which grows with the drawn number; `None` if all are 0.
+pub(super) fn by_weight(mut weights: impl Iterator<Item = u32> + Clone, drawn: u64) -> Option<usize> {
+    let total: u64 = weights.clone().map(u64::from).sum();
+    let point = (u128::from(drawn) * u128::from(total)) >> 64;
+    let mut end = 0;
+    weights.position(|weight| {
+        end += u128::from(weight);
+        point < end
+    })
 }

@@ -7,10 +7,12 @@
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
-use super::decision::{CrossClusterRouting, Tier};
-use crate::model::{Endpoint, Labels, Reason, Service, TrafficPolicy, View};
+use super::clusters::ClusterDraw;
+use super::decision::CrossClusterRouting;
+use super::tier::Tier;
+use crate::model::{BackendScope, Endpoint, Reason, Service, View};
 
-/// The most combinations of port, subset and policy whose targets are kept for one service; others are computed each time.
+/// The most combinations of port, policy and draws whose targets are kept for one service; others are computed each time.
 const VARIANTS_MAX: usize = 256;
 
 /// The [`Derived`](crate::model::Derived) value of a view.
@@ -74,33 +76,21 @@ pub(super) fn entries_for<'a>(view: &'a View, host: &str) -> impl Iterator<Item 
 }
 
 /// What determines the targets of a service.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Variant {
-    labels: usize,
-    policy: usize,
-    port: u16,
-    udp: bool,
-    clusterset: bool,
-    scoped: bool,
-}
-
-impl Variant {
-    /// Labels and policy count by their memory address: both must belong to the view, or live as long.
-    pub(super) fn of(labels: &Labels, policy: &Arc<TrafficPolicy>, (port, udp): (u16, bool), clusterset: bool) -> Self {
-        Self {
-            labels: std::ptr::from_ref(labels).addr(),
-            policy: Arc::as_ptr(policy).addr(),
-            port,
-            udp,
-            clusterset,
-            scoped: false,
-        }
-    }
-
-    /// The same without the pods of other namespaces.
-    pub(super) fn scoped(self) -> Self {
-        Self { scoped: true, ..self }
-    }
+    /// The memory address of the subset's labels, which belong to the view.
+    pub(super) labels: usize,
+    /// The memory address of the DestinationRule's policy, which belongs to the view.
+    pub(super) policy: Option<usize>,
+    pub(super) port: u16,
+    pub(super) udp: bool,
+    pub(super) clusterset: bool,
+    pub(super) has_backend_tls: bool,
+    pub(super) is_hashed: bool,
+    /// See [`SplitDraw::variant`](super::splits::SplitDraw::variant).
+    pub(super) splits: usize,
+    pub(super) scope: Option<Arc<BackendScope>>,
+    pub(super) clusters: ClusterDraw,
 }
 
 /// The targets of a service, and the reasons for them.
@@ -116,7 +106,7 @@ pub(super) struct KeptTargets {
 struct Variants(OnceLock<Box<(Variant, OnceLock<KeptTargets>, Variants)>>);
 
 /// Where the targets of a service of the view are kept; `None` if there is no room.
-pub(super) fn targets<'a>(view: &'a View, service: &Service, variant: Variant) -> Option<&'a OnceLock<KeptTargets>> {
+pub(super) fn targets<'a>(view: &'a View, service: &Service, variant: &Variant) -> Option<&'a OnceLock<KeptTargets>> {
     let all = view.derived.get::<ViewIndex>()?.targets.get_or_init(|| {
         let services = view.services.values().chain(view.service_entries.values());
         let mut all: Vec<_> = services.map(|service| (Arc::as_ptr(service).addr(), Variants::default())).collect();
@@ -126,8 +116,9 @@ pub(super) fn targets<'a>(view: &'a View, service: &Service, variant: Variant) -
     let at = all.binary_search_by_key(&std::ptr::from_ref(service).addr(), |(address, _)| *address).ok()?;
     let mut list = &all[at].1;
     for _ in 0..VARIANTS_MAX {
-        let (known, kept, rest) = &**list.0.get_or_init(|| Box::new((variant, OnceLock::new(), Variants::default())));
-        if *known == variant {
+        let (known, kept, rest) =
+            &**list.0.get_or_init(|| Box::new((variant.clone(), OnceLock::new(), Variants::default())));
+        if known == variant {
             return Some(kept);
         }
         list = rest;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::context::Context;
-use super::decision::{Target, Tier};
+use super::tier::{Target, Tier};
 use crate::model::{ClusterName, Distribution, Labels, LocalityPolicy, TopologyLabels, locality_parts as parts};
 
 /// A target and its location.
@@ -18,7 +18,7 @@ pub(super) struct TargetCandidate<'a> {
 
 impl<'a> TargetCandidate<'a> {
     /// Its topology labels for a client of the cluster `own`.
-    fn topology_labels(&self, own: Option<&'a ClusterName>) -> TopologyLabels<'a> {
+    pub(super) fn topology_labels(&self, own: Option<&'a ClusterName>) -> TopologyLabels<'a> {
         TopologyLabels { labels: self.labels, locality: self.locality, cluster: self.cluster.or(own) }
     }
 }
@@ -58,7 +58,7 @@ fn ranked(parts: [Vec<TargetCandidate<'_>>; 2], rank: impl Fn(&TargetCandidate<'
         for candidate in part {
             by_rank.entry(rank(&candidate)).or_default().push(candidate.target);
         }
-        tiers.extend(by_rank.into_values().map(|targets| Tier { targets }));
+        tiers.extend(by_rank.into_values().map(Tier::new));
     }
     tiers
 }
@@ -115,7 +115,7 @@ fn distribute_by_locality(
         scale_weights(percent, targets)
     });
     let targets: Vec<Target> = weighted.collect();
-    let first = (!targets.is_empty()).then_some(Tier { targets });
+    let first = (!targets.is_empty()).then(|| Tier::new(targets));
     first.into_iter().chain(ranked([last, Vec::new()], |_| 0)).collect()
 }
 

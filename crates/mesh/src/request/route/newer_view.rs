@@ -1,7 +1,9 @@
 //! What a newer view means for a request or a UDP flow that has been routed already.
 
-use super::decision::{RouteDecision, RouteOutcome, ServiceScope, Target};
-use super::{RouteRequest, route_to};
+use super::context::Context;
+use super::decision::{RouteDecision, RouteOutcome, ServiceScope};
+use super::tier::Target;
+use super::{RouteRequest, destination, withdrawn};
 use crate::model::{Denial, Destination, Host, HttpAction, View};
 
 /// The decision with the targets that its service, port and subset have in a newer view. Its rule stays, because the
@@ -20,8 +22,11 @@ pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<R
     let destination = Destination { host, subset: decision.subset.clone(), port: Some(decision.port), tls, scope };
     let mut request = RouteRequest { entropy, ..RouteRequest::to(&destination.host, decision.port) };
     request.connection.udp = decision.protocol.is_udp();
-    let RouteDecision { revision, service, policy, outcome, cross_cluster, .. } =
-        route_to(view, &destination, &request);
+    let context = Context::new(view, &request);
+    let mut newer = RouteDecision { affinity: decision.affinity.clone(), ..RouteDecision::undecided(view, &request) };
+    destination::decide(&context, &destination, None, &mut newer);
+    withdrawn::reject_passthrough(&context, &mut newer);
+    let RouteDecision { revision, service, policy, outcome, cross_cluster, .. } = newer;
     // The targets say whether mTLS is expected, which is right only together with their own policy.
     let fits = outcome == RouteOutcome::Refuse || (service == decision.service && policy == decision.policy);
     fits.then(|| RouteDecision { revision, outcome, cross_cluster, ..decision.clone() })
@@ -39,13 +44,7 @@ pub fn must_reroute(before: &RouteDecision, after: &RouteDecision, target: Optio
     let Some(target) = target else { return after.outcome != before.outcome };
     let tier = |decision: &RouteDecision| {
         let RouteOutcome::Forward { tiers } = &decision.outcome else { return None };
-        let mut wanted = target.clone();
-        tiers.iter().position(|tier| {
-            tier.targets.iter().any(|listed| {
-                wanted.set_weight(listed.weight());
-                *listed == wanted
-            })
-        })
+        tiers.iter().position(|tier| tier.targets.iter().any(|listed| listed.is_same_as(target)))
     };
     tier(after).is_none_or(|now| tier(before).is_some_and(|earlier| now > earlier))
 }

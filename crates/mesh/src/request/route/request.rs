@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::model::Host;
-use crate::request::{Claims, ConnectionFacts, HttpRequest};
+use crate::request::{Claims, ConnectionFacts, HttpRequest, Session};
 
 /// The request or connection to route.
 #[derive(Debug, Clone, Copy)]
@@ -18,6 +18,8 @@ pub struct RouteRequest<'a> {
     pub connection: ConnectionFacts<'a>,
     /// The claims of a verified token; `None` without one, and wherever tokens are verified after routing.
     pub claims: Option<&'a Claims>,
+    /// The persistent session that the request has a valid token for.
+    pub session: Option<&'a Session>,
     /// Where it entered the mesh.
     pub entry_point: EntryPoint,
     /// The only randomness: for weights, faults and mirrors.
@@ -29,7 +31,16 @@ impl<'a> RouteRequest<'a> {
     pub fn to(host: &'a Host, port: u16) -> Self {
         let http = None;
         let connection = ConnectionFacts::default();
-        Self { host, port, http, connection, claims: None, entry_point: EntryPoint::Workload, entropy: 0 }
+        Self {
+            host,
+            port,
+            http,
+            connection,
+            claims: None,
+            session: None,
+            entry_point: EntryPoint::Workload,
+            entropy: 0,
+        }
     }
 }
 

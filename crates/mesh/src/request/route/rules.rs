@@ -8,7 +8,7 @@ use super::draw::{self, DrawPurpose};
 use super::lookup::ResolvedService;
 use super::matching::{SelectedRule, is_for_client, select};
 use super::weighted::route_to_weighted_destination;
-use super::{EntryPoint, destination, opaque, redirect, scope};
+use super::{EntryPoint, destination, opaque, redirect, scope, sessions};
 use crate::model::{Destination, FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason};
 use crate::request::HttpRequest;
 
@@ -99,7 +99,8 @@ pub(super) fn apply(
             decision.refuse(Reason::Denied { denial: crate::model::Denial::Overloaded });
         }
         HttpAction::Route(destinations) => {
-            decision.destination = route_to_weighted_destination(context, destinations, requested_service, decision);
+            decision.destination = sessions::resume(context, destinations, decision)
+                .or_else(|| route_to_weighted_destination(context, destinations, requested_service, decision));
             draw_mirrors(context, rule, decision);
         }
         HttpAction::Redirect(to) => {

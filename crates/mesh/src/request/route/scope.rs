@@ -3,8 +3,9 @@
 use std::net::SocketAddr;
 
 use super::context::Context;
-use super::decision::{RouteDecision, RouteOutcome, Target, Tier};
+use super::decision::{RouteDecision, RouteOutcome};
 use super::lookup::{ResolvedService, meshed_pod};
+use super::tier::{Target, Tier};
 use crate::model::{EgressHost, Host, HostPattern, HostRoutes, OutboundPolicy, Reason};
 
 /// Whether the client's Sidecar lists the host. Without a list everything that is visible can be reached.
@@ -39,7 +40,7 @@ pub(super) fn passthrough(context: &Context<'_>, decision: &mut RouteDecision) -
     }
     let address = SocketAddr::new(*address, context.request.port);
     let target = Target::Local { endpoint: pod.to_owned(), address, expected: Some(identity.clone()), weight: 1 };
-    RouteOutcome::Forward { tiers: [Tier { targets: vec![target] }].into() }
+    RouteOutcome::Forward { tiers: [Tier::new(vec![target])].into() }
 }
 
 /// The message that the Sidecar does not list the host.

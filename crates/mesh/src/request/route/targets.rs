@@ -1,18 +1,20 @@
 //! The targets of a service: local endpoints, hosts that DNS resolves, groups of remote clusters.
 
-use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use super::clusters::{self, ServiceCandidates};
+use super::clusters::{self, ClusterDraw, RemoteCandidates, ServiceCandidates};
 use super::context::Context;
-use super::decision::{RouteDecision, Target, Tier};
+use super::decision::RouteDecision;
 use super::index::{self, KeptTargets, Variant};
 use super::locality::TargetCandidate;
 use super::lookup::ResolvedService;
+use super::remote::{remote_groups, remote_pod};
+use super::splits::SplitDraw;
+use super::tier::{Target, Tier};
 use crate::model::{
-    BackendScope, ClientTls, ClusterMode, ClusterName, ClusterTraffic, Endpoint, Group, HostnameEndpoint, Import,
-    Labels, NODE_LABEL, Protocol, Reason, RemoteCluster, Resolution, Service, SpiffeId, TopologyLabels, View,
+    BackendScope, ClientTls, ClusterMode, ClusterName, Endpoint, HostnameEndpoint, Labels, NODE_LABEL, Reason,
+    Resolution, Service, SpiffeId, TopologyLabels, TrafficPolicy,
 };
 
 /// Selects endpoints of a service.
@@ -22,9 +24,9 @@ pub(super) struct EndpointFilter<'a> {
     /// Only the endpoint that was dialled directly.
     pub(super) address: Option<IpAddr>,
     /// Leaves out the meshed pods of other namespaces that it does not name.
-    pub(super) scope: Option<&'a BackendScope>,
-    /// The labels and the policy belong to the view, so that results may be cached there.
-    pub(super) cacheable: bool,
+    pub(super) scope: Option<&'a Arc<BackendScope>>,
+    /// The policy of the DestinationRule, from which that of the decision is derived.
+    pub(super) configured: Option<&'a TrafficPolicy>,
 }
 
 pub(super) static NO_LABELS: Labels = Labels::new();
@@ -36,21 +38,34 @@ pub(super) fn tiers(
     filter: &EndpointFilter<'_>,
     decision: &mut RouteDecision,
 ) -> Arc<[Tier]> {
-    // A wildcard's host and the dialled address depend on the request.
-    let is_fixed = filter.cacheable
-        && !resolved.wildcard
+    let service = resolved.service;
+    // A session stays in its cluster and its split.
+    let entropy = decision.affinity.as_ref().map_or(context.request.entropy, |affinity| affinity.hash);
+    let splits = SplitDraw::new(entropy);
+    let variant = Variant {
+        labels: std::ptr::from_ref(filter.labels).addr(),
+        policy: filter.configured.map(|policy| std::ptr::from_ref(policy).addr()),
+        port: decision.port,
+        udp: decision.protocol.is_udp(),
+        clusterset: resolved.clusterset,
+        has_backend_tls: resolved.tls.is_some(),
+        is_hashed: decision.affinity.is_some(),
+        splits: splits.variant(service, decision),
+        scope: filter.scope.cloned(),
+        clusters: ClusterDraw::new(context.view, service, entropy),
+    };
+    let drawn = (&variant.clusters, splits);
+    // A wildcard's host, the dialled address and the policy of a call with TLS depend on the request.
+    let is_fixed = !resolved.wildcard
         && filter.address.is_none()
-        && filter.scope.is_none_or(|scope| scope.granted.is_empty())
-        && !clusters::is_order_drawn(context.view, resolved.service);
-    let port = (decision.port, decision.protocol.is_udp());
-    let variant = Variant::of(filter.labels, &decision.policy, port, resolved.clusterset);
-    let variant = if filter.scope.is_some() { variant.scoped() } else { variant };
-    let Some(kept) = is_fixed.then(|| index::targets(context.view, resolved.service, variant)).flatten() else {
-        return compute_tiers(context, resolved, filter, decision).into();
+        && !context.call.is_some_and(|call| call.https)
+        && variant.clusters.is_worth_keeping();
+    let Some(kept) = is_fixed.then(|| index::targets(context.view, service, &variant)).flatten() else {
+        return compute_tiers(context, resolved, filter, drawn, decision).into();
     };
     let KeptTargets { tiers, reasons, cross_cluster } = kept.get_or_init(|| {
         let before = decision.reasons.len();
-        let tiers = compute_tiers(context, resolved, filter, decision).into();
+        let tiers = compute_tiers(context, resolved, filter, drawn, decision).into();
         KeptTargets { tiers, reasons: decision.reasons.split_off(before), cross_cluster: decision.cross_cluster.take() }
     });
     decision.reasons.extend_from_slice(reasons);
@@ -62,6 +77,7 @@ fn compute_tiers(
     context: &Context<'_>,
     resolved: &ResolvedService<'_>,
     filter: &EndpointFilter<'_>,
+    (order, splits): (&ClusterDraw, SplitDraw),
     decision: &mut RouteDecision,
 ) -> Vec<Tier> {
     let service = resolved.service;
@@ -90,14 +106,14 @@ fn compute_tiers(
         0 => Reason::NoLocalEndpoint,
         endpoints => Reason::LocalFirst { endpoints },
     });
-    let mut remote = Vec::new();
+    let mut remote = RemoteCandidates::default();
     let shared = resolved.clusterset || service.global;
     if shared && (resolved.tls.is_some() || clusters::rules(service).mode == ClusterMode::LocalOnly) {
         decision.reasons.push(Reason::ClusterScope);
     } else if filter.address.is_none() && shared {
-        remote = remote_groups(context.view, service, filter.labels, decision);
+        remote = remote_groups(context.view, service, filter.labels, splits, decision);
     } else if let Some(address) = filter.address.filter(|_| local.is_empty()) {
-        remote = remote_pod(context.view, service, address, decision);
+        remote.preferred = remote_pod(context.view, service, address, decision);
     } else if !service.imports.is_empty() {
         decision.reasons.push(Reason::ClusterScope);
         if local.is_empty() {
@@ -105,7 +121,7 @@ fn compute_tiers(
         }
     }
     let local_endpoints = local.len().max(count_local_endpoints(endpoints, filter, own, decision.port));
-    clusters::tiers(context, service, ServiceCandidates { local, remote, local_endpoints }, decision)
+    clusters::tiers(context, service, ServiceCandidates { local, remote, local_endpoints }, order, decision)
 }
 
 /// The node to which `internalTrafficPolicy: Local` confines the client. A pod that is dialled directly may be anywhere.
@@ -220,139 +236,4 @@ fn own_host(context: &Context<'_>, resolved: &ResolvedService<'_>) -> String {
     }
     let sni = || context.request.connection.sni.map(str::to_owned);
     context.request.http.map(|http| http.host()).or_else(sni).unwrap_or_else(|| name.to_owned())
-}
-
-fn group_labels<'a>(group: &'a Group, cluster: &'a ClusterName) -> TopologyLabels<'a> {
-    TopologyLabels { labels: &group.key.labels, locality: &group.key.locality, cluster: Some(cluster) }
-}
-
-fn remote_groups<'a>(
-    view: &'a View,
-    service: &'a Service,
-    wanted: &Labels,
-    decision: &mut RouteDecision,
-) -> Vec<TargetCandidate<'a>> {
-    let mut candidates = Vec::new();
-    if !service.imports.is_empty() && view.gateways.is_empty() {
-        decision.reasons.push(Reason::NoGateway);
-        return candidates;
-    }
-    for (name, import) in &service.imports {
-        let cluster = match usable(view, clusters::rules(service), (name, import), decision) {
-            Ok(cluster) => cluster,
-            Err(why) => {
-                decision.reasons.push(Reason::RemoteUnusable { cluster: name.clone(), why });
-                continue;
-            }
-        };
-        let before = candidates.len();
-        candidates.extend(group_candidates(cluster, service, import, wanted, decision.protocol));
-        // The other cluster reports the counts.
-        let groups = import.groups.iter().filter(|group| group_labels(group, name).has(wanted));
-        let healthy = groups.fold(0, |sum: u32, group| sum.saturating_add(group.healthy));
-        decision.reasons.push(if candidates.len() > before {
-            Reason::Remote { cluster: name.clone(), healthy, stale: cluster.stale_since_ms.is_some() }
-        } else {
-            let why = match healthy {
-                0 => "no healthy endpoint",
-                _ if decision.protocol.is_udp() => UNMESHED_UDP,
-                _ => UNMESHED,
-            };
-            Reason::RemoteUnusable { cluster: name.clone(), why }
-        });
-    }
-    candidates
-}
-
-/// The pod of another cluster that has the address, reached through the gateways like its group.
-fn remote_pod<'a>(
-    view: &'a View,
-    service: &'a Service,
-    address: IpAddr,
-    decision: &mut RouteDecision,
-) -> Vec<TargetCandidate<'a>> {
-    let found = service.imports.iter().find_map(|(cluster, import)| {
-        let pod = import.pods.iter().find(|pod| pod.addresses.contains(&address))?;
-        Some((cluster, import, pod))
-    });
-    let Some((name, import, pod)) = found else { return Vec::new() };
-    if view.gateways.is_empty() {
-        decision.reasons.push(Reason::NoGateway);
-        return Vec::new();
-    }
-    let cluster = match usable(view, clusters::rules(service), (name, import), decision) {
-        Ok(cluster) => cluster,
-        Err(why) => {
-            decision.reasons.push(Reason::RemoteUnusable { cluster: name.clone(), why });
-            return Vec::new();
-        }
-    };
-    let account = pod.group.service_account.clone();
-    let expected = SpiffeId::new(cluster.trust_domain.clone(), service.name.namespace().clone(), account);
-    let Ok(expected) = expected else { return Vec::new() };
-    let (cluster_name, group) = (cluster.name.clone(), Arc::clone(&pod.group));
-    decision.reasons.push(Reason::Note { text: format!("the pod {} of {cluster_name}", pod.name) });
-    let target = Target::Remote {
-        cluster: cluster_name,
-        group,
-        pod: Some(pod.name.clone()),
-        expected: BTreeSet::from([expected]),
-        unmeshed: false,
-        weight: 1,
-    };
-    vec![TargetCandidate {
-        target,
-        locality: &pod.group.locality,
-        labels: &pod.group.labels,
-        cluster: Some(&cluster.name),
-    }]
-}
-
-/// Why groups with healthy endpoints cannot be used.
-const UNMESHED_UDP: &str = "its pods have no sidecar, and UDP is forwarded to sidecars only";
-/// Why groups with healthy endpoints cannot be used for TCP connections.
-const UNMESHED: &str = "its pods have no sidecar, and its export does not allow gateways to serve them";
-
-fn usable<'a>(
-    view: &'a View,
-    rules: &ClusterTraffic,
-    (name, import): (&ClusterName, &Import),
-    decision: &RouteDecision,
-) -> Result<&'a RemoteCluster, &'static str> {
-    if !rules.imports_from(name) {
-        return Err("the policy does not import from this cluster");
-    }
-    let cluster = view.clusters.get(name).ok_or("its trust bundle is not known")?;
-    if cluster.gateways.is_empty() {
-        return Err("it announces no gateway");
-    }
-    // Traffic to a port goes only to clusters that expose it (KEP-1645, port conflicts).
-    import.port_over(decision.port, decision.protocol.is_udp()).ok_or("it does not export the port")?;
-    Ok(cluster)
-}
-
-fn group_candidates<'a>(
-    cluster: &'a RemoteCluster,
-    service: &'a Service,
-    import: &'a Import,
-    wanted: &Labels,
-    protocol: Protocol,
-) -> impl Iterator<Item = TargetCandidate<'a>> {
-    let reached = move |group: &&Group| group.meshed || group.has_identity() && !protocol.is_udp();
-    let usable = import.groups.iter().filter(|group| group.healthy > 0).filter(reached);
-    usable.filter(|group| group_labels(group, &cluster.name).has(wanted)).filter_map(move |group| {
-        let account = group.key.service_account.clone();
-        let namespace = service.name.namespace().clone();
-        let expected = SpiffeId::new(cluster.trust_domain.clone(), namespace, account).ok()?;
-        let target = Target::Remote {
-            cluster: cluster.name.clone(),
-            group: group.key.clone(),
-            pod: None,
-            expected: BTreeSet::from([expected]),
-            unmeshed: !group.meshed,
-            weight: group.healthy,
-        };
-        let (locality, labels) = (group.key.locality.as_str(), &group.key.labels);
-        Some(TargetCandidate { target, locality, labels, cluster: Some(&cluster.name) })
-    })
 }

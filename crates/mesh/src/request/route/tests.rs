@@ -8,6 +8,7 @@ mod clusters;
 mod destinations;
 mod edits;
 mod entries;
+mod exported;
 mod gateways;
 mod http_rules;
 pub(super) mod language;

@@ -2,10 +2,14 @@
 
 use std::time::Duration;
 
-use mesh::request::{RouteDecision, StaleTarget, pause_after_stale_target, retarget};
+use mesh::request::{RouteDecision, StaleTarget, Target, pause_after_stale_target, retarget};
 
 use super::{Attempts, NoRetry, RetrySafety, targets};
 use crate::outbound::TargetKey;
+
+/// After so many attempts, a request stops trying the listed pods of other clusters and lets their gateways choose. During an
+/// outage of the hub, all pods on the list may be gone.
+const LISTED_PODS_TRIED_MAX: usize = 3;
 
 impl Attempts<'_> {
     /// The decision that has the targets for the next attempt.
@@ -14,8 +18,16 @@ impl Attempts<'_> {
     }
 
     pub(super) fn has_untried_target(&self) -> bool {
-        let mut keys = targets(self.current()).filter_map(|target| TargetKey::of(self.decision, target));
-        keys.any(|key| !self.tried.contains(&key))
+        targets(self.current()).any(|target| !self.has_tried(target))
+    }
+
+    pub(super) fn has_tried(&self, target: &Target) -> bool {
+        if self.tried.is_empty() {
+            return false;
+        }
+        let keys = [TargetKey::of(self.decision, target), TargetKey::of_cluster(self.decision, target)];
+        keys.iter().flatten().any(|key| self.tried.contains(key))
+            || (target.is_remote_pod() && self.tried.len() >= LISTED_PODS_TRIED_MAX)
     }
 
     /// Continues with the targets of the newest view. Returns `false`, and keeps the known targets, if it has none.

@@ -35,11 +35,6 @@ impl RemoteKey {
     pub(super) fn authority(&self) -> String {
         format!("{}:{}", self.service.clusterset_host(), self.port)
     }
-
-    /// The pods that it can lead to, if its group has so many healthy ones.
-    pub(crate) fn pods_of(&self, healthy: u32) -> usize {
-        if self.pod.is_some() { 1 } else { healthy as usize }
-    }
 }
 
 /// What a gateway reports about a flow that it forwards.

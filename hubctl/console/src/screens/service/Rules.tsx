@@ -8,8 +8,26 @@ import { plural } from "../../logic/format";
 export function Rules({ details }: { details: ServiceDetails }) {
   const routes = merge(details.routes);
   const policies = merge(details.policies);
+  const weights = merge(
+    details.clusters.flatMap(({ cluster, weights = [] }) => weights.map((row) => ({ ...row, cluster }))),
+  );
   return (
     <>
+      {weights.length > 0 && (
+        <Card title="Exported weights" aside={<span class="muted">For clients in other clusters</span>}>
+          <Table
+            rows={weights}
+            id={(row) => row.id}
+            empty="No weights"
+            columns={[
+              { title: "Ports", cell: (row) => row.ports.join(", ") },
+              { title: "Rule", cell: (row) => <code>{row.rule}</code> },
+              { title: "Weights", cell: (row) => row.splits.map(({ name, weight }) => `${name} ${weight}`).join(", ") },
+              CLUSTERS,
+            ]}
+          />
+        </Card>
+      )}
       <Card title="Routes">
         <Table
           rows={routes}

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use admin_api::agent::{GetImports, GetSource};
+use admin_api::agent::{ExportedWeights, GetImports, GetSource};
 use admin_api::live::{HISTORY_SECONDS, Peer, Problem};
 use admin_api::proxy::GetView;
 use admin_api::view::View;
@@ -19,12 +19,15 @@ use crate::installation::{Cluster, Installation, Sidecar};
 use crate::live;
 
 /// A service in one cluster.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 struct Presence {
     cluster: String,
     endpoints: usize,
     ready: usize,
     exported: bool,
+    /// The weights of its export, as another cluster has received them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    weights: Vec<ExportedWeights>,
 }
 
 /// A row of a command, with the cluster that it is about.
@@ -135,15 +138,29 @@ async fn presences(installation: &Installation) -> (BTreeMap<String, BTreeMap<St
     let mut services: BTreeMap<String, BTreeMap<String, Presence>> = BTreeMap::new();
     for (cluster, own, imports) in successes(join_all(reads).await, &mut problems) {
         for it in own {
-            let presence =
-                Presence { cluster: cluster.clone(), endpoints: it.endpoints, ready: it.ready, exported: it.exported };
-            services.entry(it.service).or_default().insert(cluster.clone(), presence);
+            let presence = services.entry(it.service).or_default().entry(cluster.clone()).or_default();
+            let weights = std::mem::take(&mut presence.weights);
+            *presence = Presence {
+                cluster: cluster.clone(),
+                endpoints: it.endpoints,
+                ready: it.ready,
+                exported: it.exported,
+                weights,
+            };
         }
         for from in imports {
             for export in from.exports.into_iter().filter(|export| export.present) {
                 let ready = export.groups.iter().map(|group| group.healthy as usize).sum();
-                let presence = Presence { cluster: from.cluster.clone(), endpoints: ready, ready, exported: true };
-                services.entry(export.service).or_default().entry(from.cluster.clone()).or_insert(presence);
+                let imported = Presence {
+                    cluster: from.cluster.clone(),
+                    endpoints: ready,
+                    ready,
+                    exported: true,
+                    weights: Vec::new(),
+                };
+                let presence =
+                    services.entry(export.service).or_default().entry(from.cluster.clone()).or_insert(imported);
+                presence.weights = export.weights;
             }
         }
     }

@@ -248,3 +248,22 @@ fn a_proxy_that_does_not_know_these_servers_runs_none_of_their_rules() {
         assert_eq!(config.gateway.unwrap().listeners[0].servers, []);
     }
 }
+
+#[test]
+fn a_mistake_in_session_persistence_closes_the_rule_and_names_the_field() {
+    for (settings, field) in [
+        ("sesionName: a", "sesionName"),
+        ("type: Url", "type"),
+        ("sessionName: 'a; Domain=b'", "sessionName"),
+        ("type: Header, sessionName: Content-Length", "sessionName"),
+        ("type: Header, cookieConfig: {}", "cookieConfig"),
+        ("cookieConfig: {lifetimeType: Permanent}", "cookieConfig"),
+        ("absoluteTimeout: soon", "absoluteTimeout"),
+    ] {
+        let rule = format!("backendRefs: [{{name: a, port: 80}}], sessionPersistence: {{{settings}}}");
+        let cluster = Cluster::with(&[PLAIN, &format!("HTTPRoute shop/r {{rules: [{{{rule}}}]}}")]);
+        assert_eq!(cluster.answer("http://x/"), "500", "{settings}");
+        let paths: Vec<_> = cluster.compiled.findings.iter().map(|finding| finding.path.as_str()).collect();
+        assert_eq!(paths, [format!("spec.rules[0].sessionPersistence.{field}")]);
+    }
+}

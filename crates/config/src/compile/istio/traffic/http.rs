@@ -39,6 +39,7 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
         fault: route.fault.as_ref().map(|found| faults::fault(found, &format!("{path}.fault"), scope.notes)),
         mirrors: faults::mirrors(route, &path, scope),
         external_auth: None,
+        sessions: None,
         cors: route
             .cors_policy
             .as_ref()

@@ -172,7 +172,7 @@ impl Builder {
             // An unmeshed pod has an account only with the export's permission.
             let service_account = if pod.plain { String::new() } else { "sa".into() };
             let key = GroupKey { service_account, labels, locality: pod.locality.into() };
-            Group { key: key.into(), meshed: !pod.plain, healthy: pod.count }
+            Group { key: key.into(), meshed: !pod.plain, healthy: pod.count, hashed_pods: Vec::new() }
         });
         let groups = groups.collect();
         if !self.view.services.contains_key(&name_of(name)) {
@@ -182,7 +182,7 @@ impl Builder {
         let ports = service.ports.clone();
         service.imports.insert(
             cluster(from),
-            Import { serial: 1, ports, groups, pods: Vec::new(), target_ports: Default::default() },
+            Import { serial: 1, routes: Vec::new(), ports, groups, pods: Vec::new(), target_ports: Default::default() },
         );
     }
 

@@ -102,6 +102,7 @@ impl TestRequest {
             http: (self.method != "tcp" && self.method != "udp").then_some(&http),
             connection,
             claims: self.claims.as_ref(),
+            session: None,
             entry_point: self.gateway.map_or(EntryPoint::Workload, EntryPoint::Gateway),
             entropy: self.entropy,
         })
@@ -238,6 +239,7 @@ fn http_rule(origin: Origin, matches: &str, action: &str, options: &str) -> Http
         mirrors: mirror.into_iter().collect(),
         cors: None,
         external_auth: None,
+        sessions: None,
         headers,
     }
 }

@@ -1,0 +1,64 @@
+//! Routes and sticky sessions that do not hold for clients in other clusters.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use mesh::model::{ClusterName, HASHED_PODS_MAX, ObjectRef, ServiceConfig, ServiceName};
+
+use super::findings::{FindingDetails, Findings};
+use crate::compile::compiled::Compiled;
+use crate::compile::exported::{exported_routing, has_hash};
+use crate::finding::codes;
+use crate::resolve::input::Input;
+
+/// What one cluster hashes, to compare it with the others.
+#[derive(Default)]
+pub(super) struct Hashing {
+    /// The objects that make its clients hash requests to other clusters.
+    clients: BTreeMap<ServiceName, Vec<ObjectRef>>,
+    /// Its exports in which a hash could select only a group.
+    without_pods: BTreeSet<ServiceName>,
+}
+
+pub(super) fn check(input: &Input<'_>, compiled: &Compiled, found: &mut Findings) -> Hashing {
+    let unconfigured = ServiceConfig::default();
+    let config = |name: &ServiceName| compiled.services.get(name).unwrap_or(&unconfigured);
+    let mut hashing = Hashing::default();
+    for (name, service) in input.local.services.iter().filter(|(_, service)| service.export.is_some()) {
+        let routing = exported_routing(&input.mesh.cluster, input.local, name, config(name));
+        found.0.extend(routing.findings);
+        if !routing.lists_pods && !service.headless {
+            hashing.without_pods.insert(name.clone());
+        }
+        if routing.lists_pods && service.endpoints.iter().filter(|it| it.ready).count() > HASHED_PODS_MAX {
+            let message =
+                format!("sticky sessions from other clusters use only {HASHED_PODS_MAX} of the pods of {name}");
+            let hint = "use sessionPersistence in the clients' routes, which has no limit, or run fewer pods";
+            let details = FindingDetails { path: "", message, hint };
+            found.add(object("ServiceExport", name), codes::SESSIONS_NOT_STICKY, details);
+        }
+    }
+    for name in input.imported.keys() {
+        let rules = config(name).destinations.iter().filter(|rules| has_hash(rules)).map(|rules| rules.origin.clone());
+        let affinity =
+            input.local.services.get(name).and_then(|it| it.session_affinity).map(|_| object("Service", name));
+        hashing.clients.insert(name.clone(), rules.chain(affinity).collect());
+    }
+    hashing
+}
+
+impl Hashing {
+    /// Reports the objects that hash requests to a service whose exporter lists no pods.
+    pub(super) fn compare(&self, service: &ServiceName, exporter: &ClusterName, there: &Self, found: &mut Findings) {
+        let objects = self.clients.get(service).filter(|_| there.without_pods.contains(service));
+        for object in objects.into_iter().flatten() {
+            let message = format!("sessions change pods in {exporter}, because its export of {service} lists no pods");
+            let hint =
+                "set consistentHash or sessionAffinity in that cluster too, and leave isthmus.dev/export-routing on";
+            found.add(object.clone(), codes::SESSIONS_NOT_STICKY, FindingDetails { path: "", message, hint });
+        }
+    }
+}
+
+fn object(kind: &str, service: &ServiceName) -> ObjectRef {
+    ObjectRef { kind: kind.to_owned(), namespace: service.namespace().to_string(), name: service.name().to_owned() }
+}

@@ -1,0 +1,110 @@
+//! The tokens of persistent sessions. They are encrypted, so a client neither learns its pod nor chooses another.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use aws_lc_rs::hmac;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use http::header::{HeaderMap, HeaderName, HeaderValue, SET_COOKIE};
+use mesh::model::{SessionCarrier, SessionPersistence, View};
+use mesh::request::{RouteDecision, RouteRequest, Session, Target, cookie_values, session_after, session_cookie};
+
+/// A browser sends one cookie of a name for each path that matches.
+const TOKENS_MAX: usize = 4;
+/// More than the token for the longest name of a pod.
+const TOKEN_LENGTH_MAX: usize = 512;
+
+/// Routes a request, and keeps it in its session. Only the matching rule says where the token is.
+pub(super) fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
+    let mut decision = mesh::request::route(view, request);
+    if let Some(tokens) = Tokens::of(view, &decision)
+        && let Some(session) = request.http.and_then(|http| tokens.read(http.headers))
+    {
+        decision = mesh::request::route(view, &RouteRequest { session: Some(&session), ..*request });
+    }
+    decision
+}
+
+/// Reads and writes the tokens of one rule.
+pub(super) struct Tokens<'a> {
+    view: &'a View,
+    decision: &'a RouteDecision,
+    persistence: &'a SessionPersistence,
+}
+
+impl<'a> Tokens<'a> {
+    /// `None` if the decision's rule has no sessions.
+    pub(super) fn of(view: &'a View, decision: &'a RouteDecision) -> Option<Self> {
+        Some(Self { view, decision, persistence: decision.rule.as_ref()?.sessions.as_ref()? })
+    }
+
+    fn read(&self, headers: &HeaderMap) -> Option<Session> {
+        let SessionPersistence { name, carrier, .. } = self.persistence;
+        let open = |token| self.open(token).filter(|session| session.is_alive(self.persistence, unix_millis()));
+        match carrier {
+            SessionCarrier::Header => open(headers.get(name)?.as_bytes()),
+            _ => cookie_values(headers, name).take(TOKENS_MAX).find_map(open),
+        }
+    }
+
+    /// The response header after `pod` behind `target` has answered, if the client needs a new token.
+    pub(super) fn header(&self, target: &Target, pod: &str, scheme: &str) -> Option<TokenHeader> {
+        let session = session_after(self.decision, target, pod, unix_millis())?;
+        let token = self.seal(&session)?;
+        let (name, value) = match self.persistence.carrier {
+            SessionCarrier::Header => (self.persistence.name.parse().ok()?, token),
+            _ => (SET_COOKIE, session_cookie(self.decision, self.persistence, &session, &token, scheme == "https")),
+        };
+        Some(TokenHeader { name, value: value.try_into().ok()? })
+    }
+
+    /// All proxies of a cluster derive the same key, from something that visitors never see.
+    fn key(&self) -> Option<LessSafeKey> {
+        let seed: &[u8] = match &self.persistence.key_seed {
+            Some(uid) => uid.as_bytes(),
+            None => self.view.mesh.as_ref()?.roots.first()?.as_ref(),
+        };
+        let route = &self.decision.rule.as_ref()?.origin.object;
+        let purpose = format!("isthmus-session/1 {route} {}", self.persistence.name);
+        let key = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, seed), purpose.as_bytes());
+        UnboundKey::new(&CHACHA20_POLY1305, key.as_ref()).ok().map(LessSafeKey::new)
+    }
+
+    fn seal(&self, session: &Session) -> Option<String> {
+        let nonce: [u8; NONCE_LEN] = rand::random();
+        let mut bytes = session.to_bytes();
+        self.key()?.seal_in_place_append_tag(Nonce::assume_unique_for_key(nonce), Aad::empty(), &mut bytes).ok()?;
+        bytes.extend(nonce);
+        Some(URL_SAFE_NO_PAD.encode(bytes))
+    }
+
+    fn open(&self, token: &[u8]) -> Option<Session> {
+        if token.len() > TOKEN_LENGTH_MAX {
+            return None;
+        }
+        let mut bytes = URL_SAFE_NO_PAD.decode(token).ok()?;
+        let (sealed, nonce) = bytes.split_last_chunk_mut()?;
+        Session::from_bytes(self.key()?.open_in_place(Nonce::assume_unique_for_key(*nonce), Aad::empty(), sealed).ok()?)
+    }
+}
+
+/// Gives a client its token.
+pub(super) struct TokenHeader {
+    name: HeaderName,
+    value: HeaderValue,
+}
+
+impl TokenHeader {
+    pub(super) fn add_to(self, response: &mut HeaderMap) {
+        if self.name == SET_COOKIE {
+            response.append(self.name, self.value);
+        } else {
+            response.insert(self.name, self.value);
+        }
+    }
+}
+
+fn unix_millis() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis().try_into().unwrap_or(u64::MAX)
+}
