@@ -231,8 +231,12 @@ fn merged_groups_keep_splits_apart_and_list_a_bounded_number_of_pods() {
         pod
     };
     let pods: Vec<_> = (0..1000).map(pod).collect();
-    let split =
-        mesh::model::Split { name: "stable".into(), weight: 1, labels: [("track".into(), "stable".into())].into() };
+    let split = mesh::model::Split {
+        name: "stable".into(),
+        weight: 1,
+        is_remainder: false,
+        labels: [("track".into(), "stable".into())].into(),
+    };
     let routing = config::ExportedRouting {
         routes: vec![mesh::model::ExportedRoute { splits: vec![split], ..Default::default() }],
         subsets: (0..50).map(|number| [("pod".into(), number.to_string())].into()).collect(),

@@ -94,8 +94,9 @@ pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as
 pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
     LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession, RouteDecision, RouteOutcome,
-    RouteRequest, ServiceScope, SetCookie, Target, Tier, apply_cors, apply_headers, cors, has_address, must_reroute,
-    retarget, rewrite, route, route_call, route_check, route_to, session_after, session_cookie,
+    RouteRequest, ServiceScope, SetCookie, Target, Tier, abandoned_session, apply_cors, apply_headers, cors,
+    has_address, must_reroute, retarget, rewrite, route, route_call, route_check, route_to, session_after,
+    session_cookie,
 };
 pub use session::{Session, default_session_name};
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};

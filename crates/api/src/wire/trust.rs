@@ -52,7 +52,7 @@ impl From<&Group> for trust::Group {
 
 impl From<&trust::ExportedRoute> for ExportedRoute {
     fn from(route: &trust::ExportedRoute) -> Self {
-        let split = |trust::Split { name, weight, labels }| Split { name, weight, labels };
+        let split = |trust::Split { name, weight, labels, is_remainder }| Split { name, weight, labels, is_remainder };
         Self {
             ports: route.ports.iter().filter_map(|port| u16::try_from(*port).ok()).collect(),
             rule: route.rule.clone(),
@@ -64,7 +64,7 @@ impl From<&trust::ExportedRoute> for ExportedRoute {
 
 impl From<&ExportedRoute> for trust::ExportedRoute {
     fn from(route: &ExportedRoute) -> Self {
-        let split = |Split { name, weight, labels }| trust::Split { name, weight, labels };
+        let split = |Split { name, weight, labels, is_remainder }| trust::Split { name, weight, labels, is_remainder };
         Self {
             ports: route.ports.iter().copied().map(u32::from).collect(),
             rule: route.rule.clone(),

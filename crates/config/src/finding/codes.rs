@@ -152,8 +152,8 @@ codes! {
         "Clients in other clusters skip a rule for an exported service, or a part of it. Only the weights of the rule for \
          all requests travel with the export.";
     WEIGHT_NOT_EXPORTED = "ISM0024", "WeightNotExported", Warning:
-        "Clients in other clusters ignore a weight in the route of an exported service, usually because its destination is \
-         not a part of that service.";
+        "Clients in other clusters cannot follow a weight in the route of an exported service, usually because its \
+         destination is not a part of that service.";
     SESSIONS_NOT_STICKY = "ISM0025", "SessionsNotSticky", Warning:
         "Consistent hashing or session affinity does not reach every pod of a service in another cluster: the export lists \
          no pods, or the service has more than 256.";

@@ -28,7 +28,7 @@ pub struct ExportedRoute {
 }
 
 /// The pods that one weighted destination of a route selects.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Split {
     /// The subset or the Service, for messages.
     pub name: String,
@@ -36,6 +36,9 @@ pub struct Split {
     pub weight: u32,
     /// The labels of its groups; empty for all groups.
     pub labels: Labels,
+    /// It has only the groups that no other split selects, and stands for the destinations outside the service.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_remainder: bool,
 }
 
 /// `stable 90, canary 10 (VirtualService default/reviews spec.http[0])`.

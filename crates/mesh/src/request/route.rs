@@ -51,7 +51,7 @@ pub use index::has_address;
 pub use newer_view::{must_reroute, retarget};
 pub use request::{EntryPoint, RouteRequest};
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
-pub use sessions::{session_after, session_cookie};
+pub use sessions::{abandoned_session, session_after, session_cookie};
 pub use tier::{Target, Tier};
 
 /// Decides where a request may go. Ignores load and health: [`crate::request::pick`] chooses among the targets.

@@ -13,6 +13,7 @@ use mesh::request::{Failure, RouteDecision, Target, propagation_time};
 
 use super::attempt::{Attempts, SelectedTarget};
 use super::context::IngressKind;
+use super::refusing_pods::AVOIDED_FOR_TCP;
 use super::{Engine, TargetKey};
 use crate::error::UpstreamError;
 use crate::http::body::{Body, Replay, UploadWatch};
@@ -155,6 +156,8 @@ impl Engine {
         if exchange.as_ref().is_err_and(is_pod_ending) {
             // The other gateway picks a pod only for a new connection, so a retry on a pooled one would fail alike.
             self.remote.evict(|known| known == key, |connection| connection.endpoint == pod);
+            // Having no connections, the pod would be that gateway's first choice for the next one.
+            self.refusing_pods.add(TargetKey::Remote(RemoteKey { pod: None, ..key.clone() }), pod, AVOIDED_FOR_TCP);
         }
         exchange
     }
@@ -170,7 +173,8 @@ impl Engine {
         let pool = &decision.policy.pool;
         let of_tcp = || pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
         let (timeout, pings) = (decision.connect_timeout, pool.http2_keep_alive.map(Pings::from).or_else(of_tcp));
-        let dial = |avoided_pods: Vec<String>| {
+        let dial = |mut avoided_pods: Vec<String>| {
+            avoided_pods.extend(self.refusing_pods.of(&TargetKey::Remote(key.clone())));
             let (remotes, key, expected) = (self.remote_dialer.clone(), key.clone(), expected.clone());
             async move { remotes.open_http(&key, &expected, &avoided_pods, timeout, pings).await }
         };

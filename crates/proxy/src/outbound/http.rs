@@ -237,7 +237,8 @@ impl Outbound {
                     record.attempts = attempts;
                     record.error = why.map(|why| format!("{error}; not retried: {why}"));
                 });
-                error_reply(&error, record, ingress, reply::is_grpc(&head.headers))
+                let response = error_reply(&error, record, ingress, reply::is_grpc(&head.headers));
+                without_session((view, decision), ingress, &error, response)
             }
         }
     }
@@ -275,7 +276,8 @@ impl Outbound {
                 Ok(established) => established,
                 Err(error) => {
                     upgrade.record.blame_attempted_server();
-                    return error_reply(&error, upgrade.record, ingress, false);
+                    let response = error_reply(&error, upgrade.record, ingress, false);
+                    return without_session(routed, ingress, &error, response);
                 }
             };
         connected.adjust(&upgrade.record.share());
@@ -294,6 +296,22 @@ impl Outbound {
         }
         response
     }
+}
+
+/// Ends the request's persistent session if its whole backend is unavailable.
+fn without_session(
+    (view, decision): (&View, &RouteDecision),
+    ingress: &IngressKind,
+    error: &UpstreamError,
+    mut response: Response<Body>,
+) -> Response<Body> {
+    if let Some(tokens) = Tokens::of(view, decision)
+        && (mesh::request::blame(&error.facts()).is_unreachable || error.flag == flag::NO_HEALTHY_UPSTREAM)
+        && let Some(token) = tokens.header_without_pod(ingress.scheme())
+    {
+        token.add_to(response.headers_mut());
+    }
+    response
 }
 
 /// Passes a response on; the record is finished when its body has ended.

@@ -8,7 +8,9 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use http::header::{HeaderMap, HeaderName, HeaderValue, SET_COOKIE};
 use mesh::model::{SessionCarrier, SessionPersistence, View};
-use mesh::request::{RouteDecision, RouteRequest, Session, Target, cookie_values, session_after, session_cookie};
+use mesh::request::{
+    RouteDecision, RouteRequest, Session, Target, abandoned_session, cookie_values, session_after, session_cookie,
+};
 
 /// A browser sends one cookie of a name for each path that matches.
 const TOKENS_MAX: usize = 4;
@@ -50,11 +52,19 @@ impl<'a> Tokens<'a> {
 
     /// The response header after `pod` behind `target` has answered, if the client needs a new token.
     pub(super) fn header(&self, target: &Target, pod: &str, scheme: &str) -> Option<TokenHeader> {
-        let session = session_after(self.decision, target, pod, unix_millis())?;
-        let token = self.seal(&session)?;
+        self.header_for(&session_after(self.decision, target, pod, unix_millis())?, scheme)
+    }
+
+    /// The response header after no pod of the session's backend could be reached.
+    pub(super) fn header_without_pod(&self, scheme: &str) -> Option<TokenHeader> {
+        self.header_for(&abandoned_session(self.decision)?, scheme)
+    }
+
+    fn header_for(&self, session: &Session, scheme: &str) -> Option<TokenHeader> {
+        let token = self.seal(session)?;
         let (name, value) = match self.persistence.carrier {
             SessionCarrier::Header => (self.persistence.name.parse().ok()?, token),
-            _ => (SET_COOKIE, session_cookie(self.decision, self.persistence, &session, &token, scheme == "https")),
+            _ => (SET_COOKIE, session_cookie(self.decision, self.persistence, session, &token, scheme == "https")),
         };
         Some(TokenHeader { name, value: value.try_into().ok()? })
     }

@@ -36,6 +36,7 @@ pub(crate) fn rule() -> HttpRule {
         cors: None,
         external_auth: None,
         sessions: None,
+        unweighted: Vec::new(),
         headers: HeaderOperations::default(),
     }
 }

@@ -148,7 +148,7 @@ async fn another_cluster_follows_a_rollout_and_no_call_fails() {
 
     step("what the tools show");
     let service = scenario.console().await.document("/api/service?name=default/app").await;
-    let splits = json!([{"name": "stable", "weight": 100}]);
+    let splits = json!([{"name": "stable", "weight": 100}, {"name": "canary", "weight": 0}]);
     assert_eq!(service["clusters"][0]["weights"][0]["splits"], splits, "{service}");
     let findings = String::from_utf8(scenario.hubctl(&["analyze", "--all-clusters"]).await.stdout).unwrap();
     assert!(findings.contains("[ISM0023] (VirtualService default/app) spec.http[0]"), "{findings}");

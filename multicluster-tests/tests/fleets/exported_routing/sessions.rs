@@ -147,6 +147,20 @@ async fn a_persistent_session_keeps_its_pod_while_the_rule_leads_there() {
     publish(&scenario, rule(&[near(1)], &cookie)).await;
     assert!(pods(&scenario, 0, &sessions).await.iter().all(|pod| pod == "near-2"));
 
+    step("a session leaves a backend whose applications have crashed");
+    let cookie_of =
+        |outcome: CallOutcome| format!("cookie: {}", outcome.header("set-cookie").split_once(';').unwrap().0);
+    let at_near = cookie_of(get(&scenario, 0, "user: new").await);
+    publish(&scenario, rule(&[near(0), far(1)], &cookie)).await;
+    scenario.ok(&["fleet", "kill", "east/near-2/app"]).await;
+    let failed = call_once(&at_ingress(&scenario, 0, "/cart", &[&at_near])).await;
+    assert_eq!(failed.status, 503);
+    let moved = get(&scenario, 0, &cookie_of(failed)).await;
+
+    step("and a crashed pod, at a gateway that has no other connection to its group");
+    scenario.ok(&["fleet", "kill", &format!("west/{}/app", moved.answer.whoami.pod)]).await;
+    get(&scenario, 1, &cookie_of(moved)).await;
+
     step("a header, and a timeout");
     let header = |timeout| json!({"type": "Header", "sessionName": "X-Cart", "absoluteTimeout": timeout});
     publish(&scenario, rule(&[far(1)], &header("1h"))).await;

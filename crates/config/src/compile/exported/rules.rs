@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use mesh::model::{
-    HostRoutes, HttpAction, HttpMatch, HttpRule, MESH_GATEWAY, Origin, Protocol, ServiceConfig, ServiceName,
-    ServicePort, StringMatch, TcpMatch, TcpRule, TlsMatch, TlsRule, Visibility, WeightedDestination,
+    Destination, HostRoutes, HttpAction, HttpMatch, HttpRule, MESH_GATEWAY, Origin, Protocol, ServiceConfig,
+    ServiceName, ServicePort, StringMatch, TcpMatch, TcpRule, TlsMatch, TlsRule, Visibility, WeightedDestination,
 };
 
 use crate::finding::{Finding, codes};
@@ -29,6 +29,7 @@ pub(super) struct Rule<'a> {
     pub(super) origin: &'a Origin,
     /// Empty if the proxy answers itself.
     pub(super) destinations: &'a [WeightedDestination],
+    pub(super) unweighted: &'a [Destination],
     http: Option<&'a HttpRule>,
     reach: Reach,
 }
@@ -116,7 +117,7 @@ fn of_http(rule: &HttpRule, port: u16) -> Rule<'_> {
     };
     let destinations = if let HttpAction::Route(destinations) = &rule.action { &destinations[..] } else { &[] };
     let reach = rule.matches.iter().map(reach).max().unwrap_or(Reach::Everything);
-    Rule { origin: &rule.origin, destinations, http: Some(rule), reach }
+    Rule { origin: &rule.origin, unweighted: &rule.unweighted, destinations, http: Some(rule), reach }
 }
 
 fn of_tls<'a>(rule: &'a TlsRule, service: &ServiceName, port: u16) -> Rule<'a> {
@@ -134,7 +135,7 @@ fn of_tls<'a>(rule: &'a TlsRule, service: &ServiceName, port: u16) -> Rule<'a> {
         }
     };
     let reach = rule.matches.iter().map(reach).max().unwrap_or(Reach::Nothing);
-    Rule { origin: &rule.origin, destinations: &rule.destinations, http: None, reach }
+    Rule { origin: &rule.origin, unweighted: &rule.unweighted, destinations: &rule.destinations, http: None, reach }
 }
 
 fn of_tcp(rule: &TcpRule, port: u16) -> Rule<'_> {
@@ -149,7 +150,7 @@ fn of_tcp(rule: &TcpRule, port: u16) -> Rule<'_> {
         }
     };
     let reach = rule.matches.iter().map(reach).max().unwrap_or(Reach::Everything);
-    Rule { origin: &rule.origin, destinations: &rule.destinations, http: None, reach }
+    Rule { origin: &rule.origin, unweighted: &rule.unweighted, destinations: &rule.destinations, http: None, reach }
 }
 
 /// The settings of a rule that only the client's own routes can apply.

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use mesh::model::{
-    ClusterName, Destination, DestinationRules, Endpoint, ExportedRoute, Labels, NODE_LABEL, SPLITS_MAX, ServiceName,
-    Split,
+    ClusterName, Destination, DestinationRules, Endpoint, ExportedRoute, Host, Labels, NODE_LABEL, SPLITS_MAX,
+    ServiceName, Split,
 };
 
 use super::rules::Rule;
@@ -21,6 +21,8 @@ const NO_PODS_LABEL: &str = "no pods";
 enum NoSplit {
     OtherPods,
     OtherCluster,
+    /// Its route has a finding already.
+    Invalid,
     UnknownSubset,
     SameLabels,
 }
@@ -37,7 +39,7 @@ impl NoSplit {
                 "define it in the service's namespace, without exportTo or workloadSelector",
             ),
             Self::SameLabels => ("no label distinguishes its pods", "give its Service a selector"),
-            Self::OtherCluster => return None,
+            Self::OtherCluster | Self::Invalid => return None,
         })
     }
 }
@@ -53,34 +55,55 @@ pub(super) struct ExportedService<'a> {
 impl ExportedService<'_> {
     /// The route without its ports. It has no splits if the rule prefers no pods of the service to others.
     pub(super) fn route(&self, rule: Rule<'_>, findings: &mut Vec<Finding>) -> ExportedRoute {
-        let Rule { origin, destinations, .. } = rule;
+        let Rule { origin, destinations, unweighted, .. } = rule;
         let mut report = |what: &str, hint: &str| {
-            let message = format!("clients of {} in other clusters ignore {what}", self.name);
+            let message = format!("clients of {} in other clusters {what}", self.name);
             findings
                 .push(object::finding(&origin.object, &origin.path, codes::WEIGHT_NOT_EXPORTED, &message).hint(hint));
         };
-        if destinations.len() > SPLITS_MAX {
-            report("the weights, because there are too many", &format!("use at most {SPLITS_MAX} destinations"));
+        if destinations.len() + unweighted.len() > SPLITS_MAX {
+            report(
+                "use all of its pods, because the rule has too many destinations",
+                &format!("use at most {SPLITS_MAX} destinations"),
+            );
             return ExportedRoute::default();
         }
         let has_weights = destinations.iter().any(|it| it.weight > 0);
+        let weighted = destinations.iter().enumerate();
+        let weighted =
+            weighted.map(|(index, it)| (&it.destination, if has_weights || index > 0 { it.weight } else { 100 }));
         let mut splits = Vec::new();
-        for (index, weighted) in destinations.iter().enumerate() {
-            let weight = if has_weights || index > 0 { weighted.weight } else { 100 };
-            let name = name_of(&weighted.destination);
-            match self.labels_of(&weighted.destination).map_err(NoSplit::message_and_hint) {
-                Ok(labels) => splits.push(Split { name, weight, labels }),
-                Err(Some((why, hint))) if weight > 0 => report(&format!("the destination {name}: {why}"), hint),
-                Err(_) => {}
+        let mut remainder = Split { name: "other pods".to_owned(), is_remainder: true, ..Split::default() };
+        for (destination, weight) in weighted.chain(unweighted.iter().map(|it| (it, 0))) {
+            let name = name_of(destination);
+            match self.labels_of(destination) {
+                Ok(labels) => splits.push(Split { name, weight, labels, is_remainder: false }),
+                Err(NoSplit::OtherCluster) => {}
+                Err(problem) => {
+                    // Sharing it among the other splits would give a canary far more than its weight.
+                    remainder.weight = remainder.weight.saturating_add(weight);
+                    if let Some((why, hint)) = problem.message_and_hint().filter(|_| weight > 0) {
+                        report(&format!("send the share of {name} to other pods of the Service, because {why}"), hint);
+                    }
+                }
             }
         }
-        if splits.iter().all(|split| split.weight == 0 || split.labels.is_empty()) {
+        if splits.iter().all(|split| split.weight == 0) {
+            remainder.weight = remainder.weight.max(1);
+        }
+        splits.extend((remainder.weight > 0).then_some(remainder));
+        let selects_a_part =
+            |split: &Split| !split.labels.is_empty() && (split.weight > 0 || !split.labels.contains_key(NO_PODS_LABEL));
+        if !splits.iter().any(selects_a_part) {
             return ExportedRoute::default();
         }
         ExportedRoute { rule: format!("{} {}", origin.object, origin.path), splits, ..ExportedRoute::default() }
     }
 
     fn labels_of(&self, destination: &Destination) -> Result<Labels, NoSplit> {
+        if matches!(destination.host, Host::Unresolved(_)) {
+            return Err(NoSplit::Invalid);
+        }
         let service = destination.host.service().filter(|it| it.namespace() == self.name.namespace());
         match (service.ok_or(NoSplit::OtherPods)?, &destination.subset) {
             (own, None) if own == self.name => Ok(Labels::new()),

@@ -80,6 +80,14 @@ fn the_rule_for_all_requests_is_exported_and_the_others_are_reported() {
         ("http: [{match: [{sourceLabels: {a: b}}], TO_NEW}]", "ISM0023 spec.http[0]"),
         ("http: [{timeout: 1s, SPLIT}]", "80: a=90 b=10 ISM0023 spec.http[0]"),
         ("exportTo: ['.'], http: [{SPLIT}]", "ISM0023 spec.http[0]"),
+        (
+            "http: [{route: [{destination: {host: app, subset: typo}, weight: 9}, {destination: {host: app, subset: new}}]}]",
+            "80: b=0 =9 ISM0024 spec.http[0]",
+        ),
+        (
+            "tcp: [{route: [{destination: {host: app, subset: away}, weight: 9}, {destination: {host: app, subset: new}}]}]",
+            "90: b=0 =1",
+        ),
         ("gateways: [front], http: [{SPLIT}]", ""),
         ("http: [{route: [{destination: {host: app}}]}]", ""),
         ("http: [{route: [{destination: {host: app, subset: away}}]}]", ""),
@@ -109,7 +117,7 @@ fn another_service_counts_if_its_pods_are_exported() {
         ("app: app, hash: c", "", "80: a=3 c=1"),
         ("", "", "80: a=3 =1"),
         ("", "b", "80: a=3 b=1"),
-        ("app: other", "c", "80: a=3 ISM0024 spec.rules[0]"),
+        ("app: other", "c", "80: a=3 =1 ISM0024 spec.rules[0]"),
     ] {
         assert_eq!(summary(&[EXPORT, route, &stable, &service("canary", selector, pods)]), expected, "{selector}");
     }

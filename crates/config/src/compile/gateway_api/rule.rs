@@ -47,6 +47,7 @@ pub(super) fn failing(origin: Origin, why: &str) -> HttpRule {
         cors: None,
         external_auth: None,
         sessions: None,
+        unweighted: Vec::new(),
         headers: HeaderOperations::default(),
     }
 }
@@ -61,12 +62,14 @@ pub(super) fn compile(
     let path = origin.path.clone();
     let mut rule = failing(origin, NO_BACKEND);
     let mut destinations = destinations(spec.backends, &path, backends)?;
-    match spec.sessions {
-        // A backend of weight 0 keeps the sessions that it has.
-        Some(written) => rule.sessions = Some(Arc::new(sessions::compile(written, &rule.origin, backends.route)?)),
-        None => destinations.retain(has_weight),
+    if let Some(written) = spec.sessions {
+        rule.sessions = Some(Arc::new(sessions::compile(written, &rule.origin, backends.route)?));
     }
-    if destinations.iter().any(has_weight) {
+    // A backend of weight 0 keeps the sessions that it has.
+    if rule.sessions.is_none() || destinations.iter().all(|it| it.weight == 0) {
+        rule.unweighted = WeightedDestination::take_unweighted(&mut destinations);
+    }
+    if !destinations.is_empty() {
         rule.action = HttpAction::Route(destinations);
     }
     let place = if spec.is_grpc { Place::GrpcRule } else { Place::HttpRule { has_only_prefixes } };
@@ -89,23 +92,20 @@ pub(super) fn of_connections(
     origin: Origin,
     backends: &mut Backends<'_>,
 ) -> (TcpRule, Option<Problem>) {
-    let found = match written.iter().position(|backend| !backend.filters.is_empty()) {
+    let mut found = match written.iter().position(|backend| !backend.filters.is_empty()) {
         Some(index) => {
             let path = format!("{}.backendRefs[{index}].filters", origin.path);
             Err(Problem::unsupported(path, "this kind of route has no filters", "remove the field"))
         }
         None => destinations(written, &origin.path, backends),
     };
+    let unweighted = found.as_mut().map(WeightedDestination::take_unweighted).unwrap_or_default();
     let (destinations, problem) = match found {
-        Ok(all) if !all.iter().any(has_weight) => (nowhere(NO_BACKEND), None),
-        Ok(all) => (all.into_iter().filter(has_weight).collect(), None),
+        Ok(all) if all.is_empty() => (nowhere(NO_BACKEND), None),
+        Ok(all) => (all, None),
         Err(problem) => (nowhere(&problem.message), Some(problem)),
     };
-    (TcpRule { origin, matches: Vec::new(), destinations }, problem)
-}
-
-fn has_weight(destination: &WeightedDestination) -> bool {
-    destination.weight > 0
+    (TcpRule { origin, matches: Vec::new(), destinations, unweighted }, problem)
 }
 
 fn nowhere(why: &str) -> Vec<WeightedDestination> {

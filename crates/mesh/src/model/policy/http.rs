@@ -70,6 +70,9 @@ pub struct HttpRule {
     pub matches: Vec<HttpMatch>,
     /// What to do.
     pub action: HttpAction,
+    /// The destinations of weight 0. Only the agent needs them, for exports.
+    #[serde(skip)]
+    pub unweighted: Vec<Destination>,
     /// Changes of the request before it is forwarded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rewrite: Option<Rewrite>,

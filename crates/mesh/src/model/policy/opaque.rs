@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
-use super::{HostPattern, Origin, WeightedDestination};
+use super::{Destination, HostPattern, Origin, WeightedDestination};
 use crate::model::{Labels, Namespace};
 
 /// One TLS rule.
@@ -17,6 +17,9 @@ pub struct TlsRule {
     pub matches: Vec<TlsMatch>,
     /// To one of these, by weight.
     pub destinations: Vec<WeightedDestination>,
+    /// The destinations of weight 0. Only the agent needs them, for exports.
+    #[serde(skip)]
+    pub unweighted: Vec<Destination>,
 }
 
 /// Conditions that must all hold.
@@ -52,6 +55,9 @@ pub struct TcpRule {
     pub matches: Vec<TcpMatch>,
     /// To one of these, by weight.
     pub destinations: Vec<WeightedDestination>,
+    /// The destinations of weight 0. Only the agent needs them, for exports.
+    #[serde(skip)]
+    pub unweighted: Vec<Destination>,
 }
 
 /// Conditions that must all hold.

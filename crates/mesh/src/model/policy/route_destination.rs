@@ -50,3 +50,10 @@ impl Destination {
         self.host.service().or_else(|| self.scope.as_ref()?.entry.as_ref())
     }
 }
+
+impl WeightedDestination {
+    /// Removes the destinations of weight 0, and returns them.
+    pub fn take_unweighted(all: &mut Vec<Self>) -> Vec<Destination> {
+        all.extract_if(.., |it| it.weight == 0).map(|it| it.destination).collect()
+    }
+}

@@ -60,6 +60,15 @@ pub fn session_after(decision: &RouteDecision, target: &Target, pod: &str, now: 
     })
 }
 
+/// What replaces a session when no pod of its backend accepts a request: one that names no backend, so that the client's
+/// next request follows the weights. `None` if the rule has no other backend to go to.
+pub fn abandoned_session(decision: &RouteDecision) -> Option<Session> {
+    let session = &decision.resumed.as_ref()?.session;
+    let HttpAction::Route(destinations) = &decision.rule.as_ref()?.action else { return None };
+    let has_other = destinations.iter().any(|it| it.weight > 0 && backend_id(&it.destination) != session.backend);
+    has_other.then(|| Session { backend: 0, ..session.clone() })
+}
+
 /// The value of `Set-Cookie` for the token of a session.
 pub fn session_cookie(
     decision: &RouteDecision,
@@ -77,7 +86,7 @@ pub fn session_cookie(
         let left = lifetime.saturating_sub(Duration::from_millis(session.renewed.saturating_sub(session.began)));
         cookie.push_str(&format!("; Max-Age={}", left.as_millis().div_ceil(1000)));
     }
-    if is_https {
+    if is_https || name.starts_with("__Host-") || name.starts_with("__Secure-") {
         cookie.push_str("; Secure");
     }
     cookie

@@ -41,7 +41,10 @@ impl SplitDraw {
         decision: &mut RouteDecision,
     ) -> SplitGroups<'a> {
         let Some(route) = route(import, decision) else { return SplitGroups { drawn: groups, others: Vec::new() } };
-        let selects = |split: &Split, group: &TargetCandidate<'_>| group.topology_labels(None).has(&split.labels);
+        let selects = |split: &Split, group: &TargetCandidate<'_>| {
+            let names_it = |split: &Split| !split.is_remainder && group.topology_labels(None).has(&split.labels);
+            names_it(split) || (split.is_remainder && !route.splits.iter().any(names_it))
+        };
         groups.retain(|group| route.splits.iter().any(|split| split.weight > 0 && selects(split, group)));
         let has_pods = |split: &&Split| split.weight > 0 && groups.iter().any(|group| selects(split, group));
         let drawn = self.index(route).map(|index| &route.splits[index]).filter(has_pods);

@@ -26,10 +26,10 @@ pub(super) fn destination(spec: &crd::Destination, path: &str, scope: &mut RuleC
     Some(Destination { subset, ..Destination::new(host, port) })
 }
 
-/// Removes destinations with a weight of zero, which get no requests, as Istio does.
-pub(super) fn without_zero(destinations: Vec<WeightedDestination>) -> Vec<WeightedDestination> {
+/// Removes and returns the destinations with a weight of zero, which get no requests, as Istio does.
+pub(super) fn take_unweighted(destinations: &mut Vec<WeightedDestination>) -> Vec<Destination> {
     if destinations.iter().all(|destination| destination.weight == 0) {
-        return destinations;
+        return Vec::new();
     }
-    destinations.into_iter().filter(|destination| destination.weight > 0).collect()
+    WeightedDestination::take_unweighted(destinations)
 }

@@ -8,7 +8,7 @@ use mesh::model::{
     HeaderEdits, HeaderOperations, HttpAction, HttpRule, Origin, Pattern, RegexRewrite, Rewrite, WeightedDestination,
 };
 
-use super::destination::{RuleContext, destination, without_zero};
+use super::destination::{RuleContext, destination, take_unweighted};
 use super::http_match::http_match;
 use super::objects::Notes;
 use super::pool::duration;
@@ -30,9 +30,11 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
     if matches.is_empty() && !route.matches.is_empty() {
         return None;
     }
+    let mut action = action(route, &path, scope)?;
+    let unweighted = if let HttpAction::Route(all) = &mut action { take_unweighted(all) } else { Vec::new() };
     Some(HttpRule {
         matches,
-        action: action(route, &path, scope)?,
+        action,
         rewrite: route.rewrite.as_ref().and_then(|found| rewrite(found, &path, scope)),
         timeout: duration(&route.timeout, &format!("{path}.timeout"), scope.notes).filter(|timeout| !timeout.is_zero()),
         retry: route.retries.as_ref().map(|found| retries(found, &format!("{path}.retries"), scope.notes).into()),
@@ -40,6 +42,7 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
         mirrors: faults::mirrors(route, &path, scope),
         external_auth: None,
         sessions: None,
+        unweighted,
         cors: route
             .cors_policy
             .as_ref()
@@ -73,7 +76,7 @@ fn action(route: &crd::HttpRoute, path: &str, scope: &mut RuleContext<'_, '_>) -
         scope.notes.not_compiled(format!("{path}.route"), "has no destination");
         return None;
     }
-    Some(HttpAction::Route(without_zero(destinations)))
+    Some(HttpAction::Route(destinations))
 }
 
 fn headers(found: &Option<crd::Headers>, path: &str, notes: &mut Notes<'_>) -> HeaderOperations {

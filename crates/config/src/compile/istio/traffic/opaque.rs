@@ -6,7 +6,7 @@ use federation_crds::istio::virtual_service as crd;
 use ipnet::IpNet;
 use mesh::model::{HeaderOperations, Namespace, Origin, TcpMatch, TcpRule, TlsMatch, TlsRule, WeightedDestination};
 
-use super::destination::{RuleContext, destination, without_zero};
+use super::destination::{RuleContext, destination, take_unweighted};
 use super::objects::{Notes, Object};
 use crate::resolve::gateway_names::gateway;
 use crate::resolve::hosts::Hosts;
@@ -32,9 +32,10 @@ pub(super) fn tls(routes: &[crd::TlsRoute], scope: &L4RuleContext<'_>, notes: &m
         let matches: Vec<_> = found
             .filter_map(|(index, found)| tls_match(found, &format!("{path}.match[{index}]"), scope, notes))
             .collect();
-        let destinations = destinations(&route.route, &path, scope, notes);
+        let mut destinations = destinations(&route.route, &path, scope, notes);
+        let unweighted = take_unweighted(&mut destinations);
         if !matches.is_empty() && !destinations.is_empty() {
-            rules.push(Arc::new(TlsRule { origin: scope.origin(path), matches, destinations }));
+            rules.push(Arc::new(TlsRule { origin: scope.origin(path), matches, destinations, unweighted }));
         }
     }
     rules
@@ -49,10 +50,11 @@ pub(super) fn tcp(routes: &[crd::TcpRoute], scope: &L4RuleContext<'_>, notes: &m
         let matches: Vec<_> = found
             .filter_map(|(index, found)| tcp_match(found, &format!("{path}.match[{index}]"), scope, notes))
             .collect();
-        let destinations = destinations(&route.route, &path, scope, notes);
+        let mut destinations = destinations(&route.route, &path, scope, notes);
+        let unweighted = take_unweighted(&mut destinations);
         let impossible = matches.is_empty() && !route.matches.is_empty();
         if !impossible && !destinations.is_empty() {
-            rules.push(Arc::new(TcpRule { origin: scope.origin(path), matches, destinations }));
+            rules.push(Arc::new(TcpRule { origin: scope.origin(path), matches, destinations, unweighted }));
         }
     }
     rules
@@ -155,5 +157,5 @@ fn destinations(
         let weight = u32::try_from(route.weight).unwrap_or(0);
         found.push(WeightedDestination { destination, weight, headers: HeaderOperations::default() });
     }
-    without_zero(found)
+    found
 }

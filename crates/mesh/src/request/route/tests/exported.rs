@@ -21,7 +21,7 @@ fn edit(view: &View, from: &str, change: impl FnOnce(&mut Import)) -> View {
 fn weighted(view: &View, from: &str, weights: &[u32]) -> View {
     let split = |(number, weight): (u8, &u32)| {
         let name = format!("v{number}");
-        Split { labels: [("version".into(), name.clone())].into(), name, weight: *weight }
+        Split { labels: [("version".into(), name.clone())].into(), name, weight: *weight, is_remainder: false }
     };
     let splits = (1..).zip(weights).map(split).collect();
     edit(view, from, |import| import.routes = vec![ExportedRoute { ports: [80].into(), splits, ..Default::default() }])
@@ -131,4 +131,12 @@ fn an_exporter_does_not_choose_the_balancer_of_other_pods() {
         let view = language::view(&format!("client default\n{others}\nimport west app v1"));
         assert_eq!(decide(&hashed(&view, "west"), 1, 1).affinity, None, "{others}");
     }
+}
+
+#[test]
+fn the_weight_of_a_destination_outside_the_service_goes_to_no_canary() {
+    let view = weighted(&language::view("client default\nservice app\nimport west app v1 v2 v3"), "west", &[5, 0]);
+    let remainder = Split { weight: 95, is_remainder: true, ..Split::default() };
+    let view = edit(&view, "west", |import| import.routes[0].splits.push(remainder));
+    assert_percent(&view, None, &[("west/v1", 5), ("west/v3", 95)]);
 }

@@ -194,12 +194,17 @@ pub(crate) fn add_rule(routes: &mut HostRoutes, origin: Origin, line: &str) {
     let (action, options) = rest.split_once(" ; ").unwrap_or((rest, ""));
     let matches = matches.trim();
     if let Some(conditions) = matches.strip_prefix("tls") {
-        let rule = TlsRule { origin, matches: vec![tls_match(&Words::of(conditions))], destinations: to(action) };
+        let rule = TlsRule {
+            origin,
+            matches: vec![tls_match(&Words::of(conditions))],
+            destinations: to(action),
+            unweighted: Vec::new(),
+        };
         routes.tls.push(Arc::new(rule));
     } else if let Some(conditions) = matches.strip_prefix("tcp") {
         let conditions = Some(conditions).filter(|conditions| !conditions.trim().is_empty());
         let matches = conditions.map(|conditions| tcp_match(&Words::of(conditions))).into_iter().collect();
-        routes.tcp.push(Arc::new(TcpRule { origin, matches, destinations: to(action) }));
+        routes.tcp.push(Arc::new(TcpRule { origin, matches, destinations: to(action), unweighted: Vec::new() }));
     } else {
         routes.http.push(Arc::new(http_rule(origin, matches, action.trim(), options)));
     }
@@ -240,6 +245,7 @@ fn http_rule(origin: Origin, matches: &str, action: &str, options: &str) -> Http
         cors: None,
         external_auth: None,
         sessions: None,
+        unweighted: Vec::new(),
         headers,
     }
 }
