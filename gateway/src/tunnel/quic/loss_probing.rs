@@ -41,7 +41,7 @@ impl Controller for LossProbingController {
     }
 
     fn on_ack(&mut self, now: Instant, sent: Instant, bytes: u64, app_limited: bool, rtt: &RttEstimator) {
-        self.loss_probe.on_ack(now, rtt.get());
+        self.loss_probe.on_ack(now, sent, rtt.get());
         if let Some(min_rtt) = &self.min_rtt {
             // Not `rtt.min()`: that is of the whole connection, and never notices that the path became longer.
             min_rtt.record(now, now.saturating_duration_since(sent));
