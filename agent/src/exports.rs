@@ -14,7 +14,7 @@ pub(crate) mod signed_exports;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::trust::{Export, Group, Pod, Port, UnmeshedPod};
-use mesh::model::{ClusterName, Endpoint, HostPort, PortTransport, ServiceConfig, ServiceName};
+use mesh::model::{ClusterName, Endpoint, GroupKey, HostPort, PortTransport, ServiceConfig, ServiceName};
 
 use config::local::Unmeshed;
 use config::resolve::lost::Losses;
@@ -117,14 +117,14 @@ fn pods(name: &ServiceName, service: &LocalService, groups: &[Group]) -> Vec<Pod
     if !service.headless {
         return Vec::new();
     }
-    let of_group = |endpoint: &Endpoint, group: &Group| {
+    let groups: Vec<_> = groups.iter().flat_map(mesh::model::Group::try_from).collect();
+    let of_group = |endpoint: &Endpoint, group: &GroupKey| {
         let account = endpoint.identity.as_ref().map(|identity| identity.account());
-        let labels = group.labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value));
         let is_in_locality = group.locality.is_empty() || endpoint.locality == group.locality;
-        account == Some(group.service_account.as_str()) && labels && is_in_locality
+        account == Some(group.service_account.as_str()) && group.selects(&endpoint.labels) && is_in_locality
     };
     let pod = |endpoint: &Endpoint| {
-        let group = groups.iter().rposition(|group| group.meshed && of_group(endpoint, group))?;
+        let group = groups.iter().rposition(|group| group.meshed && of_group(endpoint, &group.key))?;
         let names = service.names.pods.get(&endpoint.name);
         let hostname = names.and_then(|names| names.hostname.clone()).unwrap_or_default();
         Some(Pod { name: endpoint.name.clone(), hostname, group: u32::try_from(group).ok()? })

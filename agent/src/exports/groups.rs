@@ -32,9 +32,15 @@ pub(super) fn groups(
             meshed: endpoint.identity.is_some(),
             healthy: endpoint.ready.into(),
             hashed_pods: listed.get(&endpoint.name).map(|name| (*name).clone()).into_iter().collect(),
+            excluded_labels: Vec::new(),
         }
     };
-    merge(sum_equal_groups(endpoints.iter().map(group)), &selected, &of_splits)
+    let mut groups = merge(sum_equal_groups(endpoints.iter().map(group)), &selected, &of_splits);
+    for group in &mut groups {
+        let lacking = of_splits.iter().filter(|(key, _)| !group.labels.contains_key(*key));
+        group.excluded_labels = lacking.map(|(key, value)| format!("{key}={value}")).collect();
+    }
+    groups
 }
 
 fn exported_labels(endpoint: &Endpoint, group_labels: &BTreeSet<String>, selecting_keys: &BTreeSet<&String>) -> Labels {

@@ -246,6 +246,7 @@ fn merged_groups_keep_splits_apart_and_list_a_bounded_number_of_pods() {
     let groups = groups::groups(&pods.iter().collect::<Vec<_>>(), &by_default(), &routing);
     let [others, stable] = &groups[..] else { panic!("{groups:?}") };
     assert_eq!((others.healthy, stable.healthy, stable.labels["track"].as_str()), (100, 900, "stable"));
+    assert_eq!((others.excluded_labels.join(","), stable.excluded_labels.len()), ("track=stable".into(), 0));
     assert_eq!(others.hashed_pods.len() + stable.hashed_pods.len(), 256);
     assert!((5..60).contains(&others.hashed_pods.len()));
 }

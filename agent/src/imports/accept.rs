@@ -9,7 +9,7 @@ use hub_client::SignedBundle;
 use hub_client::ca_rotation::is_acknowledgement;
 use identity::{SignedPayload, TrustBundle, verify_signed};
 use mesh::model::{
-    ClusterExport, ClusterName, Group, HASHED_PODS_MAX, Namespace, SPLITS_MAX, ServiceName, TrustDomain,
+    ClusterExport, ClusterName, ExportedRoute, Group, HASHED_PODS_MAX, Namespace, SPLITS_MAX, ServiceName, TrustDomain,
 };
 use prost::Message;
 
@@ -219,6 +219,14 @@ fn accept_export(
     check_export(&value)?;
     if let Some(current) = member.exports.get(&name) {
         check_serial(value.serial, current.value.serial)?;
+    }
+    if value.routes.iter().any(|route| !route.hash_key.is_empty() && ExportedRoute::from(route).hash_key.is_none()) {
+        tracing::warn!(
+            %cluster,
+            service = %name,
+            hint = "upgrade this cluster, or set consistentHash in it",
+            "an export has an unknown hash key, so sessions from this cluster are not sticky"
+        );
     }
     Arc::make_mut(member).exports.insert(name, AcceptedFact { signed, value, present: true });
     Ok(())

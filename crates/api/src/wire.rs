@@ -118,7 +118,12 @@ mod tests {
     ) -> Service {
         let namespace = Namespace::new("default").unwrap();
         let account = SpiffeId::new(TrustDomain::new("east.demo").unwrap(), namespace.clone(), "a").unwrap();
-        let key = GroupKey { service_account: "a".into(), labels: labels.clone(), locality: "r/z".into() };
+        let key = GroupKey {
+            service_account: "a".into(),
+            labels: labels.clone(),
+            locality: "r/z".into(),
+            excluded_labels: vec!["a=b".into()],
+        };
         let pod = mesh::model::ImportPod {
             name: "pod-0".into(),
             hostname: Some("pod-0".into()),

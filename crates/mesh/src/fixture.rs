@@ -88,7 +88,7 @@ impl Mesh {
         };
         self.view.clusters.insert(cluster(from), Arc::new(remote));
         self.edit(name, |service| {
-            let key = GroupKey { service_account: name.into(), labels: Labels::new(), locality: String::new() };
+            let key = GroupKey { service_account: name.into(), ..GroupKey::default() };
             let import = Import {
                 serial: 1,
                 routes: Vec::new(),

@@ -101,7 +101,7 @@ pub use route::{
 pub use session::{Session, default_session_name};
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};
-pub use stale_target::{StaleTarget, pause_after_stale_target, propagation_time};
+pub use stale_target::{StaleTarget, pause_after_stale_target, propagation_time, skips_listed_pod};
 pub use strftime::{rfc3339, rfc3339_ascii};
 pub use telemetry::{AttributeValue, Attributes, write_json_entry, write_text_entry};
 pub use token_keys::{KeyType, without_secret_keys};

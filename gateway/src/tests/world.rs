@@ -147,7 +147,7 @@ fn reviews(name: &str) -> Service {
 pub(crate) fn east_view(gateways: &[SocketAddr]) -> View {
     let import = |name: &str| {
         let mut service = reviews(name);
-        let key = GroupKey { service_account: name.into(), labels: Labels::new(), locality: String::new() };
+        let key = GroupKey { service_account: name.into(), ..GroupKey::default() };
         let groups = vec![Group { key: key.into(), meshed: true, healthy: 1, hashed_pods: Vec::new() }];
         service.imports.insert(
             cluster("west"),

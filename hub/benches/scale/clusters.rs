@@ -84,6 +84,7 @@ impl Clusters {
         let service = format!("service-{:02}", export.number);
         let endpoints = |zone: &str| trust::Group {
             hashed_pods: Vec::new(),
+            excluded_labels: Vec::new(),
             service_account: service.clone(),
             labels: [("app".to_owned(), service.clone())].into(),
             locality: format!("europe-west/{zone}"),

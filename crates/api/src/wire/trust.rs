@@ -26,6 +26,7 @@ impl TryFrom<&trust::Group> for Group {
             service_account: group.service_account.clone(),
             labels: group.labels.clone(),
             locality: group.locality.clone(),
+            excluded_labels: group.excluded_labels.clone(),
         };
         Ok(Self {
             key: key.into(),
@@ -38,11 +39,12 @@ impl TryFrom<&trust::Group> for Group {
 
 impl From<&Group> for trust::Group {
     fn from(group: &Group) -> Self {
-        let GroupKey { service_account, labels, locality } = GroupKey::clone(&group.key);
+        let GroupKey { service_account, labels, locality, excluded_labels } = GroupKey::clone(&group.key);
         Self {
             service_account,
             labels,
             locality,
+            excluded_labels,
             meshed: group.meshed,
             healthy: group.healthy,
             hashed_pods: group.hashed_pods.clone(),

@@ -13,6 +13,7 @@ impl TryFrom<&tunnel::Header> for TunnelRequest {
             service_account: group.service_account.clone(),
             labels: group.labels.clone(),
             locality: group.locality.clone(),
+            excluded_labels: group.excluded_labels.clone(),
         });
         let mode = match header.mode() {
             tunnel::Mode::Mesh => TunnelMode::Mesh,
@@ -45,6 +46,7 @@ impl From<&TunnelRequest> for tunnel::Header {
             service_account: group.service_account.clone(),
             labels: group.labels.clone(),
             locality: group.locality.clone(),
+            excluded_labels: group.excluded_labels.clone(),
         });
         Self {
             version: crate::PROTOCOL_MAX,

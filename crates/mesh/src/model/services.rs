@@ -282,7 +282,7 @@ pub struct ImportPod {
 
 /// What the endpoints of a group have in common. An export lists groups instead of pods, so clusters need no routes to
 /// each other's pods. See docs/concepts/services.md#endpoint-groups.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct GroupKey {
     /// The service account of the servers' identity.
     pub service_account: String,
@@ -290,6 +290,19 @@ pub struct GroupKey {
     pub labels: Labels,
     /// `region/zone/subzone`, or empty.
     pub locality: String,
+    /// Labels that none of its pods has, each `key=value`. Without them, a group that lacks the key of a canary's label
+    /// would also select the canary.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub excluded_labels: Vec<String>,
+}
+
+impl GroupKey {
+    /// Whether a pod's labels fit the group.
+    pub fn selects(&self, labels: &Labels) -> bool {
+        let has = |(key, value): (&str, &str)| labels.get(key).is_some_and(|it| it == value);
+        self.labels.iter().all(|(key, value)| has((key, value)))
+            && !self.excluded_labels.iter().filter_map(|label| label.split_once('=')).any(has)
+    }
 }
 
 /// Endpoints of another cluster that are chosen as a unit.

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use super::route::Target;
 use crate::model::Denial;
 
 /// How far apart two proxies of one cluster may get the same change.
@@ -15,6 +16,13 @@ const HUB_PROPAGATION: Duration = Duration::from_secs(5);
 const PAUSE_MIN: Duration = Duration::from_millis(20);
 /// The longest such pause.
 const PAUSE_MAX: Duration = Duration::from_millis(400);
+const LISTED_PODS_TRIED_MAX: usize = 3;
+
+/// Whether a request that has `tried` so many targets lets the other cluster's gateway choose the pod instead. During an outage
+/// of the hub, all pods that an export lists may be gone.
+pub fn skips_listed_pod(target: &Target, tried: usize) -> bool {
+    target.is_remote_pod() && tried >= LISTED_PODS_TRIED_MAX
+}
 
 /// How long it may take until a target that sent this denial agrees with the client again. `None` if the denial does not
 /// contradict the client's view.

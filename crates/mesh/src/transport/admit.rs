@@ -193,10 +193,9 @@ fn candidate(view: &View, endpoint: &Endpoint, request: &TunnelRequest) -> Optio
 
 fn matches_request(endpoint: &Endpoint, identity: &SpiffeId, request: &TunnelRequest) -> bool {
     let in_group = |group: &GroupKey| {
-        let labels = group.labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value));
         // An export with too many groups merges their localities.
         let is_in_locality = group.locality.is_empty() || endpoint.locality == group.locality;
-        identity.account() == group.service_account && labels && is_in_locality
+        identity.account() == group.service_account && group.selects(&endpoint.labels) && is_in_locality
     };
     // Open connections outlive the readiness of their pod.
     (endpoint.ready || (request.is_move && request.pod.is_some() && request.mode == TunnelMode::Mesh))
@@ -269,11 +268,14 @@ mod tests {
             Some(GroupKey {
                 service_account: account.into(),
                 labels: Labels::from([("version".into(), version.into())]),
-                locality: String::new(),
+                ..GroupKey::default()
             })
         };
+        let excluded_labels = vec!["version=v1".into()];
+        let not_v1 = GroupKey { service_account: "reviews".into(), excluded_labels, ..GroupKey::default() };
         let plain = TunnelRequest { mode: TunnelMode::Unmeshed, ..from_west() };
-        let cases: [(&str, View, TunnelRequest, Result<usize, Denial>); 21] = [
+        let cases: [(&str, View, TunnelRequest, Result<usize, Denial>); 22] = [
+            ("a group without the label", mesh().view(), TunnelRequest { group: Some(not_v1), ..from_west() }, Ok(1)),
             ("exported", mesh().view(), from_west(), Ok(2)),
             ("UDP", mesh().view(), TunnelRequest { udp: true, ..from_west() }, Err(Denial::UnknownPort)),
             (

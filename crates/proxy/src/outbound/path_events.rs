@@ -61,7 +61,7 @@ mod tests {
             group: Arc::new(GroupKey {
                 service_account: "reviews".to_owned(),
                 labels: Labels::default(),
-                locality: String::new(),
+                ..GroupKey::default()
             }),
             pod: None,
             unmeshed: false,

@@ -172,7 +172,7 @@ impl ViewBuilder {
             vec![RemoteGateway { name: "gateway-1".into(), quic_address: "127.0.0.1:1".into(), tcp_address: None }];
         let remote = RemoteCluster { gateways, imported: true, ..member("west") };
         self.0.clusters.insert(west.clone(), Arc::new(remote));
-        let key = GroupKey { service_account: name.to_owned(), labels: Labels::new(), locality: String::new() };
+        let key = GroupKey { service_account: name.to_owned(), ..GroupKey::default() };
         self.service(name, |service| {
             let ports = vec![ServicePort { name: "main".into(), number: PORT, protocol }];
             service.ports.clone_from(&ports);

@@ -72,13 +72,13 @@ impl ExportedService<'_> {
         let weighted = destinations.iter().enumerate();
         let weighted =
             weighted.map(|(index, it)| (&it.destination, if has_weights || index > 0 { it.weight } else { 100 }));
-        let mut splits = Vec::new();
+        let (mut splits, mut elsewhere) = (Vec::new(), Vec::new());
         let mut remainder = Split { name: "other pods".to_owned(), is_remainder: true, ..Split::default() };
         for (destination, weight) in weighted.chain(unweighted.iter().map(|it| (it, 0))) {
             let name = name_of(destination);
             match self.labels_of(destination) {
                 Ok(labels) => splits.push(Split { name, weight, labels, is_remainder: false }),
-                Err(NoSplit::OtherCluster) => {}
+                Err(NoSplit::OtherCluster) => elsewhere.extend((weight > 0).then_some(name)),
                 Err(problem) => {
                     // Sharing it among the other splits would give a canary far more than its weight.
                     remainder.weight = remainder.weight.saturating_add(weight);
@@ -96,6 +96,12 @@ impl ExportedService<'_> {
             |split: &Split| !split.labels.is_empty() && (split.weight > 0 || !split.labels.contains_key(NO_PODS_LABEL));
         if !splits.iter().any(selects_a_part) {
             return ExportedRoute::default();
+        }
+        if !elsewhere.is_empty() {
+            report(
+                &format!("ignore the weight of {}, because they choose the cluster themselves", elsewhere.join(", ")),
+                "set the clusters' weights with a ClusterTrafficPolicy in the clients' clusters",
+            );
         }
         ExportedRoute { rule: format!("{} {}", origin.object, origin.path), splits, ..ExportedRoute::default() }
     }

@@ -86,7 +86,7 @@ fn the_rule_for_all_requests_is_exported_and_the_others_are_reported() {
         ),
         (
             "tcp: [{route: [{destination: {host: app, subset: away}, weight: 9}, {destination: {host: app, subset: new}}]}]",
-            "90: b=0 =1",
+            "90: b=0 =1 ISM0024 spec.tcp[0]",
         ),
         ("gateways: [front], http: [{SPLIT}]", ""),
         ("http: [{route: [{destination: {host: app}}]}]", ""),

@@ -2,14 +2,10 @@
 
 use std::time::Duration;
 
-use mesh::request::{RouteDecision, StaleTarget, Target, pause_after_stale_target, retarget};
+use mesh::request::{RouteDecision, StaleTarget, Target, pause_after_stale_target, retarget, skips_listed_pod};
 
 use super::{Attempts, NoRetry, RetrySafety, targets};
 use crate::outbound::TargetKey;
-
-/// After so many attempts, a request stops trying the listed pods of other clusters and lets their gateways choose. During an
-/// outage of the hub, all pods on the list may be gone.
-const LISTED_PODS_TRIED_MAX: usize = 3;
 
 impl Attempts<'_> {
     /// The decision that has the targets for the next attempt.
@@ -26,8 +22,7 @@ impl Attempts<'_> {
             return false;
         }
         let keys = [TargetKey::of(self.decision, target), TargetKey::of_cluster(self.decision, target)];
-        keys.iter().flatten().any(|key| self.tried.contains(key))
-            || (target.is_remote_pod() && self.tried.len() >= LISTED_PODS_TRIED_MAX)
+        keys.iter().flatten().any(|key| self.tried.contains(key)) || skips_listed_pod(target, self.tried.len())
     }
 
     /// Continues with the targets of the newest view. Returns `false`, and keeps the known targets, if it has none.

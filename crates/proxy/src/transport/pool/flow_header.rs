@@ -56,6 +56,7 @@ pub(super) fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credential
             service_account: key.group.service_account.clone(),
             labels: key.group.labels.clone().into_iter().collect(),
             locality: key.group.locality.clone(),
+            excluded_labels: key.group.excluded_labels.clone(),
         }),
         pod: key.pod.clone().unwrap_or_default(),
         mode: if key.unmeshed { Mode::Plain } else { Mode::Mesh }.into(),

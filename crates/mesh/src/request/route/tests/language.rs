@@ -171,7 +171,7 @@ impl Builder {
             let labels = Labels::from([("version".into(), pod.version.into())]);
             // An unmeshed pod has an account only with the export's permission.
             let service_account = if pod.plain { String::new() } else { "sa".into() };
-            let key = GroupKey { service_account, labels, locality: pod.locality.into() };
+            let key = GroupKey { service_account, labels, locality: pod.locality.into(), ..GroupKey::default() };
             Group { key: key.into(), meshed: !pod.plain, healthy: pod.count, hashed_pods: Vec::new() }
         });
         let groups = groups.collect();

@@ -11,7 +11,7 @@ fn view() -> View {
     let mut view = Mesh::east().local("db", 2).import("db", "west", 2).view();
     let mut db = view.services[&service("db")].as_ref().clone();
     db.headless = true;
-    let group = Arc::new(GroupKey { service_account: "db".into(), labels: Labels::new(), locality: String::new() });
+    let group = Arc::new(GroupKey { service_account: "db".into(), ..GroupKey::default() });
     let pod = |number: u8, hostname: Option<&str>| ImportPod {
         name: format!("db-{number}"),
         hostname: hostname.map(str::to_owned),
