@@ -321,7 +321,7 @@ impl Simulation {
             let at = packet.at;
             flow.in_flight -= PACKET;
             let rtt = flow.smoothed.unwrap_or(flow.latest);
-            flow.loss_probe.on_ack(now, rtt);
+            flow.loss_probe.on_ack(now, at, rtt);
             flow.controller.ack(now, at, PACKET, flow.app_limited, rtt);
         }
         if !any {
