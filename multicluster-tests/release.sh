@@ -25,7 +25,7 @@ run=isthmus-release-test-$$
 image=localhost/$run:1
 work=$(mktemp -d)
 dist=$work/dist
-machines=(east west web reviews)
+machines=(east west web reviews vm)
 declare -A address
 passed=''
 
@@ -97,7 +97,7 @@ get() {
 
 property() { on "$1" systemctl show --value --property "$3" "isthmus-$2"; }
 
-declare -A packages=([east]='hubctl isthmus-hub isthmus' [west]='hubctl isthmus' [web]=isthmus [reviews]=isthmus)
+declare -A packages=([east]='hubctl isthmus-hub isthmus' [west]='hubctl isthmus' [web]=isthmus [reviews]=isthmus [vm]='hubctl isthmus')
 
 # install_packages MACHINE...: on all at once.
 install_packages() {
@@ -173,7 +173,7 @@ for package in hubctl isthmus-hub isthmus; do
   prints "/usr/share/doc/$package/THIRD-PARTY-NOTICES" dpkg-deb --contents "$dist/${package}_"*.deb
 done
 
-step "four machines; installing starts nothing"
+step "five machines; installing starts nothing"
 docker network create "$run" >/dev/null
 for machine in "${machines[@]}"; do
   # As kind runs its nodes, but without Kubernetes. Docker would let everybody listen on port 53.
@@ -186,7 +186,7 @@ for machine in "${machines[@]}"; do
   eventually prints '^(running|degraded)$' on "$machine" systemctl is-system-running
 done
 install_packages "${machines[@]}"
-for unit in hub agent gateway dns sidecar capture; do
+for unit in hub agent gateway dns sidecar capture machine; do
   prints '^disabled$' property east "$unit" UnitFileState
   on east systemctl start "isthmus-$unit"
   prints '^inactive$' property east "$unit" ActiveState
@@ -223,6 +223,24 @@ prints 'Permission denied' on east runuser -u isthmus-agent -- cat /var/lib/isth
 refuses 'NAMESPACE/NAME' on east hubctl register ../web-1 --service-account web --agent localhost
 refuses 'invalid host' on east hubctl register default/web-1 --service-account web --agent localhost:15012
 refuses 'belongs to another user' on east hubctl register default/web-1 --service-account web --agent localhost
+
+step "one command makes a machine a member, which survives a reboot and leaves"
+read -ra join < <(on east hubctl --operator /root/hub/operator.json token create --cluster vm --machine)
+on vm "${join[@]}" --systemd
+on vm hubctl machine import reviews.default:9080 --local 8080
+on vm hubctl machine export again.default:80 --local 8080 --protocol http
+again=again.default.svc.clusterset.local
+# From web to the machine, and from there to reviews.
+passes_the_machine() { eventually prints spiffe://vm.demo/ns/default/sa/machine get web 127.0.0.1 15002 "http://$again/" "$again"; }
+passes_the_machine
+prints '^isthmus-machine$' on vm stat -c %U "/proc/$(property vm machine MainPID)"
+docker restart --time 0 "$run-vm" >/dev/null
+passes_the_machine
+eventually on vm hubctl machine status
+on vm hubctl machine leave
+prints '^disabled$' property vm machine UnitFileState
+prints '^inactive$' property vm machine ActiveState
+[ -z "$(on vm ls -A /var/lib/isthmus/machine)" ] || fail "the machine has files after it has left"
 
 step "capture, on both sides"
 for pair in east:web west:reviews; do

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use mesh::model::{ClusterName, MeshId, NameError};
+use mesh::model::{ClusterName, Connectivity, MeshId, NameError};
 pub use settings::agent::{Acceptance, GatewayConfig, ListenAddresses};
-use settings::agent::{Agent, File, Kubernetes, Resources, SVID_TTL, SourceSection};
+use settings::agent::{Agent, File, Kubernetes, Resources, SVID_TTL, SourceSection, connectivity};
 use settings::{Component as _, ConfigError, InvalidField};
 
 /// Validated configuration.
@@ -28,6 +28,8 @@ pub struct Config {
     pub listen: ListenAddresses,
     /// The east-west gateways of the cluster.
     pub gateways: Vec<GatewayConfig>,
+    /// Who dials, and who relays.
+    pub connectivity: Connectivity,
     /// Lifetime of issued SVIDs.
     pub svid_ttl: Duration,
     /// How other clusters are accepted.
@@ -126,7 +128,7 @@ impl Config {
                 let why = format!("gateway name {:?} is empty or duplicated", gateway.name);
                 return Err(InvalidField::new("gateways.name", why, "give each gateway a unique name"));
             }
-            check_addresses("gateways.quic", [&gateway.quic])?;
+            check_addresses("gateways.quic", (!raw.outbound_only).then_some(&gateway.quic))?;
             check_addresses("gateways.tcp", &gateway.tcp)?;
         }
         check_addresses("hub_addresses", &raw.hub_addresses)?;
@@ -150,6 +152,7 @@ impl Config {
             sidecar_pull_secrets: raw.sidecar_pull_secrets,
             listen: raw.listen,
             gateways: raw.gateways,
+            connectivity: connectivity(raw.outbound_only, ("relays", &raw.relays), ("relay_for", &raw.relay_for))?,
             svid_ttl: Duration::from_secs(ttl),
             acceptance: raw.acceptance,
             group_labels: raw.group_labels.into_iter().collect(),

@@ -9,6 +9,7 @@ mod outbox;
 mod quota;
 pub(crate) mod reconcile;
 mod refused;
+mod relay_request;
 pub(crate) mod signed_exports;
 
 use std::collections::{BTreeMap, BTreeSet};

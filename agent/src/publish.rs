@@ -9,7 +9,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use config::{Finding, LostObject};
 use discovery::server::Snapshot;
 use identity::bootstrap::RegistrationRecord;
-use mesh::model::{ClusterName, MeshId, MeshInfo};
+use mesh::model::{ClusterName, Connectivity, MeshId, MeshInfo};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -38,6 +38,7 @@ const INTERIM_INTERVAL: Duration = Duration::from_millis(200);
 pub(crate) struct Publisher {
     pub(crate) mesh_id: MeshId,
     pub(crate) cluster: ClusterName,
+    pub(crate) connectivity: Connectivity,
     pub(crate) authority: LiveAuthority,
     pub(crate) data_dir: PathBuf,
     pub(crate) content: watch::Receiver<Arc<Content>>,
@@ -155,6 +156,7 @@ impl Publisher {
                 bundle_serial: authority.serial,
             },
             content: Arc::clone(content),
+            connectivity: self.connectivity.clone(),
             registrations: registrations.clone(),
             accepted: trust.without_revoked(&facts.accepted),
             revocations: trust.revocations(&facts.accepted),

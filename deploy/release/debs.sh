@@ -14,9 +14,14 @@ mkdir -p "$work/debian"
 : >"$work/debian/control"
 cd "$work"
 
-# service PACKAGE NAME: a program with its unit, its user, and what all units share.
+# service PACKAGE NAME: a program with its unit.
 service() {
   install -D -t "$1/usr/bin" "$programs/$2"
+  unit "$1" "$2"
+}
+
+# unit PACKAGE NAME: a unit, its user, and what all units share.
+unit() {
   install -D -m 644 -t "$1/usr/lib/systemd/system" "$here/systemd/$2.service"
   install -D -m 644 -t "$1/usr/lib/systemd/system/$2.service.d" "$here/systemd/10-sandbox.conf"
   mkdir -p "$1/usr/lib/sysusers.d"
@@ -62,6 +67,7 @@ build isthmus-hub
 for role in agent gateway dns sidecar; do
   service isthmus "isthmus-$role"
 done
+unit isthmus isthmus-machine
 install -m 644 -t isthmus/usr/lib/systemd/system "$here/systemd/isthmus-capture.service"
 install -D -m 644 "$here/systemd/tmpfiles.conf" isthmus/usr/lib/tmpfiles.d/isthmus.conf
 mkdir -p isthmus/etc/isthmus/manifests

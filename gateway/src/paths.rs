@@ -5,32 +5,39 @@
 //! (`supervisor::Supervisor`) and chooses the transport of new flows. [`Paths::select_connection`] picks the
 //! connection for one flow.
 
+mod arrivals;
 pub(crate) mod cluster_states;
 mod connection;
 mod connection_slot;
 mod context;
-mod dial;
+pub(crate) mod dial;
 mod drain;
 mod outcomes;
 mod peer;
+mod peers;
 mod pod_in_use;
 mod probe;
+mod relay;
 mod reports;
+mod reverse;
 mod supervisor;
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
-use mesh::model::{ClusterName, RemoteCluster, RemoteGateway, View};
+use api::tunnel::RelayTarget;
+use mesh::model::{ClusterName, RemoteCluster};
 use mesh::transport::{FlowClass, Reachability, RemotePods, pick_connection};
-use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::sync::CancellationToken;
 
+use crate::tunnel::stream::TunnelIo;
+use crate::tunnel::ticks::TICK;
 pub(crate) use connection::{Connection, FlowGuard};
-pub(crate) use context::PathsContext;
-use context::{TICK, Target};
+pub(crate) use context::{PathsContext, Target};
 use peer::Peer;
+use peers::Peers;
 pub(crate) use pod_in_use::PodInUse;
 pub(crate) use reports::{Departures, PathState, PathStates, Reports};
 
@@ -56,15 +63,14 @@ pub(crate) struct FlowRequirements<'a> {
 #[derive(Debug)]
 pub(crate) struct Paths {
     context: Arc<PathsContext>,
-    /// By target; dropping an entry's guard stops its peer. Never held across an await.
-    peers: Mutex<BTreeMap<Target, (Arc<Peer>, DropGuard)>>,
+    peers: Peers,
     /// No other lock is taken while this is held.
     reachability: Mutex<Reachability>,
 }
 
 impl Paths {
     pub(crate) fn new(context: PathsContext) -> Arc<Self> {
-        Arc::new(Self { context: Arc::new(context), peers: Mutex::default(), reachability: Mutex::default() })
+        Arc::new(Self { context: Arc::new(context), peers: Peers::default(), reachability: Mutex::default() })
     }
 
     /// What peers share.
@@ -76,18 +82,18 @@ impl Paths {
     pub(crate) async fn follow(self: Arc<Self>, ended: CancellationToken) {
         let mut view = self.context.view.clone();
         loop {
-            let requirements = targets(&view.borrow_and_update());
+            let requirements = Target::all(&view.borrow_and_update(), RemoteCluster::needs_paths);
             self.reconcile(requirements);
             tokio::select! {
                 () = ended.cancelled() => break,
                 changed = view.changed() => if changed.is_err() { break },
             }
         }
-        self.peers().clear();
+        self.peers.lock().clear();
     }
 
-    fn reconcile(self: &Arc<Self>, requirements: Vec<Target>) {
-        let mut peers = self.peers();
+    fn reconcile(self: &Arc<Self>, requirements: BTreeSet<Target>) {
+        let mut peers = self.peers.lock();
         peers.retain(|target, _| requirements.contains(target));
         for target in requirements {
             peers.entry(target).or_insert_with_key(|target| {
@@ -101,7 +107,7 @@ impl Paths {
 
     /// Keeps a path up until `stop`, then lets its flows end.
     async fn run_peer(self: Arc<Self>, peer: Arc<Peer>, stop: CancellationToken) {
-        supervisor::keep_up(&self.context, &peer, stop).await;
+        supervisor::keep_up(&self.context, &self.peers, &peer, stop).await;
         self.forget_metrics(&peer);
         for connection in peer.slots().filter_map(|slot| slot.current()) {
             tokio::spawn(drain::drain_removed(Arc::clone(&self.context), peer.target.clone(), connection));
@@ -118,6 +124,9 @@ impl Paths {
         requirements: FlowRequirements<'_>,
         tried: &[Arc<Connection>],
     ) -> Option<Arc<Connection>> {
+        for peer in self.peers.matching(|target| target.is_relayed() && target.cluster == requirements.pods.cluster) {
+            peer.demand(requirements.since);
+        }
         let mut states = self.context.reports.states();
         loop {
             states.borrow_and_update();
@@ -133,7 +142,7 @@ impl Paths {
             {
                 return Some(connection);
             }
-            let may_recover = self.peers().iter().any(|(target, (peer, _))| {
+            let may_recover = self.peers.lock().iter().any(|(target, (peer, _))| {
                 target.cluster == requirements.pods.cluster && (peer.is_recovering(now) || peer.is_suspect(now))
             });
             let limit = match (may_recover, tried.is_empty()) {
@@ -181,7 +190,7 @@ impl Paths {
     ) -> Option<(Arc<Connection>, bool)> {
         let mut loads = Vec::new();
         let mut connections = Vec::new();
-        let peers = self.peers();
+        let peers = self.peers.lock();
         let to_cluster = peers.iter().filter(|(target, _)| target.cluster == requirements.pods.cluster);
         for (gateway, (_, (peer, _))) in to_cluster.filter(|(target, _)| is_allowed(&target.gateway.name)).enumerate() {
             for (mut load, connection) in peer.loads(gateway, now) {
@@ -199,9 +208,15 @@ impl Paths {
         Some((Arc::clone(connections.get(index)?), loads.get(index)?.suspect))
     }
 
+    /// As a relay, opens a stream to a gateway that has dialled this one.
+    pub(crate) async fn open_relayed(&self, to: &RelayTarget) -> Result<(TunnelIo, FlowGuard), String> {
+        let paths = self.peers.matching(|it| it.cluster.as_str() == to.cluster && it.gateway.name == to.gateway);
+        relay::open_stream(&self.context, paths, to).await
+    }
+
     /// Bytes per second that the link from a cluster carries; zero if no transfer has filled it.
     pub(crate) fn link_rate(&self, cluster: &ClusterName) -> u64 {
-        let peers = self.peers();
+        let peers = self.peers.lock();
         let of_cluster = peers.values().filter(|(peer, _)| peer.target.cluster == *cluster);
         of_cluster.map(|(peer, _)| peer.link_rate()).max().unwrap_or(0)
     }
@@ -209,7 +224,7 @@ impl Paths {
     /// Removes the metrics of a path, unless another one to the same gateway has replaced it.
     fn forget_metrics(&self, peer: &Peer) {
         // Held until the end, so that no new path takes counters that are about to be removed.
-        let peers = self.peers();
+        let peers = self.peers.lock();
         if !peers.values().any(|(other, _)| other.labels == peer.labels) {
             self.context.metrics.path_state(&peer.labels, None);
         }
@@ -221,28 +236,17 @@ impl Paths {
         let unreachable = |Target { cluster, gateway, .. }: &Target| {
             self.reachability().unreachable_services(cluster, &gateway.name).iter().map(ToString::to_string).collect()
         };
-        self.peers().iter().map(|(target, (peer, _))| peer.row(unreachable(target), now)).collect()
+        let mut rows: Vec<_> =
+            self.peers.lock().iter().map(|(target, (peer, _))| peer.row(unreachable(target), now)).collect();
+        let reachable: BTreeSet<_> = rows.iter().filter(|row| row.usable).map(|row| row.cluster.clone()).collect();
+        for row in rows.iter_mut().filter(|row| row.idle) {
+            row.usable = row.relays.iter().any(|relay| reachable.contains(relay));
+            row.last_error = (!row.usable).then(|| "no relay is reachable".to_owned());
+        }
+        rows
     }
 
     fn reachability(&self) -> MutexGuard<'_, Reachability> {
         self.reachability.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    fn peers(&self) -> MutexGuard<'_, BTreeMap<Target, (Arc<Peer>, DropGuard)>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// Gateways of clusters that something is imported from.
-fn targets(view: &View) -> Vec<Target> {
-    let imported = view.clusters.values().filter(|cluster| cluster.imported);
-    let of = |cluster: &Arc<RemoteCluster>| {
-        let target = |gateway: &RemoteGateway| Target {
-            cluster: cluster.name.clone(),
-            trust_domain: cluster.trust_domain.clone(),
-            gateway: gateway.clone(),
-        };
-        cluster.gateways.iter().map(target).collect::<Vec<_>>()
-    };
-    imported.flat_map(of).collect()
 }

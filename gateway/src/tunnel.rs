@@ -5,8 +5,10 @@
 
 pub(crate) mod acceptor;
 pub(crate) mod happy_eyeballs;
+pub(crate) mod heartbeat;
 pub(crate) mod opener;
 pub(crate) mod quic;
 pub(crate) mod settings;
 pub(crate) mod stream;
 pub(crate) mod tcp;
+pub(crate) mod ticks;

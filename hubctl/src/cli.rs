@@ -12,6 +12,7 @@ mod hub_nodes;
 mod inject;
 mod kubernetes;
 pub(crate) mod live;
+mod machine;
 mod peer_trust;
 mod quota;
 mod register;
@@ -32,6 +33,7 @@ pub(crate) use hub::*;
 pub(crate) use hub_nodes::*;
 pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
+pub(crate) use machine::{JoinMachine, Machine, MachineCommand};
 pub(crate) use peer_trust::{DataDirectories, PeerTrustCommand, RevocationTarget, Revoke};
 pub(crate) use quota::{QuotaCommand, QuotaLimits};
 pub(crate) use register::Register;
@@ -89,6 +91,8 @@ pub(crate) enum Command {
     Token(TokenCommand),
     /// Join a cluster to the mesh, using the command line printed by `token create`
     JoinCluster(JoinCluster),
+    /// Make this Linux machine a member, and export or import ports
+    Machine(Machine),
     /// Register a proxy outside Kubernetes with the local agent, and print the proxy's secret credential
     Register(Register),
     /// List member clusters and their leases
@@ -273,6 +277,9 @@ pub(crate) enum TokenCommand {
         /// exported to that cluster
         #[arg(long)]
         reuse_name: bool,
+        /// Print the command for a single Linux machine instead
+        #[arg(long)]
+        machine: bool,
     },
     /// List all tokens, without their secrets
     List,

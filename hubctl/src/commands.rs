@@ -16,6 +16,7 @@ mod install;
 mod install_profile;
 mod join;
 mod live;
+mod machine;
 mod mesh;
 mod peer_trust;
 mod plain_text;
@@ -56,7 +57,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Demo(options) => demo::run(options).await,
         Command::Fleet(command) => fleet::run(context, command).await,
         Command::Install(Install { command: Some(InstallCommand::Hub(options)), .. }) => {
-            Box::pin(install::hub(context, options, None)).await
+            Box::pin(install::hub(context, *options, None)).await
         }
         Command::Install(Install { command: Some(InstallCommand::Dns(options)), .. }) => join::dns(options).await,
         Command::Install(Install { command: None, profile }) => Box::pin(install_profile::run(context, profile)).await,
@@ -69,6 +70,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Quota(command) => quota::run(context, command).await,
         Command::Token(command) => token::run(context, command).await,
         Command::JoinCluster(options) => join::run(context, options).await,
+        Command::Machine(options) => Box::pin(machine::run(context, options)).await,
         Command::Register(options) => register::run(options),
         Command::Clusters => mesh::clusters(context).await,
         Command::Cluster(ClusterCommand::Leave(options)) => cluster::leave(context, options).await,

@@ -124,6 +124,7 @@ fn needs_fleet_network(command: &Command) -> bool {
         | Command::Version { client: true }
         | Command::Install(_)
         | Command::Inject(_)
+        | Command::Machine(_)
         | Command::Trust(_)
         | Command::Uninstall(_)
         | Command::Preflight(_)

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use settings::{ConfigError, InvalidField, address};
 
 use crate::capture::{Options, UDP_MARK};
+use crate::forward::{Forward, RawForward};
 
 /// The sidecar's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +36,10 @@ pub struct Config {
     pub capture: Option<CaptureConfig>,
     /// The workload's ports.
     pub ports: Vec<AppPort>,
+    /// Whether it listens on those ports for plain text.
+    pub plain_text: bool,
+    /// Local ports that each lead to one service.
+    pub forwards: Vec<Forward>,
     /// How long draining waits for requests in flight.
     pub drain: Duration,
     /// The cluster's DNS shim, which resolves hosts outside the mesh; `None`: the machine's resolver does.
@@ -83,6 +88,14 @@ struct RawConfig {
     #[serde(default)]
     #[schemars(extend("default" = []))]
     ports: Vec<RawPort>,
+    /// Without `capture`: whether the sidecar listens on `ports` for clients without a sidecar. With `false`, it accepts only
+    /// mutual TLS, and the application can listen on the same ports at all addresses.
+    #[serde(default = "default_plain_text")]
+    plain_text: bool,
+    /// Local ports that each lead to one service, for applications that cannot use the explicit proxy.
+    #[serde(default)]
+    #[schemars(extend("default" = []))]
+    forwards: Vec<RawForward>,
     /// How long open requests and connections may continue after SIGTERM, in seconds.
     #[serde(default = "default_drain")]
     drain_seconds: u64,
@@ -120,7 +133,8 @@ struct RawCapture {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawListen {
-    /// `ip:port` of the explicit proxy for the application: HTTP, CONNECT and SOCKS5. Required without `capture`.
+    /// `ip:port` of the explicit proxy for the application: HTTP, CONNECT and SOCKS5. Required without `capture`, unless
+    /// `plain_text` is `false`.
     outbound: Option<String>,
     /// `ip:port` that other workloads and gateways connect to, using HBONE with mutual TLS. Other workloads expect port
     /// 15008.
@@ -141,6 +155,10 @@ struct RawPort {
     /// bytes. A TCP port and a UDP port may have the same number.
     #[serde(default = "default_protocol")]
     protocol: String,
+}
+
+fn default_plain_text() -> bool {
+    true
 }
 
 fn default_drain() -> u64 {
@@ -205,7 +223,11 @@ impl Config {
             let field = format!("ports[{index}].number");
             return Err(InvalidField::new(field, "duplicate port number", "list each port once"));
         }
-        if raw.capture.is_none() && raw.listen.outbound.is_none() {
+        if raw.capture.is_some() && !raw.plain_text {
+            let hint = "remove the key, and require mutual TLS with a PeerAuthentication";
+            return Err(InvalidField::new("plain_text", "not supported with a `capture` section", hint));
+        }
+        if raw.capture.is_none() && raw.plain_text && raw.listen.outbound.is_none() {
             let hint = "set the ip:port of the explicit proxy, or add a `capture` section for transparent capture";
             return Err(InvalidField::new("listen.outbound", "required when there is no `capture` section", hint));
         }
@@ -219,6 +241,8 @@ impl Config {
             listen_admin: address("listen.admin", &raw.listen.admin)?,
             bind,
             ports,
+            plain_text: raw.plain_text,
+            forwards: raw.forwards.iter().enumerate().map(|(index, it)| it.check(index)).collect::<Result<_, _>>()?,
             drain: Duration::from_secs(raw.drain_seconds),
             dns: raw.dns.as_deref().map(|text| address("dns", text)).transpose()?,
             capture: raw.capture.map(|raw| check_capture(&raw)).transpose()?,
@@ -233,9 +257,14 @@ impl Config {
         captured.chain([self.listen_mtls.port(), self.listen_admin.port(), telemetry::STATUS_PORT]).collect()
     }
 
-    /// Like `own_ports`, but with the port of the explicit proxy.
+    /// Like `own_ports`, but with the ports of the explicit proxy and the forwards.
     pub(crate) fn reserved_ports(&self) -> BTreeSet<u16> {
-        self.own_ports().into_iter().chain(self.listen_outbound.map(|address| address.port())).collect()
+        self.own_ports().into_iter().chain(self.outbound_listeners().map(|address| address.port())).collect()
+    }
+
+    /// The listeners whose clients get the workload's identity.
+    pub(crate) fn outbound_listeners(&self) -> impl Iterator<Item = SocketAddr> {
+        self.listen_outbound.into_iter().chain(self.forwards.iter().map(|forward| forward.listen))
     }
 
     /// The default options of capture; `None` without a section `capture`.

@@ -32,6 +32,7 @@ use crate::debug::admin_api;
 use crate::directory::DiscoveryDirectory;
 use crate::dns::DnsRelay;
 use crate::explicit::ExplicitProxy;
+use crate::forward::Forward;
 use crate::probes::{Probes, ProbesError};
 use crate::resolver::ShimResolver;
 use crate::transparent::{TransparentProxy, listen_on_all_addresses};
@@ -103,6 +104,7 @@ struct Listeners {
     mtls: TcpListener,
     admin: TcpListener,
     plain: Vec<(u16, TcpListener)>,
+    forwards: Vec<(Forward, TcpListener)>,
 }
 
 /// Runs the sidecar until it is shut down. It starts without its agent and without its application.
@@ -113,7 +115,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let probes = Probes::from_environment().map_err(RunError::Probes)?;
     let scraped = app_metrics::Target::from_environment(config.bind, &config.reserved_ports());
     let scraped = scraped.map_err(RunError::AppMetrics)?;
-    let listeners = bind(&config).await?;
+    let mut listeners = bind(&config).await?;
     let _own_listeners = own_listeners(&config);
     let dialer = dialer(&config)?;
     if config.capture.is_some_and(|capture| capture.mode == InterceptionMode::Tproxy) {
@@ -178,6 +180,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
             .await?;
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
+    for (forward, listener) in listeners.forwards.drain(..) {
+        tokio::spawn(forward.serve(listener, outbound.clone(), life.clone()));
+    }
     let explicit = ExplicitProxy::new(outbound, life.clone(), config.bind);
     serve(listeners, Handlers { inbound, explicit, transparent, datagrams }, admin, &shutdown);
     tracing::info!(workload = %workload, mtls = %config.listen_mtls, "serving");
@@ -228,7 +233,7 @@ fn own_listeners(config: &Config) -> Vec<OwnListener> {
     let anywhere = |port| SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), port);
     let of_capture = config.capture.iter().flat_map(|it| [it.outbound_port, it.inbound_port, telemetry::STATUS_PORT]);
     let of_dns = config.dns_capture.iter().flat_map(|dns| &dns.name_servers).map(|server| server.listener());
-    let local = of_capture.map(anywhere).chain(of_dns).chain(config.listen_outbound).chain([config.listen_admin]);
+    let local = of_capture.map(anywhere).chain(of_dns).chain(config.outbound_listeners()).chain([config.listen_admin]);
     let local = local.map(|address| OwnListener::new(address, Access::Local));
     local.chain([OwnListener::new(config.listen_mtls, Access::Public)]).collect()
 }
@@ -264,9 +269,15 @@ async fn bind(config: &Config) -> Result<Listeners, RunError> {
     };
     let mut plain = Vec::new();
     // With capture the application listens on its ports itself.
-    for port in config.ports.iter().filter(|port| config.capture.is_none() && !port.protocol.is_udp()) {
+    for port in
+        config.ports.iter().filter(|port| config.capture.is_none() && config.plain_text && !port.protocol.is_udp())
+    {
         let address = SocketAddr::new(config.bind, port.number);
         plain.push((port.number, listen("a port of the workload", address).await?));
+    }
+    let mut forwards = Vec::new();
+    for forward in &config.forwards {
+        forwards.push((forward.clone(), listen("a forward", forward.listen).await?));
     }
     let on_all = |what, port: u16| {
         let address = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), port);
@@ -291,6 +302,7 @@ async fn bind(config: &Config) -> Result<Listeners, RunError> {
         mtls: listen("mTLS", config.listen_mtls).await?,
         admin: listen("admin", config.listen_admin).await?,
         plain,
+        forwards,
     })
 }
 

@@ -24,7 +24,9 @@ pub(super) fn exports(signed: &SignedExports, facts: &RemoteFacts, local: &Local
     });
     Exports {
         exports: valid.chain(invalid).collect(),
-        gateways: signed.gateways().map(|set| GatewaySet { serial: set.serial, gateways: gateways(&set.gateways) }),
+        gateways: signed
+            .gateways()
+            .map(|set| GatewaySet { serial: set.serial, gateways: gateways(&set.all_gateways()) }),
     }
 }
 
@@ -49,7 +51,7 @@ pub(super) fn imports(facts: &RemoteFacts) -> Imports {
             gateways: member.gateways.as_ref().map(|fact| ImportedGateways {
                 serial: fact.value.serial,
                 present: fact.present,
-                gateways: gateways(&fact.value.gateways),
+                gateways: gateways(&fact.value.all_gateways()),
             }),
             exports: exports.collect(),
             stale_since_ms: facts.hub_facts.stale.get(cluster).copied(),

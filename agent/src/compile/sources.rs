@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use config::Compiled;
-use mesh::model::{ClusterName, MeshInfo, Namespace, Revocations, ServiceName};
+use mesh::model::{ClusterName, Connectivity, MeshInfo, Namespace, Revocations, ServiceName};
 
 use crate::imports::AcceptedFacts;
 use crate::listeners::ServicePortKey;
@@ -19,6 +19,8 @@ pub struct Sources {
     pub mesh: MeshInfo,
     /// This cluster's objects and gateways.
     pub content: Arc<Content>,
+    /// Whether this cluster is outbound-only, and its part in relaying.
+    pub connectivity: Connectivity,
     /// Registered workloads by `<namespace>/<name>`.
     pub registrations: BTreeMap<String, WorkloadRegistration>,
     /// The accepted facts of other clusters.
@@ -41,7 +43,20 @@ impl Sources {
     /// A cluster that knows of no other, and has no registrations.
     pub fn new(mesh: MeshInfo, content: Arc<Content>) -> Self {
         let (registrations, accepted, addresses, pods, stale, shares, trust, revocations) = Default::default();
-        Self { mesh, content, registrations, accepted, addresses, pods, stale, shares, trust, revocations }
+        let connectivity = Connectivity::default();
+        Self {
+            mesh,
+            content,
+            connectivity,
+            registrations,
+            accepted,
+            addresses,
+            pods,
+            stale,
+            shares,
+            trust,
+            revocations,
+        }
     }
 
     /// The service's clusterset addresses: those allocated by the cluster if any, otherwise those allocated by the hub.

@@ -105,7 +105,7 @@ impl ClusterFixture {
         };
         let gateway =
             Gateway { name: "gateway-1".into(), quic_address: "127.2.0.2:15443".into(), tcp_address: String::new() };
-        let set = GatewaySet { cluster: cluster.into(), serial: 4, gateways: vec![gateway], revoked_ids: Vec::new() };
+        let set = GatewaySet { cluster: cluster.into(), serial: 4, gateways: vec![gateway], ..Default::default() };
         let exports = exports.into_iter().map(|export| {
             let name = format!("{}/{}", export.namespace, export.name).parse().unwrap();
             (name, AcceptedFact { signed: Signed::default(), value: export, present: true })
@@ -136,6 +136,7 @@ impl ClusterFixture {
             stale: self.stale.clone(),
             shares: self.shares.clone(),
             trust: Arc::default(),
+            connectivity: mesh::model::Connectivity::default(),
             revocations: mesh::model::Revocations::default(),
         }
     }

@@ -1,12 +1,16 @@
 //! The mesh, its clusters and their gateways.
 
+use std::collections::BTreeMap;
+
+use api::trust::GatewaySet;
 use discovery::Kind;
 use discovery::server::Snapshot;
 use discovery::types::MESH_NAME;
-use mesh::model::{LocalGateway, RemoteCluster, RemoteGateway, SpiffeId};
+use mesh::model::{Connectivity, LocalGateway, Peering, Reach, RemoteCluster, RemoteGateway, SpiffeId};
 
 use super::imports::is_imported;
 use super::sources::Inputs;
+use crate::imports::AcceptedMember;
 
 /// Replaces all of them: they are few.
 pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
@@ -28,14 +32,23 @@ fn add_gateways(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
 
 /// Every member whose bundle is in effect, also one that only imports: its gateways must be trusted too.
 fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
-    for (name, member) in inputs.sources.accepted.members.iter().filter(|(_, member)| member.bundle.present) {
-        let gateways = member.gateways.iter().filter(|fact| fact.present).flat_map(|fact| &fact.value.gateways);
+    let members = inputs.sources.accepted.members.iter().filter(|(_, member)| member.bundle.present);
+    let connectivity = |member| gateway_set(member).map(Connectivity::from).unwrap_or_default();
+    let announced: BTreeMap<_, _> =
+        members.clone().map(|(name, member)| (name.clone(), connectivity(&**member))).collect();
+    let own = (&inputs.sources.mesh.cluster, &inputs.sources.connectivity);
+    for ((name, member), other) in members.zip(&announced) {
+        let peering = Peering::between(own, other, &announced);
+        // Without gateways, proxies of all versions fail a call at once.
+        let reachable = gateway_set(member).filter(|_| peering.reach != Reach::NoRelay);
+        let gateways = reachable.map(GatewaySet::all_gateways).unwrap_or_default();
         let cluster = RemoteCluster {
             name: name.clone(),
             trust_domain: member.trust.trust_domain().clone(),
             roots: member.bundle.value.roots.clone(),
             bundle_serial: member.bundle.value.serial,
-            gateways: gateways.map(RemoteGateway::from).collect(),
+            gateways: gateways.iter().map(RemoteGateway::from).collect(),
+            peering,
             imported: member
                 .offered_to(&inputs.sources.mesh.cluster)
                 .any(|(service, _)| is_imported(inputs, service, name)),
@@ -44,4 +57,8 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
         };
         snapshot.insert(Kind::Cluster, name.to_string(), &api::discovery::Cluster::from(&cluster));
     }
+}
+
+fn gateway_set(member: &AcceptedMember) -> Option<&GatewaySet> {
+    member.gateways.as_ref().filter(|fact| fact.present).map(|fact| &fact.value)
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use api::hub::{ClusterQuota, TransactRequest};
 use hub_client::{HubClient, HubError};
-use mesh::model::{ClusterName, ServiceName};
+use mesh::model::{ClusterName, Connectivity, ServiceName};
 use rand::RngExt;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -17,7 +17,7 @@ use super::outbox::{Outbox, Subject};
 use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
 use super::signed_exports::{SignedExports, SignedExportsError};
-use super::{ExportChange, ExportedConfigs, name_of, plan_exports};
+use super::{ExportChange, ExportedConfigs, name_of, plan_exports, relay_request};
 use crate::facts::{HubMirror, now_ms};
 use crate::hub::{BACKOFF, wait_for_retry};
 use crate::leadership::Leadership;
@@ -39,6 +39,7 @@ pub(crate) struct Exporter {
     pub(crate) authority: LiveAuthority,
     pub(crate) content: watch::Receiver<Arc<Content>>,
     pub(crate) configs: watch::Receiver<Arc<ExportedConfigs>>,
+    pub(crate) connectivity: Connectivity,
     pub(crate) group_labels: BTreeSet<String>,
     /// For the revoked identities, which are announced with the gateways.
     pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
@@ -139,7 +140,9 @@ impl Exporter {
         published.retain(|_, at| now.saturating_duration_since(*at) < COUNT_UPDATE_INTERVAL);
         signed_exports.apply_changes(&ca, steps, now_ms()).map_err(SignedExportsError::Sign)?;
         let revoked = self.trust.borrow().revoked.announced(ca.trust_domain());
-        signed_exports.set_gateways(&ca, &content.gateways, revoked, now_ms()).map_err(SignedExportsError::Sign)?;
+        signed_exports
+            .set_gateways(&ca, &content.gateways, &self.connectivity, revoked, now_ms())
+            .map_err(SignedExportsError::Sign)?;
         signed_exports.sign_anew(&ca, now_ms()).map_err(SignedExportsError::Sign)?;
         if signed_exports == **self.signed_exports.borrow() {
             return Ok(unsigned);
@@ -168,6 +171,9 @@ impl Exporter {
         };
         let mut operations = self.signed_exports.borrow().hub_operations(&mirror);
         operations.retain(|it| Subject::of(it).service().is_none_or(|name| !reasons.contains_key(&name)));
+        let ca = Arc::clone(&self.authority.borrow().ca);
+        let request = relay_request::operation((&self.cluster, &ca), &self.connectivity.relays, &mirror, now_ms());
+        operations.extend(request.map_err(SignedExportsError::Sign)?);
         let in_sync = operations.is_empty();
         // Nothing announces a new limit, and one that is out of date would let a namespace take all of a lowered quota.
         let is_refusing = !self.signed_exports.borrow().refused.reasons.is_empty();

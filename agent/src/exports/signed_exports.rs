@@ -7,9 +7,9 @@ use api::hub::{Key, Kind, Operation, Put, operation};
 use api::trust::{Export, Gateway, GatewaySet, Signed};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use hub_client::ca_rotation::is_acknowledgement;
+use hub_client::is_marker;
 use identity::{ClusterCa, IssueError, verify_signed};
-use mesh::model::{ClusterName, ServiceName};
+use mesh::model::{ClusterName, Connectivity, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
@@ -137,15 +137,10 @@ impl SignedExports {
         &mut self,
         ca: &ClusterCa,
         gateways: &[GatewayConfig],
+        connectivity: &Connectivity,
         revoked_ids: Vec<String>,
         now_ms: u64,
     ) -> Result<(), IssueError> {
-        let gateway = |it: &GatewayConfig| Gateway {
-            name: it.name.clone(),
-            quic_address: it.quic.clone(),
-            tcp_address: it.tcp.clone().unwrap_or_default(),
-        };
-        let gateways: Vec<Gateway> = gateways.iter().map(gateway).collect();
         let announced = self.gateways.iter().flat_map(|entry| &entry.value.revoked_ids);
         for id in announced.filter(|id| !revoked_ids.contains(id)) {
             tracing::warn!(
@@ -154,15 +149,18 @@ impl SignedExports {
                  again with `hubctl trust revoke`"
             );
         }
-        if self
-            .gateways
-            .as_ref()
-            .is_some_and(|entry| entry.value.gateways == gateways && entry.value.revoked_ids == revoked_ids)
-        {
+        let serial = self.gateways().map_or(0, |set| set.serial);
+        let value = GatewaySet {
+            cluster: self.cluster.to_string(),
+            serial,
+            revoked_ids,
+            ..gateway_set(gateways, connectivity)
+        };
+        if self.gateways() == Some(&value) {
             return Ok(());
         }
         self.advance_serial(now_ms);
-        let value = GatewaySet { cluster: self.cluster.to_string(), serial: self.serial, gateways, revoked_ids };
+        let value = GatewaySet { serial: self.serial, ..value };
         let signed = sign(ca, FactKind::Gateways, value.encode_to_vec())?;
         self.gateways = Some(SignedFact { signed, value });
         Ok(())
@@ -186,7 +184,7 @@ impl SignedExports {
     /// above the highest serial that others have seen.
     pub(crate) fn adopt_from_hub(&mut self, ca: &ClusterCa, mirror: &HubMirror) {
         let Ok(bundle) = ca.bundle(0) else { return };
-        let own = |key: &Key| key.cluster == self.cluster.as_str() && !is_acknowledgement(&key.name);
+        let own = |key: &Key| key.cluster == self.cluster.as_str() && !is_marker(&key.name);
         let mut found: Vec<Signed> = Vec::new();
         for kind in [Kind::Gateways, Kind::Export] {
             let values = mirror.of_kind(kind).filter(|(key, _)| own(key));
@@ -223,7 +221,7 @@ impl SignedExports {
         }
         for (key, _) in mirror.of_kind(Kind::Export) {
             let known = key.name.parse().is_ok_and(|name: ServiceName| self.exports.contains_key(&name));
-            if key.cluster == self.cluster.as_str() && !known && !is_acknowledgement(&key.name) {
+            if key.cluster == self.cluster.as_str() && !known && !is_marker(&key.name) {
                 operations.push(Operation { operation: Some(operation::Operation::Delete(key.clone())) });
             }
         }
@@ -260,6 +258,25 @@ impl SignedExports {
             Err(error) if error.is_superseded() => Self::load(&self.path, self.cluster),
             Err(error) => Err(error),
         }
+    }
+}
+
+fn gateway_set(gateways: &[GatewayConfig], connectivity: &Connectivity) -> GatewaySet {
+    let Connectivity { outbound_only, accepts_reverse, .. } = *connectivity;
+    let gateway = |it: &GatewayConfig| Gateway {
+        name: it.name.clone(),
+        quic_address: it.quic.clone(),
+        tcp_address: it.tcp.clone().unwrap_or_default(),
+    };
+    GatewaySet {
+        // While a cluster stops being outbound-only, its old pods have no address.
+        gateways: gateways.iter().filter(|it| !outbound_only && !it.quic.is_empty()).map(gateway).collect(),
+        outbound_gateways: gateways.iter().filter(|_| outbound_only).map(|it| it.name.clone()).collect(),
+        outbound_only,
+        accepts_reverse,
+        relays: connectivity.relays.iter().map(ToString::to_string).collect(),
+        relay_for: connectivity.relay_for.iter().cloned().collect(),
+        ..GatewaySet::default()
     }
 }
 
@@ -311,7 +328,7 @@ mod tests {
         let east = ClusterName::new("east").expect("valid");
         let mut signed_exports = SignedExports::load(&path, east.clone()).expect("no state yet");
         signed_exports.apply_changes(&ca, vec![export("a"), export("b")], 0).expect("signed");
-        signed_exports.set_gateways(&ca, &[], Vec::new(), 0).expect("signed");
+        signed_exports.set_gateways(&ca, &[], &Connectivity::default(), Vec::new(), 0).expect("signed");
         signed_exports.save().expect("saved");
         assert_eq!(signed_exports.exports().values().map(|export| export.serial).collect::<Vec<_>>(), [1, 2]);
 

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use api::hub::{Key, Kind, Resource};
 use api::trust::{Bundle, Export, GatewaySet, Signed};
 use hub_client::SignedBundle;
-use hub_client::ca_rotation::is_acknowledgement;
+use hub_client::is_marker;
 use identity::{SignedPayload, TrustBundle, verify_signed};
 use mesh::model::{
-    ClusterExport, ClusterName, ExportedRoute, Group, HASHED_PODS_MAX, Namespace, SPLITS_MAX, ServiceName, TrustDomain,
+    ClusterExport, ClusterName, EVERY_CLUSTER, ExportedRoute, Group, HASHED_PODS_MAX, Namespace, RELAY_CLIENTS_MAX,
+    RELAYS_MAX, SPLITS_MAX, ServiceName, TrustDomain,
 };
 use prost::Message;
 
@@ -77,7 +78,7 @@ fn fact_key(key: Option<&Key>) -> Option<(FactKind, &Key)> {
     match key.kind() {
         Kind::Bundle => Some((FactKind::Bundle, key)),
         Kind::Gateways => Some((FactKind::Gateways, key)),
-        Kind::Export if !is_acknowledgement(&key.name) => Some((FactKind::Export, key)),
+        Kind::Export if !is_marker(&key.name) => Some((FactKind::Export, key)),
         _ => None,
     }
 }
@@ -183,8 +184,14 @@ fn accept_gateways(member: &mut Arc<AcceptedMember>, cluster: &ClusterName, sign
     if value.cluster != cluster.as_str() {
         return Err(Reason::KeyMismatch);
     }
-    if value.gateways.len() > MAX_GATEWAYS {
+    if value.gateways.len() + value.outbound_gateways.len() > MAX_GATEWAYS {
         return Err(Reason::Malformed(format!("it lists more than {MAX_GATEWAYS} gateways")));
+    }
+    let named_clients = value.relay_for.iter().filter(|name| *name != EVERY_CLUSTER);
+    if value.relays.len() > RELAYS_MAX || named_clients.count() > RELAY_CLIENTS_MAX {
+        return Err(Reason::Malformed(format!(
+            "it lists more than {RELAYS_MAX} relays or {RELAY_CLIENTS_MAX} clients"
+        )));
     }
     let over_tcp = value.gateways.iter().map(|gateway| &gateway.tcp_address).filter(|address| !address.is_empty());
     let mut addresses = value.gateways.iter().map(|gateway| &gateway.quic_address).chain(over_tcp);

@@ -50,7 +50,7 @@ impl Signer {
 
     pub(crate) fn gateways(&self, serial: u64, address: &str) -> Resource {
         let gateway = Gateway { name: "gateway-1".into(), quic_address: address.into(), tcp_address: String::new() };
-        let set = GatewaySet { cluster: self.name.into(), serial, gateways: vec![gateway], revoked_ids: Vec::new() };
+        let set = GatewaySet { cluster: self.name.into(), serial, gateways: vec![gateway], ..Default::default() };
         self.fact(FactKind::Gateways, "", &set)
     }
 

@@ -52,6 +52,7 @@ pub(super) fn follow_directory(
 pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, allocators: Allocators) {
     let Wiring { config, receivers, .. } = wiring;
     let mut publisher = Publisher {
+        connectivity: config.connectivity.clone(),
         trust: receivers.trust.clone(),
         mesh_id: wiring.mesh_id.clone(),
         cluster: config.cluster.clone(),

@@ -32,6 +32,7 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
         authority: authority.clone(),
         content: receivers.content.clone(),
         configs: receivers.exported_configs.clone(),
+        connectivity: config.connectivity.clone(),
         group_labels: config.group_labels.clone(),
         trust: receivers.trust.clone(),
         local: receivers.local.clone(),

@@ -14,6 +14,10 @@ route! {
     GetPaths, "/debug/paths", Vec<PathRow>
 }
 route! {
+    /// The connections that an outbound-only gateway dials for the flows of other clusters.
+    GetReverseConnections, "/debug/reverse-connections", Vec<ReverseRow>
+}
+route! {
     /// The state of each other cluster.
     GetClusters, "/debug/clusters", Vec<ClusterRow>
 }
@@ -38,6 +42,18 @@ pub struct PathRow {
     pub remote_gateway: String,
     /// The address that the remote gateway announces.
     pub address: String,
+    /// Whether the remote gateway dials, because its cluster is outbound-only.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reverse: bool,
+    /// The clusters that can relay the path, if both ends are outbound-only.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub relays: Vec<String>,
+    /// Whether the gateway that dials uses an HTTP proxy.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub proxied: bool,
+    /// Whether it is relayed and connects with its next flow. It counts as usable while a relay is reachable.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub idle: bool,
     /// Whether any connection takes new flows.
     pub usable: bool,
     /// Whether it loses so many packets that flows avoid it.
@@ -52,12 +68,26 @@ pub struct PathRow {
     pub rtt_ms: Option<f64>,
     /// The number of open flows on all connections.
     pub streams: usize,
-    /// The last error of a QUIC connection.
+    /// The last error of a QUIC connection, or of a TCP connection if the path cannot use QUIC.
     pub last_error: Option<String>,
     /// The time since the preferred connection last received anything.
     pub silent_ms: u64,
     /// The connections, without TCP connections that were never needed.
     pub connections: Vec<ConnectionRow>,
+}
+
+/// The reverse connection to one gateway of another cluster.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReverseRow {
+    /// The remote cluster.
+    pub cluster: String,
+    /// The name of the remote gateway.
+    pub remote_gateway: String,
+    /// The transport on which heartbeats are answered; null if there is none.
+    pub transport: Option<Open<Transport>>,
+    /// Why there is none.
+    pub last_error: Option<String>,
 }
 
 /// One connection of a path.
@@ -121,6 +151,9 @@ pub struct ClusterRow {
     pub state: Open<ClusterState>,
     /// Whether any path takes flows; null when nothing is imported from it.
     pub reachable: Option<bool>,
+    /// Whether it is unreachable because both clusters are outbound-only and have no common relay.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_relay: bool,
     /// For how long its announcements have been stale.
     pub stale_ms: Option<u64>,
     /// What is left of its share, in percent, while it drains.

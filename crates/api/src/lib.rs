@@ -86,6 +86,10 @@ pub const PROTOCOL_MAX: u32 = 1;
 pub const TUNNEL_ALPN: &[u8] = b"isthmus-tunnel/1";
 /// ALPN of the same tunnel over TCP: HTTP/2 whose CONNECT streams carry the same bytes as QUIC streams.
 pub const TUNNEL_TCP_ALPN: &[u8] = b"isthmus-tunnel-h2/1";
+/// ALPN of a QUIC tunnel on which the gateway that was dialled opens the streams.
+pub const REVERSE_ALPN: &[u8] = b"isthmus-reverse/1";
+/// ALPN of the same over TCP.
+pub const REVERSE_TCP_ALPN: &[u8] = b"isthmus-reverse-h2/1";
 /// ALPN of an inner connection with HTTP/2 that can move to other gateways.
 pub const MOVABLE_ALPN: &[u8] = b"isthmus-h2/1";
 /// ALPN of the handshake that opens a lane, on either TCP port of a gateway.

@@ -73,6 +73,9 @@ pub fn write_agent(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Resul
         },
         "gateways": gateways,
     });
+    for (key, value) in json!(cluster.dialling).as_object().into_iter().flatten() {
+        config[key] = value.clone();
+    }
     cluster.config.agent.apply(&mut config)?;
     write_yaml(&layout.agent(name).join("agent.yaml"), &config)
 }
@@ -96,6 +99,9 @@ pub fn write_proxies(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Res
             "drain_seconds": DRAIN_SECONDS,
         });
         // Only keys that are set, so that a fleet can run the gateways of an earlier version.
+        if cluster.dialling.outbound_only {
+            config["tunnel"] = json!({"outbound_only": true, "connections": 1});
+        }
         if !cluster.splice_with.is_empty() {
             config["tunnel"]["splice_with"] = json!(cluster.splice_with);
         }

@@ -1,10 +1,12 @@
 //! Checks whether the exports of one cluster are usable in the others, by querying their DNS shims and gateways.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use admin_api::gateway::GetPaths;
 use anyhow::Result;
 use hint::Hint;
+use mesh::model::{ClusterName, Peering, Reach};
 use tokio::time::Instant;
 
 use crate::handle::Fleet;
@@ -27,11 +29,17 @@ pub struct Import<'a> {
     pub to: &'a ClusterPlan,
 }
 
-/// Every import that the plan's exports imply.
+/// Every import that the plan's exports imply, except between clusters that have no way to each other.
 pub fn imports(plan: &Plan) -> Vec<Import<'_>> {
+    let connectivity =
+        |cluster: &ClusterPlan| (cluster.name.clone(), cluster.dialling.connectivity().unwrap_or_default());
+    let members: BTreeMap<_, _> = plan.clusters.iter().map(connectivity).collect();
+    let has_way = |from: &ClusterName, to: &ClusterName| {
+        from != to && Peering::between((to, &members[to]), (from, &members[from]), &members).reach != Reach::NoRelay
+    };
     let mut imports = Vec::new();
     for from in &plan.clusters {
-        for to in plan.clusters.iter().filter(|to| to.name != from.name) {
+        for to in plan.clusters.iter().filter(|to| has_way(&from.name, &to.name)) {
             let reaching = from.services.iter().filter(|service| service.export.reaches(&to.name));
             imports.extend(reaching.map(|service| Import { service, from, to }));
         }

@@ -13,7 +13,9 @@ mod wans;
 use std::path::Path;
 
 pub use edge::{EDGES_MAX, EdgePort, EdgeRole, EdgeSpec};
-pub use spec::{ClusterSpec, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec};
+pub use spec::{
+    ClusterSpec, Dialling, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec,
+};
 pub use wan::Problem;
 pub(crate) use wans::HUB;
 

@@ -15,7 +15,9 @@ use settings::hub::Hub;
 use settings::{ClusterConfig, Overrides};
 use wan::WanSpec;
 
-use crate::file::{ClusterSpec, EdgePort, EdgeRole, EdgeSpec, Export, FleetFile, PortProtocol, PortSpec, WorkloadSpec};
+use crate::file::{
+    ClusterSpec, Dialling, EdgePort, EdgeRole, EdgeSpec, Export, FleetFile, PortProtocol, PortSpec, WorkloadSpec,
+};
 use crate::network;
 use crate::network_mode::NetworkMode;
 
@@ -99,6 +101,9 @@ pub struct ClusterPlan {
     /// The gateways' `tunnel.sidecar_lanes`, if it is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sidecar_lanes: Option<bool>,
+    /// Who dials, and who relays.
+    #[serde(flatten)]
+    pub dialling: Dialling,
     /// Keys for the configuration files of its components.
     #[serde(default, skip_serializing_if = "ClusterConfig::is_empty")]
     pub config: ClusterConfig,
@@ -351,6 +356,7 @@ fn cluster(file: &FleetFile, block: u8, k: u64, spec: &ClusterSpec) -> ClusterPl
         gateways: (1..=spec.gateways).map(gateway).collect(),
         splice_with: spec.splice_with.clone(),
         sidecar_lanes: spec.sidecar_lanes,
+        dialling: spec.dialling.clone(),
         config: spec.config.clone(),
         edges: (10..).zip(&spec.edges).map(|(last, spec)| edge(spec, ip(last))).collect(),
         dns: ip(9),

@@ -2,11 +2,13 @@
 
 use std::io;
 use std::net::SocketAddr;
+use std::pin::pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use http_proxy::ProxyRoute;
 use hyper_util::rt::TokioIo;
-use identity::{Credentials, ExpiringStream, PeerPolicy};
+use identity::{Credentials, ExpiringStream, PeerPolicy, TlsError};
 use mesh::model::TrustDomain;
 use tokio::io::AsyncBufReadExt as _;
 use tokio::net::TcpStream;
@@ -16,7 +18,6 @@ use tonic::transport::{Channel, Endpoint, Uri};
 
 use crate::HUB_ACCOUNT;
 use crate::error::HubError;
-use crate::proxy::ProxyRoute;
 
 /// The timeout of the TCP handshake: three of the longest supported round trips.
 const TCP_TIMEOUT: Duration = Duration::from_secs(6);
@@ -67,7 +68,11 @@ pub(crate) fn channel(
         let is_repeated = std::mem::replace(&mut has_dialled, true);
         let dialling = tokio::spawn(async move {
             let tcp = dial(&target).await?;
-            let (mut tls, peer) = identity::connect_tls(config, tcp, TLS_TIMEOUT).await.map_err(io::Error::other)?;
+            let connected = identity::connect_tls_at(Some(&target), config, tcp, TLS_TIMEOUT).await;
+            let (mut tls, peer) = connected.map_err(|error| match describe_interception(&target, &error) {
+                Some(description) => io::Error::other(description),
+                None => io::Error::other(error),
+            })?;
             // In TLS 1.3, a rejection of the client arrives after the handshake, and HTTP/2 reports it as any broken
             // connection. Waiting for the hub's first bytes costs a round trip, so the first attempt does not.
             if is_repeated {
@@ -92,6 +97,13 @@ pub(crate) fn endpoint(address: &str) -> Result<Endpoint, HubError> {
         .tcp_nodelay(true))
 }
 
+/// Describes a failed handshake that the proxy for `address` may have caused.
+pub(crate) fn describe_interception(address: &str, error: &TlsError) -> Option<String> {
+    let route = ProxyRoute::to(address).filter(|_| error.suggests_interception())?;
+    let cause = std::error::Error::source(error).unwrap_or(error);
+    Some(format!("{cause}; {}", route.interception_hint()))
+}
+
 /// Connects to `host:port`, through the proxy that the environment names for it.
 pub(crate) async fn dial(address: &str) -> io::Result<TcpStream> {
     dial_through(address, ProxyRoute::to(address)).await
@@ -99,25 +111,32 @@ pub(crate) async fn dial(address: &str) -> io::Result<TcpStream> {
 
 /// If the proxy fails or is slow, the hub is dialled directly too. Many machines have a proxy for the internet that does
 /// not lead to a hub in their own network.
-pub(crate) async fn dial_through(address: &str, proxy: Option<ProxyRoute>) -> io::Result<TcpStream> {
+async fn dial_through(address: &str, proxy: Option<ProxyRoute>) -> io::Result<TcpStream> {
     let Some(proxy) = proxy else { return dial_directly(address).await };
-    let mut proxied = std::pin::pin!(async { tokio::time::timeout(TCP_TIMEOUT, proxy.connect()).await? });
-    let both =
-        |direct: io::Error, proxied: io::Error| io::Error::new(direct.kind(), format!("{proxied}; directly: {direct}"));
-    let tcp = match tokio::time::timeout(TCP_RETRY_INTERVAL, &mut proxied).await {
-        Ok(Ok(tcp)) => tcp,
-        Ok(Err(proxied)) => dial_directly(address).await.map_err(|direct| both(direct, proxied))?,
+    let timed_out = |_| io::Error::other("the proxy did not connect in time");
+    let mut proxied = pin!(async { tokio::time::timeout(TCP_TIMEOUT, proxy.connect()).await.map_err(timed_out)? });
+    let mut direct = pin!(dial_directly(address));
+    let both = |direct: io::Error, proxied: io::Error| {
+        io::Error::new(direct.kind(), format!("a direct connection failed ({direct}), and {proxied}"))
+    };
+    let outcome = match tokio::time::timeout(TCP_RETRY_INTERVAL, &mut proxied).await {
+        Ok(outcome) => outcome,
         Err(_) => tokio::select! {
-            Ok(tcp) = proxied => tcp,
-            Ok(tcp) = dial_directly(address) => tcp,
-            else => {
-                let why = format!("{address} is not responding, neither through the proxy nor directly");
-                return Err(io::Error::new(io::ErrorKind::TimedOut, why));
-            }
+            outcome = &mut proxied => outcome,
+            outcome = &mut direct => return match outcome {
+                Ok(tcp) => Ok(tcp),
+                Err(direct) => proxied.await.map_err(|proxied| both(direct, proxied)),
+            },
         },
     };
-    tcp.set_nodelay(true)?;
-    Ok(tcp)
+    match outcome {
+        Ok(tcp) => Ok(tcp),
+        Err(proxied) => {
+            // The caller may give up before the direct attempt does.
+            tracing::warn!(address, error = %proxied, "cannot reach the hub through the proxy; trying directly");
+            direct.await.map_err(|direct| both(direct, proxied))
+        }
+    }
 }
 
 /// Every attempt resolves the name again, and begins with another of its addresses: one that
@@ -147,4 +166,31 @@ async fn attempt(address: String, skipped: usize) -> io::Result<TcpStream> {
         resolved.rotate_left(first);
     }
     TcpStream::connect(resolved.as_slice()).await
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncWriteExt as _;
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn the_proxy_comes_first_and_a_direct_connection_second() {
+        let hub = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let [of_hub, of_proxy] = [&hub, &proxy].map(|it| it.local_addr().unwrap().to_string());
+        for (response, expected) in
+            [("HTTP/1.1 200 OK\r\n\r\n", &of_proxy), ("HTTP/1.1 403 No\r\n\r\n", &of_hub), ("", &of_hub)]
+        {
+            let answer = async {
+                let (mut stream, _) = proxy.accept().await.unwrap();
+                stream.write_all(response.as_bytes()).await.unwrap();
+                stream
+            };
+            let route = ProxyRoute::new(&of_proxy, "", "hub.example:7443");
+            let (tcp, _open) = tokio::join!(dial_through(&of_hub, route), answer);
+            assert_eq!(tcp.unwrap().peer_addr().unwrap().to_string(), *expected);
+        }
+    }
 }

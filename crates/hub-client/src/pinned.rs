@@ -10,7 +10,7 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
 use crate::HUB_ACCOUNT;
-use crate::connection::{ALPN_H2, TLS_TIMEOUT, dial};
+use crate::connection::{ALPN_H2, TLS_TIMEOUT, describe_interception, dial};
 
 /// The trust domain of a mesh's hub is this and the mesh id.
 const HUB_PREFIX: &str = "hub.";
@@ -54,7 +54,11 @@ pub(crate) async fn connect_pinned(address: &str, ca_hash: &str) -> Result<HubCo
     let config = identity::pinned_client_config(ca_hash, peers, ALPN_H2)
         .map_err(|error| PinnedConnectError::NotTheHub(error.to_string()))?;
     let tcp = dial(address).await.map_err(|error: io::Error| PinnedConnectError::Transient(error.to_string()))?;
-    let (io, peer) = identity::connect_tls(config, tcp, TLS_TIMEOUT).await.map_err(|error| match error {
+    let connected = identity::connect_tls_at(Some(address), config, tcp, TLS_TIMEOUT).await;
+    if let Some(description) = connected.as_ref().err().and_then(|error| describe_interception(address, error)) {
+        return Err(PinnedConnectError::NotTheHub(description));
+    }
+    let (io, peer) = connected.map_err(|error| match error {
         TlsError::Peer(reason) => PinnedConnectError::NotTheHub(reason.to_string()),
         TlsError::NoProtocol => PinnedConnectError::NotTheHub("it does not support HTTP/2".to_owned()),
         transient => PinnedConnectError::Transient(transient.to_string()),

@@ -80,7 +80,9 @@ pub use renewal_proof::RenewalError;
 pub use rotation::{is_from_other_ca, is_issued_by, not_after};
 pub use signed::{SIGNED_CONTEXT, SignatureError, SignedPayload, verify_proof, verify_signed};
 pub use svid::{KeyRequest, Svid, SvidError};
-pub use tls::{DUMMY_SERVER_NAME, TlsError, accept_tls, accept_tls_without_client_cert, connect_tls, quic_peer};
+pub use tls::{
+    DUMMY_SERVER_NAME, TlsError, accept_tls, accept_tls_without_client_cert, connect_tls, connect_tls_at, quic_peer,
+};
 
 #[cfg(test)]
 mod testing;

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::{CertificateError, ClientConfig, ServerConfig};
-use rustls_pki_types::{CertificateDer, ServerName};
+use rustls_pki_types::{CertificateDer, DnsName, ServerName};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
 use crate::chain::{PeerIdentity, peer_identity};
 use crate::peer_error::PeerError;
 
-/// The name that TLS clients must be given although none is ever sent or checked.
+/// The name that TLS clients must be given when none is sent. No name is ever checked.
 pub const DUMMY_SERVER_NAME: &str = "isthmus.invalid";
 
 /// Why there is no TLS connection.
@@ -36,6 +36,23 @@ pub enum TlsError {
     /// The transport failed or ended.
     #[error("the connection failed during the handshake")]
     Transport(#[source] io::Error),
+}
+
+impl TlsError {
+    /// Whether a client would see this if something on the way decrypted TLS.
+    pub fn suggests_interception(&self) -> bool {
+        match self {
+            Self::Peer(reason) => !matches!(
+                reason,
+                PeerError::Expired { .. }
+                    | PeerError::NotYetValid { .. }
+                    | PeerError::Revoked { .. }
+                    | PeerError::NotExpected { .. }
+            ),
+            Self::Refused(_) | Self::Handshake(_) | Self::NoProtocol => true,
+            Self::Timeout(_) | Self::Transport(_) => false,
+        }
+    }
 }
 
 /// Accepts a mutual TLS connection.
@@ -71,9 +88,28 @@ pub async fn connect_tls<IO: AsyncRead + AsyncWrite + Unpin>(
     io: IO,
     handshake_timeout: Duration,
 ) -> Result<(client::TlsStream<IO>, PeerIdentity), TlsError> {
+    connect_tls_at(None, config, io, handshake_timeout).await
+}
+
+/// The server name (SNI) for `host:port`. Only port 443 gets one, because firewalls and shared load balancers expect it there.
+fn server_name(address: &str) -> Option<ServerName<'static>> {
+    DnsName::try_from(address.strip_suffix(":443")?.to_owned()).ok().map(ServerName::DnsName)
+}
+
+/// As [`connect_tls`], for a hub node or a gateway that was dialled at `address`.
+pub async fn connect_tls_at<IO: AsyncRead + AsyncWrite + Unpin>(
+    address: Option<&str>,
+    mut config: Arc<ClientConfig>,
+    io: IO,
+    handshake_timeout: Duration,
+) -> Result<(client::TlsStream<IO>, PeerIdentity), TlsError> {
     let requires_alpn = !config.alpn_protocols.is_empty();
-    let name = ServerName::try_from(DUMMY_SERVER_NAME)
-        .map_err(|_| TlsError::Transport(io::Error::from(io::ErrorKind::InvalidInput)))?;
+    let name = address.and_then(server_name);
+    if name.is_some() {
+        Arc::make_mut(&mut config).enable_sni = true;
+    }
+    let name = name.or_else(|| DUMMY_SERVER_NAME.try_into().ok());
+    let name = name.ok_or_else(|| TlsError::Transport(io::ErrorKind::InvalidInput.into()))?;
     let stream = with_handshake_timeout(handshake_timeout, TlsConnector::from(config).connect(name, io)).await?;
     if requires_alpn && stream.get_ref().1.alpn_protocol().is_none() {
         return Err(TlsError::NoProtocol);

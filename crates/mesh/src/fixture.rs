@@ -85,6 +85,7 @@ impl Mesh {
             imported: true,
             stale_since_ms: None,
             share_percent: 100,
+            peering: Default::default(),
         };
         self.view.clusters.insert(cluster(from), Arc::new(remote));
         self.edit(name, |service| {

@@ -17,6 +17,7 @@ mod hosts;
 mod labels;
 mod level_1;
 mod names;
+mod peering;
 mod policy;
 mod reason;
 mod regular_expression;
@@ -43,6 +44,7 @@ pub use hosts::{AddressEntry, ClusterLocalHost, HostEntry, HostPod, HostPort, Pl
 pub use labels::{Labels, NODE_LABEL};
 pub use level_1::{Document, document_for_level_1};
 pub use names::*;
+pub use peering::{Connectivity, EVERY_CLUSTER, Peering, RELAY_CLIENTS_MAX, RELAYS_MAX, Reach};
 pub(crate) use policy::optional_millis;
 pub use policy::*;
 pub use reason::{Denial, Reason};

@@ -1,9 +1,10 @@
 //! The configuration file of an agent.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use mesh::model::{ClusterName, Connectivity, EVERY_CLUSTER, RELAY_CLIENTS_MAX, RELAYS_MAX};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -41,6 +42,8 @@ pub struct GatewayConfig {
     /// `ip:port` at which workloads of this cluster reach the gateway's `listen.hbone`.
     pub hbone: SocketAddr,
     /// `host:port` at which gateways of other clusters reach the gateway's `listen.quic`, over UDP and TCP.
+    /// Required unless the cluster is outbound-only.
+    #[serde(default)]
     pub quic: String,
     /// `host:port` at which they reach it over TCP, if that differs from `quic`.
     pub tcp: Option<String>,
@@ -87,6 +90,16 @@ pub struct File {
     #[serde(default)]
     #[schemars(extend("default" = []))]
     pub gateways: Vec<GatewayConfig>,
+    /// Whether the gateways accept no connections, and dial the clusters that call this one instead. Also set
+    /// `tunnel.outbound_only` for each gateway.
+    #[serde(default)]
+    pub outbound_only: bool,
+    /// Clusters through which this outbound-only cluster exchanges traffic with other outbound-only clusters; at most 8.
+    #[serde(default)]
+    pub relays: Vec<String>,
+    /// Outbound-only clusters that may use this cluster as their relay; at most 256. `*` allows every member.
+    #[serde(default)]
+    pub relay_for: Vec<String>,
     /// Lifetime of proxy certificates, in seconds.
     #[serde(default)]
     #[schemars(range(min = SVID_TTL_RANGE.0, max = SVID_TTL_RANGE.1), extend("default" = SVID_TTL))]
@@ -159,7 +172,7 @@ impl Component for Agent {
             "cluster": "", "mesh_id": null, "data_dir": "/", "source": {}, "join": null, "hub_addresses": [],
             "listen": {"discovery": "[::]:0", "ca": "[::]:0", "admin": "[::]:0"}, "gateways": [], "revision": null,
             "sidecar_resources": null, "sidecar_pull_secrets": [], "cni": false,
-            "managed_gateways": false, "managed_gateways_in": [],
+            "managed_gateways": false, "managed_gateways_in": [], "outbound_only": false, "relays": [], "relay_for": [],
         })
     }
 
@@ -171,6 +184,37 @@ impl Component for Agent {
         )?;
         check_group_labels(&file.group_labels)
     }
+}
+
+/// Checks who dials and who relays. Each list comes with its key, which differs between kinds of files.
+pub fn connectivity(
+    outbound_only: bool,
+    (relays_key, relays): (&str, &[String]),
+    (relay_for_key, relay_for): (&str, &[String]),
+) -> Result<Connectivity, InvalidField> {
+    if !outbound_only && !relays.is_empty() {
+        let hint = "make the cluster outbound-only, or remove its relays";
+        return Err(InvalidField::new(relays_key, "only an outbound-only cluster uses relays", hint));
+    }
+    if outbound_only && !relay_for.is_empty() {
+        let hint = "choose a cluster that accepts connections";
+        return Err(InvalidField::new(relay_for_key, "an outbound-only cluster cannot be a relay", hint));
+    }
+    cluster_names(relay_for_key, relay_for.iter().filter(|name| *name != EVERY_CLUSTER).collect(), RELAY_CLIENTS_MAX)?;
+    Ok(Connectivity {
+        outbound_only,
+        accepts_reverse: !outbound_only,
+        relays: cluster_names(relays_key, relays.iter().collect(), RELAYS_MAX)?,
+        relay_for: relay_for.iter().cloned().collect(),
+    })
+}
+
+fn cluster_names(key: &str, names: Vec<&String>, most: usize) -> Result<BTreeSet<ClusterName>, InvalidField> {
+    let refuse = |why: String| InvalidField::new(key, why, format!("list the names of at most {most} clusters"));
+    if names.len() > most {
+        return Err(refuse(format!("it has {} names", names.len())));
+    }
+    names.into_iter().map(|name| ClusterName::new(name).map_err(|error| refuse(error.to_string()))).collect()
 }
 
 fn default_group_labels() -> Vec<String> {

@@ -74,6 +74,9 @@ pub struct Tunnel {
     /// Number of connections to each gateway in another cluster.
     #[schemars(range(min = 1, max = CONNECTIONS_MAX))]
     pub connections: u8,
+    /// Whether the gateway only dials, for an outbound-only cluster. It then accepts nothing at `listen.quic`, and uses the
+    /// HTTP proxy in `HTTPS_PROXY`, except for the hosts in `NO_PROXY`.
+    pub outbound_only: bool,
     /// Congestion controller for QUIC connections.
     pub congestion: Congestion,
     /// Number of packets after which the peer sends an acknowledgement.
@@ -112,6 +115,7 @@ impl Default for Tunnel {
     fn default() -> Self {
         Self {
             connections: 3,
+            outbound_only: false,
             congestion: Congestion::Wan,
             ack_every: 2,
             fallback: true,

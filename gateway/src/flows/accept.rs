@@ -25,8 +25,8 @@ pub(crate) struct ListenerSpec {
     pub(crate) name: &'static str,
     /// The accepted peers.
     pub(crate) peers: fn(&Context) -> PeerPolicy,
-    /// The ALPN protocol that peers must use.
-    pub(crate) alpn: &'static [u8],
+    /// The ALPN protocols that peers may use.
+    pub(crate) alpn: &'static [&'static [u8]],
 }
 
 /// Accepts connections until the process drains, and serves each one on its own.
@@ -96,7 +96,7 @@ async fn handshake(
     stream: TcpStream,
     spec: ListenerSpec,
 ) -> Result<(PeerStream, PeerIdentity), String> {
-    let config = context.credentials.server_config((spec.peers)(context), &[spec.alpn, api::LANE_ALPN]);
+    let config = context.credentials.server_config((spec.peers)(context), spec.alpn);
     let config = config.map_err(|error| error.to_string())?;
     let _ = stream.set_nodelay(true);
     accept_tls(&context.credentials, config, ReadAhead::new(stream), HANDSHAKE_TIMEOUT).await.map_err(|error| {

@@ -9,8 +9,9 @@ use std::time::Duration;
 
 use api::tunnel::Departure;
 use identity::{Credentials, PeerIdentity};
-use mesh::model::{ClusterName, ServiceName, SpiffeId, TrustDomain, View};
+use mesh::model::{ClusterName, Reach, ServiceName, SpiffeId, TrustDomain, View};
 use mesh::transport::{ClassHints, FlowClass};
+use proxy::io::stream::BoxFuture;
 use proxy::overload::Shares;
 use proxy::transport::lane::LaneOffers;
 use telemetry::{AccessLog, Shutdown};
@@ -24,11 +25,15 @@ use crate::flows::unmeshed::servers::UnmeshedServers;
 use crate::flows::unready_pods::PodsInUse;
 use crate::paths::Paths;
 use crate::records::metrics::Metrics;
+use crate::tunnel::stream::TunnelIo;
 
 /// A connection attempt to an endpoint.
 pub(crate) type DialFuture = Pin<Box<dyn Future<Output = io::Result<TcpStream>> + Send>>;
 /// How endpoints are reached.
 pub(crate) type Dial = Arc<dyn Fn(SocketAddr) -> DialFuture + Send + Sync>;
+
+/// Serves a tunnel inside a stream. It is a pointer because the tunnel's own streams lead back to its caller.
+pub(crate) type ServeRelayed = fn(Arc<Context>, TunnelIo) -> BoxFuture<'static, ()>;
 
 /// What every task of a gateway shares.
 pub(crate) struct Context {
@@ -69,7 +74,13 @@ pub(crate) struct Context {
     /// The capacity of the process.
     pub(crate) shares: Shares,
     /// The streams of flows to other clusters.
-    pub(crate) outbound_links: Links,
+    pub(crate) direct_links: Links,
+    /// The same for reverse and relayed paths, which have only one connection.
+    pub(crate) indirect_links: Links,
+    /// The tunnels that a cluster has through this relay, by the cluster and the gateway that they lead to.
+    pub(crate) relayed_tunnels: Quota<(ClusterName, ClusterName, String)>,
+    /// Serves the tunnels that relays bring here.
+    pub(crate) serve_relayed: ServeRelayed,
     /// The streams of flows from other clusters.
     pub(crate) inbound_links: Links,
     /// The pods of this cluster that have flows from others.
@@ -98,7 +109,13 @@ impl Context {
 
     /// Whether this gateway allows lanes to and from the gateways of a cluster.
     pub(crate) fn splices_with(&self, cluster: &ClusterName) -> bool {
-        self.paths.context().lanes.splice_with.contains(cluster)
+        self.paths.context().splices_with(cluster)
+    }
+
+    /// What the flows to a cluster share.
+    pub(crate) fn outbound_links(&self, view: &View, cluster: &ClusterName) -> &Links {
+        let is_direct = view.clusters.get(cluster).is_none_or(|cluster| cluster.peering.reach == Reach::Direct);
+        if is_direct { &self.direct_links } else { &self.indirect_links }
     }
 
     /// The current view.

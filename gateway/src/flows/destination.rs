@@ -1,14 +1,17 @@
 //! The destination side: streams from gateways of other clusters, each forwarded to an endpoint selected for it.
 //!
-//! [`quic`] and [`tcp`] accept the connections; their streams are served alike.
+//! [`quic`] and [`tcp`] accept the connections, and [`reverse`] dials them in an outbound-only cluster. Their streams are
+//! served alike.
 
 mod connect;
 pub(crate) mod quic;
+mod relay;
 mod reply;
+pub(crate) mod reverse;
 pub(crate) mod tcp;
 mod unmeshed;
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use api::tunnel::{Accepted, Pod};
@@ -24,6 +27,7 @@ use proxy::transport::migration::Claim;
 use proxy::transport::tunnel;
 use quinn::VarInt;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use crate::flows::context::Context;
@@ -36,7 +40,9 @@ use crate::flows::withdrawal::until_withdrawn;
 use crate::paths::PodInUse;
 use crate::records::flow_record::FlowRecord;
 use crate::records::metrics::TransportKindLabels;
+use crate::tunnel::opener::Opener;
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
+use crate::tunnel::ticks::next_tick;
 use connect::{ConnectedEndpoint, dial};
 use reply::{send_reply_and_close, write_reply};
 
@@ -81,6 +87,34 @@ fn admit_peer(
     }
 }
 
+/// Takes the first stream of a connection that this gateway has dialled, which is for heartbeats.
+type FirstStream = Option<oneshot::Sender<TunnelIo>>;
+
+/// The handler of the streams of one connection.
+fn on_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, first: FirstStream) -> impl Fn(TunnelIo) + use<> {
+    let (context, peer, first) = (Arc::clone(context), Arc::clone(peer), Mutex::new(first));
+    move |io| match first.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        Some(first) => drop(first.send(io)),
+        None => begin_stream(&context, &peer, io),
+    }
+}
+
+/// Hands a connection that an outbound-only gateway has dialled to its path, and holds it while the peer is trusted.
+async fn hold_reverse(context: &Context, wire: Opener, peer: PeerIdentity) {
+    let admission = match admit_peer(context, peer.clone(), wire.transport().as_str()) {
+        Ok(admission) => admission,
+        Err((_, reason)) => return wire.close(0, reason),
+    };
+    let reason = tokio::select! {
+        reason = context.paths.serve_reverse(wire.clone(), peer) => reason,
+        reason = context.until_untrusted(&admission.peer) => reason,
+        // QUIC connections are closed together, once nothing can hold their last packets back.
+        () = context.shutdown.ended().cancelled_owned(), if wire.quic().is_none() => "the gateway shut down".to_owned(),
+    };
+    wire.close(0, &reason);
+    tracing::info!(peer = %admission.peer.id, reason, "reverse connection ended");
+}
+
 /// Starts one stream of a peer, or rejects it when its cluster is at its limit.
 fn begin_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, mut io: TunnelIo) {
     let Some(permit) = context.cluster_streams.try_acquire(peer.id.trust_domain()) else {
@@ -108,7 +142,7 @@ fn begin_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, mut io: Tunnel
 /// Resets the slow readers among the flows of one connection, forever.
 async fn reset_slow_readers(context: &Context, flows: &ConnectionFlows, transport: Transport) {
     loop {
-        tokio::time::sleep(SLOW_READER_INTERVAL).await;
+        next_tick(SLOW_READER_INTERVAL).await;
         let count = flows.reset_slow_readers(Instant::now());
         if count > 0 {
             tracing::warn!(flows = count, "flows reset: their readers are too slow");
@@ -151,6 +185,7 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
                 () = share.shed() => SHED.clone_into(&mut record.error),
             }
         }
+        Ok(Admitted::Relayed(tunnel)) => Box::pin(tunnel.serve(&context, io, &mut record)).await,
         Err((denial, message)) => {
             record.denied(denial);
             record.error.clone_from(&message);
@@ -185,6 +220,7 @@ enum Admitted {
     /// By a gateway of this cluster.
     WatchPods(ClusterName),
     Flow(Box<ConnectedEndpoint>, UntilDenied, PodInUse, TunnelShare, Option<LaneOffer>),
+    Relayed(Box<relay::RelayedTunnel>),
     /// For an unmeshed pod.
     Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied, PodInUse, TunnelShare),
 }
@@ -214,6 +250,11 @@ async fn admit(
     let candidates = decision.outcome.map_err(|denial| (denial, denial_message(&parsed.request)))?;
     let splices = context.splices_with(&cluster.name);
     if parsed.request.mode == TunnelMode::Probe {
+        if let Some(to) = &parsed.header.relay_to {
+            record.relayed(to);
+            let admitted = Box::pin(relay::admit(context, (&cluster.name, &peer.id), to)).await?;
+            return Ok(Admitted::Relayed(Box::new(admitted)));
+        }
         return Ok(if parsed.header.watch_pods {
             Admitted::WatchPods(cluster.name.clone())
         } else {

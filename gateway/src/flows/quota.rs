@@ -19,6 +19,9 @@ pub(crate) const CONNECTIONS_PER_WORKLOAD: usize = 1024;
 const CONNECTIONS_PER_GATEWAY: usize = 256;
 /// Streams that the gateways of one cluster may have open at once, over all their connections.
 const STREAMS_PER_CLUSTER: usize = 16 * 1024;
+/// Tunnels of one cluster through a relay's gateway to one other gateway. Streams share a connection equally, so this limits
+/// the cluster's part of its bandwidth.
+pub(crate) const RELAYED_TUNNELS: usize = 16;
 /// How long a peer may take to send the header of a stream.
 pub(crate) const HEADER_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -40,7 +40,7 @@ const PATHS: &str = "/isthmus/paths";
 /// Accepts connections until the process drains.
 pub(crate) async fn listen(context: Arc<Context>, listener: TcpListener) {
     let peers = |context: &Context| PeerPolicy::trust_domain(context.trust_domain.clone());
-    let spec = ListenerSpec { name: "hbone", peers, alpn: b"h2" };
+    let spec = ListenerSpec { name: "hbone", peers, alpn: &[b"h2", api::LANE_ALPN] };
     let quota = Quota::new(CONNECTIONS_PER_WORKLOAD);
     accept(context, listener, spec, move |context, stream, peer| serve(context, stream, peer, quota.clone())).await;
 }
@@ -103,8 +103,8 @@ fn admit(
     let header = tunnel::header_of(incoming.request.headers())
         .ok_or_else(|| (Denial::BadHeader, format!("the request has no {}", api::TUNNEL_HEADER)))?
         .map_err(|error| (Denial::BadHeader, error.to_string()))?;
-    // A workload must not learn about the pods that others use.
-    let parsed = header::parse(Header { watch_pods: false, ..header })?;
+    // A workload must not learn about the pods that others use, or ask a relay for a tunnel.
+    let parsed = header::parse(Header { watch_pods: false, relay_to: None, ..header })?;
     let view = context.current_view();
     record.request(&view, &parsed.request);
     if view.clusters.contains_key(&parsed.request.cluster) {
@@ -114,7 +114,7 @@ fn admit(
     record.revision = decision.revision;
     record.reasons = decision.reasons;
     decision.outcome.map_err(|denial| (denial, format!("{} in {}", parsed.request.service, parsed.request.cluster)))?;
-    let share = context.outbound_links.admit(&parsed.request.cluster, &peer.id)?;
+    let share = context.outbound_links(&view, &parsed.request.cluster).admit(&parsed.request.cluster, &peer.id)?;
     Ok((parsed, share))
 }
 

@@ -9,11 +9,12 @@ use std::time::Duration;
 
 use mesh::model::{ClusterName, View};
 use proxy::transport::tunnel;
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::flows::quota::Quota;
 use crate::paths::PodInUse;
 use crate::tunnel::stream::TunnelIo;
+use crate::tunnel::ticks::next_tick;
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -37,9 +38,10 @@ pub(crate) async fn report(
     view: impl Fn() -> std::sync::Arc<View>,
 ) {
     loop {
-        // The peer sends nothing more: whatever a read returns is the end.
-        if tokio::time::timeout(REPORT_INTERVAL, tokio::io::AsyncReadExt::read_u8(io)).await.is_ok() {
-            return;
+        tokio::select! {
+            // The peer sends nothing more: whatever a read returns is the end.
+            _ = io.read_u8() => return,
+            () = next_tick(REPORT_INTERVAL) => {}
         }
         let view = view();
         let pods = in_use.holders(|pod| pod.cluster == *peer);

@@ -1,12 +1,12 @@
 //! The state of every other cluster as this gateway sees it: the lease that the agent reports, and its own paths.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use admin_api::Open;
 use admin_api::gateway::{ClusterRow, PathRow};
-use mesh::model::{ClusterState, View, cluster_state};
+use mesh::model::{ClusterState, Reach, View, cluster_state};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -21,13 +21,14 @@ const PERIOD: Duration = Duration::from_secs(1);
 
 /// The state of every cluster of the view. `now_ms` is in Unix milliseconds.
 pub(crate) fn rows(view: &View, paths: &[PathRow], now_ms: u64) -> Vec<ClusterRow> {
+    let usable: BTreeSet<&str> = paths.iter().filter(|path| path.usable).map(|path| path.cluster.as_str()).collect();
     let row = |cluster: &Arc<mesh::model::RemoteCluster>| {
-        let usable = paths.iter().any(|path| path.usable && path.cluster == cluster.name.as_str());
-        let reachable = cluster.imported.then_some(usable);
+        let reachable = cluster.imported.then(|| usable.contains(cluster.name.as_str()));
         ClusterRow {
             cluster: cluster.name.to_string(),
             state: cluster_state(cluster.stale_since_ms.is_none(), reachable).into(),
             reachable,
+            lacks_relay: cluster.peering.reach == Reach::NoRelay,
             stale_ms: cluster.stale_since_ms.map(|since| now_ms.saturating_sub(since)),
             share_percent: cluster.share_percent,
         }
@@ -77,8 +78,8 @@ impl Gauges {
     }
 
     fn set(&self, rows: &[ClusterRow], known: &mut BTreeMap<String, Open<ClusterState>>) {
-        let gone: Vec<String> =
-            known.keys().filter(|name| !rows.iter().any(|row| row.cluster == **name)).cloned().collect();
+        let present: BTreeSet<_> = rows.iter().map(|row| &row.cluster).collect();
+        let gone: Vec<String> = known.keys().filter(|name| !present.contains(name)).cloned().collect();
         for cluster in gone {
             known.remove(&cluster);
             for state in ClusterState::ALL {

@@ -13,8 +13,8 @@ use crate::records::lane_meter::ConnectionLanes;
 use crate::records::metrics::{PathCounters, PathLabels};
 use crate::records::wire_meter::{WireMeter, WireTotals};
 use crate::tunnel::opener::Opener;
+use crate::tunnel::quic::congestion_window;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::quic::{Windows, congestion_window};
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
 
 /// How long opening a stream may take: longer means that the connection is at its limit of streams.
@@ -32,12 +32,33 @@ pub(crate) enum ConnectionState {
     Draining,
 }
 
+/// How a connection came about.
+#[derive(Debug)]
+pub(super) enum Origin {
+    /// This gateway has dialled.
+    Dialled,
+    Reverse(Arc<RemoteDialler>),
+    /// It runs inside this flow to a relay.
+    Relayed(FlowGuard),
+}
+
+/// What the dialler of a reverse connection has reported.
+#[derive(Debug)]
+pub(super) struct RemoteDialler {
+    pub(super) is_proxied: bool,
+    pub(super) instance: u64,
+    /// It gets no answers from this gateway, so its heartbeats are no sign of health.
+    pub(super) is_unheard: AtomicBool,
+}
+
 /// A new connection: its transport and the peer's identity.
 #[derive(Debug)]
 pub(super) struct EstablishedConnection {
     pub(super) wire: Opener,
+    pub(super) flows: ConnectionFlows,
+    pub(super) origin: Origin,
     pub(super) peer: PeerIdentity,
-    /// Absent over TCP, where the TLS stream exchanges renewed certificates itself.
+    /// Absent over TCP, where the TLS stream exchanges renewed certificates itself, and on reverse connections.
     pub(super) renewals: Option<QuicRenewals>,
 }
 
@@ -60,7 +81,10 @@ pub(crate) struct Connection {
     labels: PathLabels,
     meter: WireMeter,
     pub(crate) wire: Opener,
+    pub(super) origin: Origin,
     health: Mutex<PathHealth>,
+    /// The received bytes that count as signs of health.
+    received: AtomicU64,
     nearness: Mutex<Nearness>,
     report: Mutex<PeerReport>,
     state: watch::Sender<ConnectionState>,
@@ -80,21 +104,23 @@ impl Connection {
         id: String,
         labels: PathLabels,
         counters: PathCounters,
-        wire: Opener,
+        established: EstablishedConnection,
         renew_at: Instant,
-        windows: Windows,
     ) -> Self {
         static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
-        let flows = wire.quic().map_or_else(ConnectionFlows::new, |quic| ConnectionFlows::over_quic(quic, windows));
+        let EstablishedConnection { wire, flows, origin, .. } = established;
+        let instance = if let Origin::Reverse(dialler) = &origin { dialler.instance } else { 0 };
         Self {
             id,
             number: NEXT_NUMBER.fetch_add(1, Ordering::Relaxed),
             labels,
             meter: WireMeter::new(counters),
             wire,
+            origin,
+            received: AtomicU64::new(0),
             health: Mutex::new(PathHealth::new(Instant::now())),
             nearness: Mutex::new(Nearness::new(Instant::now())),
-            report: Mutex::default(),
+            report: Mutex::new(PeerReport { instance, ..PeerReport::default() }),
             state: watch::Sender::new(ConnectionState::Usable),
             streams: AtomicUsize::new(0),
             flows,
@@ -201,6 +227,10 @@ impl Connection {
     pub(super) fn observe_nearness(&self, now: Instant) {
         let min_rtt = self.wire.quic().map_or_else(|| self.rtt(), quinn::Connection::min_rtt);
         let rtt = self.rtt();
+        if rtt.is_zero() {
+            // A reverse connection over TCP is in use before its first probe is answered.
+            return;
+        }
         let counts = self.flows.packet_counts();
         self.nearness().observe(now, (min_rtt, rtt), counts);
     }
@@ -260,7 +290,12 @@ impl Connection {
         let totals = self.wire.totals();
         self.meter.update(self.with_lanes(totals));
         // Only its growth matters, so bytes serve as well as packets. Lanes say nothing about this connection.
-        let observation = Observation { received: totals.received_bytes, rtt: self.rtt(), streams: self.streams() };
+        match &self.origin {
+            Origin::Reverse(dialler) if dialler.is_unheard.load(Ordering::Relaxed) => self.request_probe(now),
+            _ => self.received.store(totals.received_bytes, Ordering::Relaxed),
+        }
+        let received = self.received.load(Ordering::Relaxed);
+        let observation = Observation { received, rtt: self.rtt(), streams: self.streams() };
         let actions = self.health().observe(now, observation);
         for action in &actions {
             match action {
@@ -311,6 +346,12 @@ impl Drop for Connection {
 /// One flow on a connection.
 #[derive(Debug)]
 pub(crate) struct FlowGuard(Arc<Connection>);
+
+impl FlowGuard {
+    pub(super) fn connection(&self) -> &Connection {
+        &self.0
+    }
+}
 
 impl Drop for FlowGuard {
     fn drop(&mut self) {

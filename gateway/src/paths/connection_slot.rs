@@ -5,9 +5,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use admin_api::gateway::{Carried, ConnectionRow};
+use mesh::model::Reach;
 use mesh::transport::Transport;
 
 use super::Connection;
+use super::arrivals::ArrivalKey;
+use super::context::Target;
 
 /// One connection of a path, across reconnects.
 #[derive(Debug)]
@@ -17,6 +20,8 @@ pub(super) struct ConnectionSlot {
     pub(super) transport: Transport,
     /// Its number among those of the same transport, from 0.
     pub(super) index: usize,
+    /// Set if the remote gateway dials.
+    pub(super) arrival_key: Option<ArrivalKey>,
     state: Mutex<State>,
 }
 
@@ -30,9 +35,11 @@ struct State {
 }
 
 impl ConnectionSlot {
-    pub(super) fn new(path: &str, transport: Transport, index: usize) -> Arc<Self> {
+    pub(super) fn new(path: &str, target: &Target, transport: Transport, index: usize) -> Arc<Self> {
         let id = format!("{path}#{}-{}", transport.as_str(), index + 1);
-        Arc::new(Self { id, transport, index, state: Mutex::default() })
+        let arrival_key = (target.reach == Reach::Reverse)
+            .then(|| (target.trust_domain.clone(), target.gateway.name.clone(), transport));
+        Arc::new(Self { id, transport, index, arrival_key, state: Mutex::default() })
     }
 
     /// The current connection.
@@ -92,8 +99,11 @@ impl ConnectionSlot {
     }
 
     pub(super) fn record_failure(&self, error: &str) {
-        tracing::info!(connection = self.id, error, "connection failed");
         let mut state = self.state();
+        // Sites may be switched off for days.
+        if self.arrival_key.is_none() || state.last_error.as_deref() != Some(error) {
+            tracing::info!(connection = self.id, error, "connection failed");
+        }
         state.failed = true;
         state.last_error = Some(error.to_owned());
     }

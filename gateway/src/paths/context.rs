@@ -1,20 +1,21 @@
 //! What the tasks of all paths share.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
 
+use http_proxy::ProxyRoute;
 use identity::Credentials;
-use mesh::model::{ClusterName, RemoteGateway, TrustDomain, View};
+use mesh::model::{ClusterName, Reach, RemoteCluster, RemoteGateway, TrustDomain, View};
 use quinn::Endpoint;
 use tokio::sync::watch;
 
+use super::arrivals::Arrivals;
 use super::reports::Reports;
 use crate::records::metrics::Metrics;
+use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::{Exiting, SharedMinRtt, Windows};
 use crate::tunnel::settings::{LaneSettings, TunnelSettings};
-
-/// How often connections are checked.
-pub(super) const TICK: Duration = Duration::from_millis(100);
+use crate::tunnel::stream::ConnectionFlows;
 
 /// The remote gateway of a path; a change of any field makes another path.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -22,6 +23,32 @@ pub(crate) struct Target {
     pub(crate) cluster: ClusterName,
     pub(crate) trust_domain: TrustDomain,
     pub(crate) gateway: RemoteGateway,
+    pub(crate) reach: Reach,
+}
+
+impl Target {
+    /// The gateways of the clusters that are wanted.
+    pub(crate) fn all(view: &View, is_wanted: impl Fn(&RemoteCluster) -> bool) -> BTreeSet<Self> {
+        let clusters = view.clusters.values().filter(|cluster| is_wanted(cluster));
+        clusters.flat_map(|cluster| cluster.gateways.iter().map(|gateway| Self::new(cluster, gateway))).collect()
+    }
+
+    fn new(cluster: &RemoteCluster, gateway: &RemoteGateway) -> Self {
+        Self {
+            cluster: cluster.name.clone(),
+            trust_domain: cluster.trust_domain.clone(),
+            gateway: gateway.clone(),
+            reach: cluster.peering.reach.clone(),
+        }
+    }
+
+    pub(super) fn tcp_address(&self) -> &str {
+        self.gateway.tcp_address.as_ref().unwrap_or(&self.gateway.quic_address)
+    }
+
+    pub(super) fn is_relayed(&self) -> bool {
+        matches!(self.reach, Reach::Relayed(_))
+    }
 }
 
 /// What peers share.
@@ -41,12 +68,31 @@ pub(crate) struct PathsContext {
     /// Set when the gateway closes its connections.
     pub(crate) exiting: Exiting,
     pub(crate) reports: Reports,
+    pub(crate) arrivals: Arrivals,
 }
 
 impl PathsContext {
-    /// Whether something is imported from the cluster of a target.
-    pub(super) fn imports_from(&self, target: &Target) -> bool {
-        self.view.borrow().clusters.get(&target.cluster).is_some_and(|cluster| cluster.imported)
+    /// Whether flows still go to the cluster of a target.
+    pub(super) fn needs_cluster_of(&self, target: &Target) -> bool {
+        self.view.borrow().clusters.get(&target.cluster).is_some_and(|cluster| cluster.needs_paths())
+    }
+
+    /// The HTTP proxy through which a gateway is dialled.
+    pub(crate) fn proxy_to(&self, target: &Target) -> Option<ProxyRoute> {
+        let uses_proxy = self.tunnel.outbound_only && target.reach == Reach::Direct;
+        uses_proxy.then(|| ProxyRoute::to(target.tcp_address()))?
+    }
+
+    /// Whether this gateway allows lanes to and from the gateways of a cluster. Each end must be able to dial them.
+    pub(crate) fn splices_with(&self, cluster: &ClusterName) -> bool {
+        self.lanes.splice_with.contains(cluster)
+            && !self.tunnel.outbound_only
+            && self.view.borrow().clusters.get(cluster).is_some_and(|it| it.peering.is_symmetric())
+    }
+
+    /// Begins to track the streams of a new connection.
+    pub(super) fn flows_of(&self, wire: &Opener) -> ConnectionFlows {
+        wire.quic().map_or_else(ConnectionFlows::new, |quic| ConnectionFlows::over_quic(quic, self.windows()))
     }
 
     /// The windows of a new QUIC connection, in either direction.

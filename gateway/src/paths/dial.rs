@@ -1,66 +1,98 @@
-//! Dialling a gateway, over either transport.
+//! Gets a new connection for a path: dials the gateway, asks a relay, or waits until the gateway dials.
 
-use std::net::SocketAddr;
-use std::sync::Arc;
+use std::time::Duration;
 
-use identity::{DUMMY_SERVER_NAME, Renewal};
+use api::tunnel::RelayTarget;
+use backoff::Backoff;
+use identity::{DUMMY_SERVER_NAME, PeerIdentity, Renewal};
+use mesh::model::Reach;
 use mesh::transport::Transport;
 
-use super::connection::EstablishedConnection;
+use super::connection::{EstablishedConnection, Origin};
 use super::connection_slot::ConnectionSlot;
-use super::{PathsContext, Target};
+use super::context::{PathsContext, Target};
+use super::peers::Peers;
+use super::relay;
 use crate::tunnel::happy_eyeballs::first_to_connect;
 use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::client_config;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::tcp;
+use crate::tunnel::tcp::{Connector, Dialled};
+use crate::tunnel::ticks::{TICK, next_tick};
 
-/// Connects a slot to its gateway. A name is resolved each time, because the addresses of a load balancer change.
-pub(super) async fn dial(
+/// How long connecting may take, its first probe included.
+pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The first and the longest backoff between attempts to connect; each is a random value in the upper half of its step.
+/// An attempt sends packets after 0, 1 and 3 s (RFC 9002 §6.2.2, RFC 6298 §5), so that they reach a gateway that is
+/// back within 3 s.
+pub(crate) const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
+
+pub(super) async fn establish(
     context: &PathsContext,
+    peers: &Peers,
     target: &Target,
     slot: &ConnectionSlot,
 ) -> Result<EstablishedConnection, String> {
     context.credentials.ready().await;
-    let tcp_address = target.gateway.tcp_address.as_ref().filter(|_| slot.transport == Transport::Tcp);
-    let name = tcp_address.unwrap_or(&target.gateway.quic_address);
-    let addresses = tokio::net::lookup_host(name).await.map_err(|error| error.to_string())?;
-    first_to_connect(addresses.collect(), |address| dial_address(context, target, slot, address)).await
+    if let Some(key) = &slot.arrival_key {
+        loop {
+            match context.arrivals.take(key) {
+                Some(connection) => return Ok(connection),
+                None => next_tick(TICK).await,
+            }
+        }
+    }
+    if slot.transport == Transport::Quic {
+        let (connection, peer, renewals) = quic(context, target, slot.index, api::TUNNEL_ALPN).await?;
+        let wire = Opener::Quic(connection);
+        let flows = context.flows_of(&wire);
+        return Ok(EstablishedConnection { wire, flows, origin: Origin::Dialled, peer, renewals: Some(renewals) });
+    }
+    let connector = tcp(context, target, api::TUNNEL_TCP_ALPN);
+    let (Dialled { stream, peer, remote, bytes }, origin) = match &target.reach {
+        Reach::Relayed(relays) => {
+            let to = RelayTarget { cluster: target.cluster.to_string(), gateway: target.gateway.name.clone() };
+            let opened = relay::open_stream(context, peers.matching(|it| relays.contains(&it.cluster)), &to).await;
+            let (io, flow) = opened.map_err(|error| format!("through the relay: {error}"))?;
+            (connector.handshake(io, flow.connection().wire.remote_address()).await?, Origin::Relayed(flow))
+        }
+        _ => (connector.connect().await?, Origin::Dialled),
+    };
+    let wire = Opener::over_tcp(stream, remote, bytes, &context.tunnel).await?;
+    Ok(EstablishedConnection { flows: context.flows_of(&wire), wire, origin, peer, renewals: None })
 }
 
-async fn dial_address(
-    context: &PathsContext,
-    target: &Target,
-    slot: &ConnectionSlot,
-    address: SocketAddr,
-) -> Result<EstablishedConnection, String> {
-    match slot.transport {
-        Transport::Quic => quic(context, target, slot, address).await,
-        Transport::Tcp => {
-            let bytes = Arc::default();
-            let (stream, peer) =
-                tcp::connect(address, &context.credentials, &target.trust_domain, Arc::clone(&bytes)).await?;
-            let wire = Opener::over_tcp(stream, address, bytes, &context.tunnel).await?;
-            Ok(EstablishedConnection { wire, peer, renewals: None })
-        }
+/// How to dial a gateway over TCP.
+pub(crate) fn tcp<'a>(context: &'a PathsContext, target: &'a Target, alpn: &'static [u8]) -> Connector<'a> {
+    Connector {
+        credentials: &context.credentials,
+        trust_domain: &target.trust_domain,
+        alpn,
+        address: target.tcp_address(),
+        proxy: context.proxy_to(target),
     }
 }
 
-async fn quic(
+/// Dials a gateway over QUIC. Each `index` has its own socket, and so its own UDP source port.
+pub(crate) async fn quic(
     context: &PathsContext,
     target: &Target,
-    slot: &ConnectionSlot,
-    address: SocketAddr,
-) -> Result<EstablishedConnection, String> {
-    let config =
-        client_config(&context.credentials, &target.trust_domain, &context.tunnel, &context.min_rtt, &context.exiting)
-            .map_err(|error| error.to_string())?;
-    // Every slot has its own socket, and so its own UDP source port.
-    let endpoint = context.endpoints.get(slot.index % context.endpoints.len().max(1)).ok_or("there is no endpoint")?;
-    let renewal = Renewal::prepare(&context.credentials);
-    let connecting = endpoint.connect_with(config, address, DUMMY_SERVER_NAME).map_err(|error| error.to_string())?;
-    let connection = connecting.await.map_err(|error| error.to_string())?;
-    let mut peer = identity::quic_peer(&connection).map_err(|error| error.to_string())?;
-    let renewals = Some(QuicRenewals::bind(renewal, &connection, &mut peer)?);
-    Ok(EstablishedConnection { wire: Opener::Quic(connection), peer, renewals })
+    index: usize,
+    alpn: &[u8],
+) -> Result<(quinn::Connection, PeerIdentity, QuicRenewals), String> {
+    let PathsContext { credentials, tunnel, min_rtt, exiting, endpoints, .. } = context;
+    let config = client_config(credentials, &target.trust_domain, alpn, tunnel, min_rtt, exiting);
+    let config = &config.map_err(|error| error.to_string())?;
+    let endpoint = endpoints.get(index % endpoints.len().max(1)).ok_or("there is no endpoint")?;
+    // A name is resolved each time, because the addresses of a load balancer change.
+    let addresses = tokio::net::lookup_host(&target.gateway.quic_address).await.map_err(|error| error.to_string())?;
+    let connect = |address| async move {
+        let renewal = Renewal::prepare(credentials);
+        let connecting = endpoint.connect_with(config.clone(), address, DUMMY_SERVER_NAME);
+        let connection = connecting.map_err(|error| error.to_string())?.await.map_err(|error| error.to_string())?;
+        let mut peer = identity::quic_peer(&connection).map_err(|error| error.to_string())?;
+        let renewals = QuicRenewals::bind(renewal, &connection, &mut peer)?;
+        Ok((connection, peer, renewals))
+    };
+    first_to_connect(addresses.collect(), connect).await
 }

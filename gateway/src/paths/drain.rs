@@ -7,7 +7,8 @@ use mesh::transport::PathAction;
 use tokio::time::{interval, timeout};
 
 use super::probe::probe;
-use super::{Connection, PathsContext, TICK, Target};
+use super::{Connection, PathsContext, Target};
+use crate::tunnel::ticks::TICK;
 
 /// How long a probe may take.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -18,7 +19,7 @@ const GONE_SILENCE: Duration = Duration::from_secs(3);
 
 /// Drains a connection whose gateway is no longer a target.
 pub(super) async fn drain_removed(context: Arc<PathsContext>, target: Target, connection: Arc<Connection>) {
-    if context.imports_from(&target) {
+    if context.needs_cluster_of(&target) {
         // Another gateway, or another address of this one, has taken over: the flows here have no deadline.
         drain_connection(&context, &target, &connection, true).await;
     } else {
@@ -42,6 +43,7 @@ pub(super) async fn drain_connection(
         let mut ticks = interval(TICK);
         while connection.streams() > 0 {
             ticks.tick().await;
+            context.reports.follow_departure_of_relay(connection);
             if connection.observe(Instant::now()).contains(&PathAction::Probe) {
                 let context = Arc::clone(context);
                 let target = target.clone();

@@ -1,15 +1,25 @@
 //! One path: all connections to one remote gateway, and the transport of new flows.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
+use mesh::model::Reach;
 use mesh::transport::{ConnectionLoad, HeavyLoss, PacketCounts, Transport, TransportChoice, TransportObservation};
 use tokio::sync::watch;
 
+use super::connection::Origin;
 use super::connection_slot::ConnectionSlot;
 use super::{Connection, PathsContext, Target};
 use crate::records::metrics::{PathCounters, PathLabels};
+
+/// How long a relayed path stays connected without a new flow. A relay could not hold a tunnel for every pair of its clients.
+const RELAYED_IDLE_TIME: Duration = Duration::from_secs(300);
+/// How often the gauges are set while the state of a path stays the same.
+const GAUGE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// What the gauges of a path show at once: its transport, and how many connections exist and are usable.
+type GaugeState = (Transport, usize, usize);
 
 /// The other gateway of a path, with the connections to it.
 #[derive(Debug)]
@@ -24,21 +34,52 @@ pub(super) struct Peer {
     choice: Mutex<TransportChoice>,
     /// Of the QUIC packets to the other gateway, and of those from it.
     loss: Mutex<[HeavyLoss; 2]>,
+    dials_through_proxy: bool,
+    /// When a flow last asked for this path, if it is relayed.
+    demanded_at: Mutex<Option<Instant>>,
+    gauges: Mutex<Option<(Instant, GaugeState)>>,
 }
 
 impl Peer {
     pub(super) fn new(context: &PathsContext, target: Target) -> Self {
         let labels = PathLabels { cluster: target.cluster.to_string(), remote_gateway: target.gateway.name.clone() };
         let id = format!("{}/{}/{}", context.name, target.cluster, target.gateway.name);
-        let count = usize::from(context.tunnel.connections);
-        let slots = |transport, count| (0..count).map(|index| ConnectionSlot::new(&id, transport, index)).collect();
-        let quic = slots(Transport::Quic, count);
-        let tcp = slots(Transport::Tcp, if context.tunnel.fallback { count } else { 0 });
+        let count = if target.reach == Reach::Direct { usize::from(context.tunnel.connections) } else { 1 };
+        let slots = |transport| (0..count).map(|index| ConnectionSlot::new(&id, &target, transport, index)).collect();
+        let dials_through_proxy = context.proxy_to(&target).is_some();
+        let is_tcp_only = dials_through_proxy || target.is_relayed();
+        let quic = if is_tcp_only { Vec::new() } else { slots(Transport::Quic) };
+        let tcp = if is_tcp_only || context.tunnel.fallback { slots(Transport::Tcp) } else { Vec::new() };
         let counters = context.metrics.path_counters(&labels);
         let now = Instant::now();
         let choice = Mutex::new(TransportChoice::new(now));
         let loss = Mutex::new([HeavyLoss::new(now), HeavyLoss::new(now)]);
-        Self { id, target, labels, counters, quic, tcp, choice, loss }
+        let (demanded_at, gauges) = Default::default();
+        Self { id, target, labels, counters, quic, tcp, choice, loss, dials_through_proxy, demanded_at, gauges }
+    }
+
+    /// A flow needs the path, so it must connect if it is relayed.
+    pub(super) fn demand(&self, now: Instant) {
+        *self.demanded_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(now);
+    }
+
+    fn is_in_demand(&self, now: Instant) -> bool {
+        let demanded_at = *self.demanded_at.lock().unwrap_or_else(PoisonError::into_inner);
+        demanded_at.is_some_and(|at| now < at + RELAYED_IDLE_TIME)
+    }
+
+    fn is_idle(&self, now: Instant) -> bool {
+        self.target.is_relayed() && !self.is_in_demand(now) && self.slots().all(|slot| slot.current().is_none())
+    }
+
+    fn is_proxied(&self) -> bool {
+        let has_proxy = |it: Arc<Connection>| matches!(&it.origin, Origin::Reverse(dialler) if dialler.is_proxied);
+        self.dials_through_proxy || self.tcp.iter().filter_map(|slot| slot.current()).any(has_proxy)
+    }
+
+    /// Whether TCP is the only transport, and not a fallback that an operator should hear of.
+    fn is_tcp_only(&self) -> bool {
+        self.target.is_relayed() || self.is_proxied()
     }
 
     /// The current connections with their load; `gateway` is the peer's number.
@@ -86,6 +127,9 @@ impl Peer {
 
     /// Whether nothing is usable but may soon be.
     pub(super) fn is_recovering(&self, now: Instant) -> bool {
+        if self.target.is_relayed() {
+            return self.slots().any(|slot| slot.current().is_none() && !slot.has_failed());
+        }
         self.choice().is_recovering(now)
     }
 
@@ -95,7 +139,8 @@ impl Peer {
     }
 
     pub(super) fn row(&self, unreachable_services: Vec<String>, now: Instant) -> PathRow {
-        let preferred = self.choice().preferred();
+        let preferred = if self.quic.is_empty() { Transport::Tcp } else { self.choice().preferred() };
+        let main_slots = if self.is_tcp_only() { &self.tcp } else { &self.quic };
         let rows: Vec<_> = self.slots().map(|slot| slot.row(now)).collect();
         let usable = rows.iter().any(|row| row.usable);
         let best = rows.iter().filter(|row| row.rtt_ms.is_some());
@@ -105,13 +150,17 @@ impl Peer {
             cluster: self.target.cluster.to_string(),
             remote_gateway: self.target.gateway.name.clone(),
             address: self.target.gateway.quic_address.clone(),
+            reverse: self.target.reach == Reach::Reverse,
+            relays: self.target.reach.relays().iter().map(ToString::to_string).collect(),
+            proxied: self.is_proxied(),
+            idle: self.is_idle(now),
             usable,
             lossy: self.is_lossy(),
             unreachable_services,
             transport: preferred.into(),
             rtt_ms: best.and_then(|row| row.rtt_ms),
             streams: rows.iter().map(|row| row.streams).sum(),
-            last_error: self.quic.iter().find_map(|slot| slot.last_error()),
+            last_error: main_slots.iter().find_map(|slot| slot.last_error()),
             silent_ms: best.map_or(0, |row| row.silent_ms),
             // TCP slots that are not in use are left out.
             connections: rows
@@ -171,23 +220,44 @@ impl Peer {
             let mut choice = self.choice();
             let before = choice.preferred();
             choice.observe(now, observation);
-            (before, choice.preferred(), choice.needs_tcp(now))
+            (
+                before,
+                choice.preferred(),
+                if self.target.is_relayed() { self.is_in_demand(now) } else { choice.needs_tcp(now) },
+            )
         };
         if *tcp_wanted.borrow() != wanted {
             self.tcp.iter().for_each(|slot| slot.clear_failure());
             tcp_wanted.send_replace(wanted);
         }
-        if before != preferred {
+        if before != preferred && !self.is_tcp_only() {
             tracing::warn!(path = self.id, transport = preferred.as_str(), "new flows switched to another transport");
             context.metrics.transport_changed(&self.labels, preferred);
         }
-        self.update_metrics(context, preferred, observation);
+        if self.are_gauges_due(preferred, now) {
+            self.update_metrics(
+                context,
+                preferred,
+                observation.quic_usable || observation.tcp_usable || self.is_idle(now),
+            );
+        }
     }
 
-    fn update_metrics(&self, context: &PathsContext, preferred: Transport, observation: TransportObservation) {
+    fn are_gauges_due(&self, preferred: Transport, now: Instant) -> bool {
+        let connections = || self.slots().filter_map(|slot| slot.current());
+        let state = (preferred, connections().count(), connections().filter(|it| it.is_usable()).count());
+        let mut gauges = self.gauges.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_due = gauges.is_none_or(|(set_at, shown)| shown != state || now >= set_at + GAUGE_INTERVAL);
+        if is_due {
+            *gauges = Some((now, state));
+        }
+        is_due
+    }
+
+    fn update_metrics(&self, context: &PathsContext, preferred: Transport, is_usable: bool) {
         let metrics = &context.metrics;
         let connected = self.slots().find_map(|slot| slot.current().filter(|it| it.transport() == preferred));
-        let state = match (&connected, observation.quic_usable || observation.tcp_usable) {
+        let state = match (&connected, is_usable) {
             (_, true) => "usable",
             (Some(_), false) => "ejected",
             (None, false) => "connecting",
@@ -202,7 +272,12 @@ impl Peer {
             .set_quic_limits(&self.labels, limits.reduce(|all, one| (all.0.saturating_add(one.0), all.1.min(one.1))));
         for (transport, slots) in [(Transport::Quic, &self.quic), (Transport::Tcp, &self.tcp)] {
             let usable = slots.iter().filter(|slot| slot.is_usable()).count();
-            metrics.set_path_connections(&self.labels, transport, usable, transport == preferred);
+            metrics.set_path_connections(
+                &self.labels,
+                transport,
+                usable,
+                transport == preferred && !self.is_tcp_only(),
+            );
         }
     }
 }

@@ -34,7 +34,7 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
                 link_rate: accepted.link_rate,
                 instance: accepted.instance,
             });
-            connection.set_splicing(accepted.splices && context.lanes.splice_with.contains(&target.cluster));
+            connection.set_splicing(accepted.splices && context.splices_with(&target.cluster));
             Ok(())
         }
         Some(reply::Reply::Denied(denied)) => Err(denied.reason),
@@ -63,7 +63,7 @@ pub(super) async fn watch_pods(
     Ok(())
 }
 
-fn probe_header(context: &PathsContext, target: &Target) -> Result<Header, String> {
+pub(super) fn probe_header(context: &PathsContext, target: &Target) -> Result<Header, String> {
     let own = context.credentials.svid().ok_or("there is no certificate yet")?;
     let namespace = Namespace::new(mesh::model::SYSTEM_NAMESPACE).map_err(|error| error.to_string())?;
     let service = ServiceName::new(namespace, "probe").map_err(|error| error.to_string())?;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use mesh::model::ClusterName;
 use tokio::sync::{broadcast, watch};
 
-use super::connection::Connection;
+use super::connection::{Connection, Origin};
 use super::pod_in_use::PodInUse;
 
 /// Reports of unready pods that wait for a sidecar. Older ones are dropped, and repeated later.
@@ -93,6 +93,16 @@ impl Reports {
             true
         });
         connection.set_draining();
+    }
+
+    /// If a connection runs through a relay's gateway that leaves, lets it depart too, and returns `true`.
+    pub(super) fn follow_departure_of_relay(&self, connection: &Arc<Connection>) -> bool {
+        let Origin::Relayed(flow) = &connection.origin else { return false };
+        let Some(exits_at) = self.departures.borrow().get(&flow.connection().number).map(|it| it.1) else {
+            return false;
+        };
+        self.publish_departure(connection, exits_at.map(|at| at.saturating_duration_since(Instant::now())));
+        true
     }
 
     pub(super) fn publish_unready(&self, pod: PodInUse) {

@@ -3,29 +3,24 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use backoff::Backoff;
 use mesh::transport::{PathAction, Transport};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
+use tokio::time::{interval, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::connection::{ConnectionState, EstablishedConnection};
+use super::connection::{ConnectionState, Origin};
 use super::connection_slot::ConnectionSlot;
-use super::dial::dial;
+use super::dial::{BACKOFF, CONNECT_TIMEOUT, establish};
 use super::drain::{PROBE_TIMEOUT, drain_connection};
 use super::peer::Peer;
+use super::peers::Peers;
 use super::probe::{probe, watch_pods};
-use super::{Connection, PathState, PathsContext, TICK};
+use super::{Connection, PathState, PathsContext};
 use crate::records::metrics::TransportKindLabels;
 use crate::tunnel::quic::renewal::QuicRenewals;
+use crate::tunnel::ticks::{TICK, next_tick};
 
-/// How long connecting may take, its first probe included.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The first and the longest backoff between attempts to connect; each is a random value in the upper half of its step.
-/// An attempt sends packets after 0, 1 and 3 s (RFC 9002 §6.2.2, RFC 6298 §5), so that they reach a gateway that is
-/// back within 3 s.
-const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
 /// How long a connection may be ejected before a second one is tried: its gateway may have been replaced.
 const REPLACE_AFTER: Duration = Duration::from_secs(2);
 /// How long a connection waits for the one before it to connect.
@@ -34,7 +29,7 @@ const DIAL_STAGGER: Duration = Duration::from_secs(1);
 const SLOW_READERS: Duration = Duration::from_secs(1);
 
 /// Keeps a path up until `stop`.
-pub(super) async fn keep_up(context: &Arc<PathsContext>, peer: &Arc<Peer>, stop: CancellationToken) {
+pub(super) async fn keep_up(context: &Arc<PathsContext>, peers: &Peers, peer: &Arc<Peer>, stop: CancellationToken) {
     let (tcp_wanted, wants_tcp) = watch::channel(false);
     let (_quic_wanted, wants_quic) = watch::channel(true);
     let mut supervisors = JoinSet::new();
@@ -45,23 +40,23 @@ pub(super) async fn keep_up(context: &Arc<PathsContext>, peer: &Arc<Peer>, stop:
         };
         let supervisor = Supervisor {
             context: Arc::clone(context),
+            peers: peers.clone(),
             peer: Arc::clone(peer),
             slot: Arc::clone(slot),
             enabled: wanted,
         };
         supervisors.spawn(supervisor.run());
     }
-    let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    loop {
-        tokio::select! {
-            () = stop.cancelled() => break,
-            _ = ticks.tick() => peer.update_transport(context, &tcp_wanted, Instant::now()),
+    let updating = async {
+        loop {
+            peer.update_transport(context, &tcp_wanted, Instant::now());
+            next_tick(TICK).await;
         }
-    }
+    };
+    stop.run_until_cancelled(updating).await;
     supervisors.shutdown().await;
     for slot in peer.slots() {
-        if let Some(connection) = slot.current().filter(|_| context.imports_from(&peer.target)) {
+        if let Some(connection) = slot.current().filter(|_| context.needs_cluster_of(&peer.target)) {
             context.reports.publish_departure(&connection, None);
         }
         context.reports.publish(&slot.id, None);
@@ -72,6 +67,8 @@ pub(super) async fn keep_up(context: &Arc<PathsContext>, peer: &Arc<Peer>, stop:
 #[derive(Clone)]
 struct Supervisor {
     context: Arc<PathsContext>,
+    /// For the paths to relays.
+    peers: Peers,
     peer: Arc<Peer>,
     slot: Arc<ConnectionSlot>,
     /// Whether to connect and stay connected; one with flows is kept in any case.
@@ -95,8 +92,11 @@ impl Supervisor {
                 }
                 Err(error) => {
                     self.slot.record_failure(&error);
-                    let delay = backoff.next_delay(&mut rand::rng());
-                    sleep(delay).await;
+                    // The end that dials backs off.
+                    if self.slot.arrival_key.is_none() {
+                        let delay = backoff.next_delay(&mut rand::rng());
+                        sleep(delay).await;
+                    }
                 }
             }
         }
@@ -119,27 +119,32 @@ impl Supervisor {
     /// A connection that has answered a probe, with a task that ends it when its peer is no longer trusted.
     async fn connect(&self) -> Result<Arc<Connection>, String> {
         let connecting = async {
-            let EstablishedConnection { wire, peer, renewals } =
-                dial(&self.context, &self.peer.target, &self.slot).await?;
+            let mut established = establish(&self.context, &self.peers, &self.peer.target, &self.slot).await?;
+            let (peer, renewals) = (established.peer.clone(), established.renewals.take());
             let renew_at = Instant::now() + self.context.credentials.time_to_max_age(&peer);
             let labels = self.peer.labels.clone();
             let counters = self.peer.counters.clone();
-            let windows = self.context.windows();
-            let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, wire, renew_at, windows));
-            // With TLS 1.3 a client is connected before the server has verified it: only a response shows success.
-            probe(&self.context, &self.peer.target, &connection).await?;
+            let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, established, renew_at));
+            // With TLS 1.3 a client is connected before the server has verified it: only a response shows success. A reverse
+            // connection had one. If it was abandoned here, its dialler would never replace it.
+            if self.slot.arrival_key.is_some() {
+                self.apply(&connection, PathAction::Probe);
+            } else {
+                probe(&self.context, &self.peer.target, &connection).await?;
+            }
             self.follow_certificates(&connection, peer.clone(), renewals);
             self.close_when_untrusted(&connection, peer);
             Ok(connection)
         };
-        match timeout(CONNECT_TIMEOUT, connecting).await {
+        match timeout(CONNECT_TIMEOUT, Box::pin(connecting)).await {
             Ok(result) => result,
+            Err(_) if self.slot.arrival_key.is_some() => Err("the outbound-only gateway has not dialled".to_owned()),
             Err(_) => Err("connecting took too long".to_owned()),
         }
     }
 
     /// Keeps the connection in use while both gateways renew their certificates on it, and has it replaced in a rotation,
-    /// because an older gateway would lose it when the old root is withdrawn.
+    /// because an older gateway would lose it when the old root is withdrawn. No such gateway is outbound-only.
     fn follow_certificates(
         &self,
         connection: &Arc<Connection>,
@@ -152,7 +157,9 @@ impl Supervisor {
             let schedule_replacement = async {
                 let extend = |left| connection.set_renew_at(Instant::now() + left);
                 tokio::select! {
-                    () = credentials.wait_for_rotation(&peer) => connection.set_renew_at(Instant::now()),
+                    () = credentials.wait_for_rotation(&peer), if matches!(connection.origin, Origin::Dialled) => {
+                        connection.set_renew_at(Instant::now());
+                    }
                     () = credentials.follow_max_age(&peer, extend) => {}
                 }
                 // The flows of a replaced connection still need its renewals.
@@ -193,8 +200,6 @@ impl Supervisor {
     /// Monitors one connection until it is lost, or neither enabled nor used.
     async fn monitor(&self, connection: Arc<Connection>) {
         let mut current = self.install(connection);
-        let mut ticks = interval(TICK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut unusable_since: Option<Instant> = None;
         let mut checked_at = Instant::now();
         let mut renew_at = checked_at;
@@ -205,7 +210,7 @@ impl Supervisor {
                     self.slot.remove_current();
                     return;
                 }
-                _ = ticks.tick() => {}
+                () = next_tick(TICK) => {}
             }
             let now = Instant::now();
             self.observe(&current, now);
@@ -218,15 +223,26 @@ impl Supervisor {
                 self.slot.remove_current();
                 return current.wire.close(0, "no longer needed");
             }
+            if self.context.reports.follow_departure_of_relay(&current) {
+                self.slot.remove_current();
+                return self.drain(current);
+            }
+            // The dialler has given up on the current connection.
+            if self.slot.arrival_key.as_ref().is_some_and(|key| self.context.arrivals.contains(key))
+                && let Ok(arrived) = self.connect().await
+            {
+                self.drain(std::mem::replace(&mut current, self.install(arrived)));
+            }
             let unusable = current.state() != ConnectionState::Usable || !current.is_usable();
+            let may_dial = enabled && self.slot.arrival_key.is_none();
             unusable_since = unusable.then(|| unusable_since.unwrap_or(now));
-            if enabled && unusable_since.is_some_and(|since| now.duration_since(since) >= REPLACE_AFTER) {
+            if may_dial && unusable_since.is_some_and(|since| now.duration_since(since) >= REPLACE_AFTER) {
                 if let Some(replacement) = self.replace(&current, Connection::is_usable).await {
                     // Its flows continue if it recovers, and end with it otherwise.
                     self.drain(std::mem::replace(&mut current, self.install(replacement)));
                 }
                 unusable_since = None;
-            } else if enabled && current.needs_renewal(now) && now >= renew_at {
+            } else if may_dial && current.needs_renewal(now) && now >= renew_at {
                 if let Some(renewed) = self.replace(&current, |_| false).await {
                     self.drain(std::mem::replace(&mut current, self.install(renewed)));
                 }

@@ -38,7 +38,7 @@ pub(crate) struct FlowRecord {
     /// text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) server: Option<Arc<str>>,
-    /// `mesh`, or `plain` if the server has no sidecar.
+    /// `mesh`, `plain` if the server has no sidecar, or `relay` for a relayed tunnel to the gateway in `endpoint`.
     mode: &'static str,
     /// At the source gateway, the connection to the destination gateway, such as `gateway-1/west/gateway-2#quic-1`.
     pub(crate) path: String,
@@ -127,6 +127,14 @@ impl FlowRecord {
         if view.services.contains_key(&request.service) {
             self.label.clone_from(&self.service);
         }
+    }
+
+    /// The stream carries a whole tunnel to this gateway.
+    pub(crate) fn relayed(&mut self, to: &api::tunnel::RelayTarget) {
+        self.mode = "relay";
+        self.service.clear();
+        self.port = 0;
+        self.endpoint = format!("{}/{}", to.cluster, to.gateway);
     }
 
     /// The flow was accepted.

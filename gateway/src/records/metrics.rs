@@ -220,7 +220,10 @@ impl Metrics {
             socket_refused: registry.make("isthmus_gateway_udp_socket_buffer_refused", buffers),
             connections: registry
                 .make("isthmus_gateway_path_connections", "Connections of a path that accept new flows"),
-            path_transport: registry.make("isthmus_gateway_path_transport", "1 for the transport that new flows use"),
+            path_transport: registry.make(
+                "isthmus_gateway_path_transport",
+                "1 for the transport that new flows use; 0 through an HTTP proxy or a relay",
+            ),
             transport_changes: registry
                 .make("isthmus_gateway_path_transport_changes", "Times that new flows switched to this transport"),
             slow_readers: registry

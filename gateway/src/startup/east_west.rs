@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use admin_api::gateway::{GetClusters, GetListeners, GetPaths, GetView};
+use admin_api::gateway::{GetClusters, GetListeners, GetPaths, GetReverseConnections, GetView};
 use discovery::{Client, ClientConfig, Role, TrafficReporter};
 use identity::Credentials;
 use identity::bootstrap::Credential;
@@ -29,9 +29,10 @@ use tokio::sync::watch;
 use super::config::Config;
 use super::error::{RunError, bind};
 use crate::flows::context::{Context, Dial, dial_tcp};
+use crate::flows::destination::reverse::ReverseConnections;
 use crate::flows::endpoints::Endpoints;
 use crate::flows::link_shares::Links;
-use crate::flows::quota::{PeerQuotas, Quota};
+use crate::flows::quota::{PeerQuotas, Quota, RELAYED_TUNNELS};
 use crate::flows::unmeshed::clients::UnmeshedClientListeners;
 use crate::flows::unmeshed::servers::{IdentityProvider, UnmeshedServers};
 use crate::flows::{destination, source, unmeshed};
@@ -89,6 +90,7 @@ pub struct RunningGateway {
     endpoint: Endpoint,
     hbone: SocketAddr,
     pub(crate) listeners: Arc<UnmeshedClientListeners>,
+    pub(crate) reverse: ReverseConnections,
     /// The traffic of unmeshed clients and servers.
     live: Arc<Live>,
 }
@@ -130,6 +132,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         min_rtt,
         exiting: options.exiting,
         reports: Reports::default(),
+        arrivals: Default::default(),
     });
     let ended = parts.shutdown.ended();
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
@@ -163,7 +166,14 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         dial,
         peer_connections: Quota::new(quotas.connections_per_gateway),
         cluster_streams: Quota::new(quotas.streams_per_cluster),
-        outbound_links: Links::new(parts.shares.clone(), link_streams, Direction::ToClient),
+        indirect_links: Links::new(
+            parts.shares.clone(),
+            link_streams.min(STREAMS_PER_CONNECTION as usize),
+            Direction::ToClient,
+        ),
+        relayed_tunnels: Quota::new(RELAYED_TUNNELS),
+        serve_relayed: destination::tcp::serve_relayed,
+        direct_links: Links::new(parts.shares.clone(), link_streams, Direction::ToClient),
         inbound_links: Links::new(parts.shares.clone(), link_streams, Direction::ToServer),
         shares: parts.shares,
         pods_in_use: Quota::new(usize::MAX),
@@ -179,7 +189,9 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     if let Some(tcp) = parts.tcp {
         tokio::spawn(destination::tcp::listen(Arc::clone(&context), tcp));
     }
-    Ok(RunningGateway { context, endpoint, hbone, listeners, live })
+    let reverse = ReverseConnections::default();
+    tokio::spawn(reverse.clone().follow(Arc::clone(&context)));
+    Ok(RunningGateway { context, endpoint, hbone, listeners, reverse, live })
 }
 
 /// Starts what serves unmeshed clients and servers, with the engines of the sidecars.
@@ -267,7 +279,9 @@ impl RunningGateway {
         let paths = Arc::clone(&self.context);
         let view = Arc::clone(&self.context);
         let context = Arc::clone(&self.context);
+        let reverse = self.reverse.clone();
         admin
+            .document(move |GetReverseConnections| ready(reverse.rows()))
             .document(move |GetPaths| ready(paths.paths.rows()))
             .document(move |GetListeners| ready(listeners.rows()))
             .document(move |GetClusters| {
@@ -306,6 +320,7 @@ pub(super) async fn run(
     client.report_expiry(&readiness);
     let admin_listener = bind(config.admin).await?;
     let _own_listeners = super::own_listeners::protect(config.admin, &[listen_config.hbone, listen_config.quic]);
+    let accepts_tcp = listen_config.tunnel.fallback && !listen_config.tunnel.outbound_only;
     let running = start(GatewayComponents {
         name: config.name,
         trust_domain,
@@ -313,7 +328,7 @@ pub(super) async fn run(
         credentials: client.credentials(),
         hbone: bind(listen_config.hbone).await?,
         quic: listen_config.quic,
-        tcp: if listen_config.tunnel.fallback { Some(bind(listen_config.quic).await?) } else { None },
+        tcp: if accepts_tcp { Some(bind(listen_config.quic).await?) } else { None },
         tunnel: listen_config.tunnel,
         lanes: listen_config.lanes,
         state_dir: Some(config.cache_dir),

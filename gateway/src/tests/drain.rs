@@ -6,7 +6,7 @@ use std::time::Duration;
 use mesh::transport::TunnelRequest;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::transports::{assert_echoes, flow, start_relayed};
+use super::transports::{assert_echoes, flow, start_with_middlebox};
 use super::world::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -87,13 +87,13 @@ async fn only_a_claim_reaches_a_pod_that_is_not_ready() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_flows_of_a_removed_gateway_are_reset_soon_after_it_falls_silent() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     let (mut io, _) = flow(&gateways.hbone).await;
     let replacement = super::outcomes::closed_port();
     gateways.east.view.send_replace(Arc::new(east_view(&[replacement.local_addr().unwrap()])));
     assert_echoes(&mut io, b"it may be draining").await;
-    gateways.relay.block_udp(true);
-    gateways.relay.block_tcp(true);
+    gateways.middlebox.block_udp(true);
+    gateways.middlebox.block_tcp(true);
     let read = tokio::time::timeout(Duration::from_secs(30), io.read(&mut [0])).await;
     read.expect("the flow ends long before the idle timeout").unwrap_err();
 }

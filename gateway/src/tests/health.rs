@@ -9,7 +9,7 @@ use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UdpSocket;
 
-use super::relay::Relay;
+use super::middlebox::Middlebox;
 use super::world::*;
 use crate::tunnel::quic::{Exiting, SharedMinRtt, TransportOptions, endpoint};
 use crate::tunnel::settings::TunnelSettings;
@@ -89,19 +89,19 @@ async fn a_silent_path_in_use_is_ejected_within_two_seconds_and_comes_back_with_
     let backend = echo().await;
     let trust = Trust::new();
     let west = gateway("west.demo", trust.west_gateway(), west_view(), backend).await;
-    let relay = Relay::new(west.quic()).await;
-    relay.block_tcp(true);
-    let east = gateway("east.demo", trust.east_gateway(), east_view(&[relay.address]), backend).await;
+    let middlebox = Middlebox::new(west.quic()).await;
+    middlebox.block_tcp(true);
+    let east = gateway("east.demo", trust.east_gateway(), east_view(&[middlebox.address]), backend).await;
     let hbone = connect_hbone(east.hbone(), &trust.web()).await.unwrap();
     let mut flow = open(&hbone, &request("reviews")).await;
     flow.answer.await.unwrap();
     until_usable(&east, 1).await;
-    relay.block_udp(true);
+    middlebox.block_udp(true);
     let begun = OwnTime::begin();
     until_usable(&east, 0).await;
     assert!(begun.elapsed() < Duration::from_millis(2300), "{:?}", begun.elapsed());
     assert_eq!(denial(&hbone, &request("reviews")).await.reason, "cluster-unreachable");
-    relay.block_udp(false);
+    middlebox.block_udp(false);
     until_usable(&east, 1).await;
     flow.io.write_all(b"survived").await.unwrap();
     let mut received = [0; 8];
@@ -137,9 +137,15 @@ async fn a_restarted_gateway_resets_the_connections_of_its_previous_process() {
     let domain = mesh::model::TrustDomain::new("west.demo").unwrap();
     let tunnel = TunnelSettings::default();
     let min_rtt = SharedMinRtt::default();
-    let config =
-        crate::tunnel::quic::client_config(&trust.east_gateway(), &domain, &tunnel, &min_rtt, &Exiting::default())
-            .unwrap();
+    let config = crate::tunnel::quic::client_config(
+        &trust.east_gateway(),
+        &domain,
+        api::TUNNEL_ALPN,
+        &tunnel,
+        &min_rtt,
+        &Exiting::default(),
+    )
+    .unwrap();
     let connection = client.connect_with(config, address, identity::DUMMY_SERVER_NAME).unwrap().await.unwrap();
     doomed.shutdown_background();
     let deadline = Instant::now() + Duration::from_secs(10);

@@ -5,14 +5,15 @@ use std::time::Duration;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::transports::{RelayedGateways, assert_echoes, flow, start_relayed};
+use super::transports::{GatewaysWithMiddlebox, assert_echoes, flow, start_with_middlebox};
 use super::world::OwnTime;
 
 /// QUIC doubles its probe timeout while nothing is acknowledged, so that after a blackhole it would be silent for up to
 /// as long again; and packets sent into it use up the congestion window, so that probes would not be sent either.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn flows_recover_soon_after_a_blackhole_whatever_was_in_flight() {
-    let RelayedGateways { relay, hbone, east: _east, west: _west } = start_relayed(|relay| relay.block_tcp(true)).await;
+    let GatewaysWithMiddlebox { middlebox, hbone, east: _east, west: _west } =
+        start_with_middlebox(|middlebox| middlebox.block_tcp(true)).await;
     let mut flows = Vec::new();
     // One at least on every connection.
     for _ in 0..6 {
@@ -33,12 +34,12 @@ async fn flows_recover_soon_after_a_blackhole_whatever_was_in_flight() {
         })));
     }
     tokio::time::sleep(Duration::from_millis(500)).await;
-    relay.block_udp(true);
+    middlebox.block_udp(true);
     for quiet in &mut flows {
         quiet.write_all(b"into the hole").await.unwrap();
     }
     tokio::time::sleep(Duration::from_secs(8)).await;
-    relay.block_udp(false);
+    middlebox.block_udp(false);
     let begun = OwnTime::begin();
     for quiet in &mut flows {
         let mut received = [0; 13];

@@ -19,18 +19,18 @@ use tokio_util::sync::CancellationToken;
 use super::floods::until;
 use super::health::until_usable;
 use super::metrics::value;
-use super::relay::Relay;
+use super::middlebox::Middlebox;
 use super::renewal::{EAST_GATEWAY, Renewable, WEB, WEST_GATEWAY};
 use super::world::*;
 use crate::GatewayComponents;
 
 const LONG: Duration = Duration::from_secs(60);
 
-/// Two gateways with a relay between them, and a server that a test plays.
+/// Two gateways with a middlebox between them, and a server that a test plays.
 struct Clusters {
     east: Gateway,
     west: Gateway,
-    relay: Relay,
+    middlebox: Middlebox,
     server: TcpListener,
     web: Credentials,
     hbone: HboneConnection,
@@ -65,12 +65,12 @@ impl Clusters {
         let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let backend = server.local_addr().unwrap();
         let west = gateway_with("west.demo", west, west_view(), backend, |parts, _| of_west(parts)).await;
-        let relay = Relay::new(west.quic()).await;
+        let middlebox = Middlebox::new(west.quic()).await;
         let east =
-            gateway_with("east.demo", east, east_view(&[relay.address]), backend, |parts, _| of_east(parts)).await;
+            gateway_with("east.demo", east, east_view(&[middlebox.address]), backend, |parts, _| of_east(parts)).await;
         until_usable(&east, 1).await;
         let hbone = connect_hbone(east.hbone(), &web).await.unwrap();
-        Self { east, west, relay, server, web, hbone }
+        Self { east, west, middlebox, server, web, hbone }
     }
 
     /// Opens a flow whose client connects its lane to `lane_address`, if there is one.
@@ -205,7 +205,7 @@ async fn a_flow_stays_on_its_stream_if_tcp_is_blocked_or_its_client_has_no_share
         parts.shares = Shares::new(capacity, Resource::Flows, OverloadReport::default());
     };
     let clusters = Clusters::start(&Trust::new(), [splicing; 2]).await;
-    clusters.relay.block_tcp(true);
+    clusters.middlebox.block_tcp(true);
     let mut flow = clusters.open(None).await;
     flow.exchange_until(|| value(&clusters.east, "lane_attempts_total", "failed") == Some(1)).await;
     flow.end().await;
@@ -260,7 +260,7 @@ async fn a_truncated_lane_is_a_reset_even_if_both_applications_close_cleanly() {
     let mut flow = clusters.open(Some(cutting_relay(clusters.east.hbone(), cut.clone()).await)).await;
     flow.exchange_until(|| clusters.lanes() == [1; 3]).await;
     cut.cancel();
-    // Far more than the relay can pass on before it notices. Each of these fails if the reset comes first.
+    // Far more than the middlebox can pass on before it notices. Each of these fails if the reset comes first.
     let lost = vec![0; 16 << 20];
     let _ = tokio::join!(flow.client.write_all(&lost), timeout(Duration::ZERO, flow.server.write_all(&lost)));
     let _ = flow.client.shutdown().await;

@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::floods::until;
 use super::health::until_usable;
-use super::transports::{assert_echoes, flow, start_relayed};
+use super::transports::{assert_echoes, flow, start_with_middlebox};
 use super::world::*;
 
 const LONG: Duration = Duration::from_secs(20);
@@ -46,7 +46,7 @@ async fn bytes_are_counted_while_a_flow_is_open_and_not_again_at_its_end() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_path_reports_its_packets_and_losses_until_its_gateway_is_gone() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     let east = &gateways.east;
     until_usable(east, 1).await;
     let of_path = |name| value(east, name, r#"cluster="west",remote_gateway="gateway-1""#).unwrap_or_default();
@@ -58,10 +58,10 @@ async fn a_path_reports_its_packets_and_losses_until_its_gateway_is_gone() {
 
     let (mut io, _) = flow(&gateways.hbone).await;
     let (sent, lost) = (of_path("path_sent_packets_total"), of_path("path_lost_packets_total"));
-    gateways.relay.block_udp(true);
+    gateways.middlebox.block_udp(true);
     io.write_all(&[7; 30_000]).await.unwrap();
     until(LONG, "packets into the void", || of_path("path_sent_packets_total") >= sent + 10).await;
-    gateways.relay.block_udp(false);
+    gateways.middlebox.block_udp(false);
     io.read_exact(&mut vec![0; 30_000]).await.unwrap();
     until(LONG, "lost packets", || of_path("path_lost_packets_total") > lost).await;
 
@@ -73,7 +73,7 @@ async fn a_path_reports_its_packets_and_losses_until_its_gateway_is_gone() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn over_tcp_a_path_has_wire_bytes_and_no_window() {
-    let gateways = start_relayed(|relay| relay.block_udp(true)).await;
+    let gateways = start_with_middlebox(|middlebox| middlebox.block_udp(true)).await;
     let (mut io, _) = flow(&gateways.hbone).await;
     assert_echoes(&mut io, &[7; 30_000]).await;
     let wire = || ["sent", "received"].map(|direction| value(&gateways.east, "path_wire_bytes_total", direction));

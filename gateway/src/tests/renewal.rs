@@ -11,7 +11,7 @@ use proxy::transport::pool::dial::{self, LocalKey};
 use tokio::io::AsyncReadExt;
 use tokio::sync::watch;
 
-use super::relay::Relay;
+use super::middlebox::Middlebox;
 use super::transports::{assert_echoes, flow};
 use super::world::*;
 
@@ -64,11 +64,11 @@ async fn check(transport: &str, lapsing: &str) {
         .map(|(ca, name)| Renewable::new(&trust, ca, name, first));
     let [web, east, west] = &identities;
     let west = gateway("west.demo", west.credentials.clone(), west_view(), backend).await;
-    let relay = Relay::new(west.quic()).await;
-    relay.block_udp(transport == "tcp");
+    let middlebox = Middlebox::new(west.quic()).await;
+    middlebox.block_udp(transport == "tcp");
     let only_quic = |parts: &mut crate::GatewayComponents, _: &mut _| parts.tunnel.fallback = transport == "tcp";
     let east =
-        gateway_with("east.demo", east.credentials.clone(), east_view(&[relay.address]), backend, only_quic).await;
+        gateway_with("east.demo", east.credentials.clone(), east_view(&[middlebox.address]), backend, only_quic).await;
     let (mut io, path) = flow(&web.connect(east.hbone(), EAST_GATEWAY).await).await;
     assert!(path.contains(transport), "{path}");
     identities.iter().for_each(|identity| identity.renew_until(second));

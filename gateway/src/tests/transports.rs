@@ -10,26 +10,26 @@ use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::health::until_usable;
-use super::relay::Relay;
+use super::middlebox::Middlebox;
 use super::world::*;
 
-/// `east`, whose only path goes through a relay.
-pub(super) struct RelayedGateways {
-    pub(super) relay: Relay,
+/// `east`, whose only path goes through a middlebox.
+pub(super) struct GatewaysWithMiddlebox {
+    pub(super) middlebox: Middlebox,
     pub(super) east: Gateway,
     pub(super) west: Gateway,
     pub(super) hbone: HboneConnection,
 }
 
-pub(super) async fn start_relayed(change: impl FnOnce(&Relay)) -> RelayedGateways {
+pub(super) async fn start_with_middlebox(change: impl FnOnce(&Middlebox)) -> GatewaysWithMiddlebox {
     let backend = echo().await;
     let trust = Trust::new();
     let west = gateway("west.demo", trust.west_gateway(), west_view(), backend).await;
-    let relay = Relay::new(west.quic()).await;
-    change(&relay);
-    let east = gateway("east.demo", trust.east_gateway(), east_view(&[relay.address]), backend).await;
+    let middlebox = Middlebox::new(west.quic()).await;
+    change(&middlebox);
+    let east = gateway("east.demo", trust.east_gateway(), east_view(&[middlebox.address]), backend).await;
     let hbone = connect_hbone(east.hbone(), &trust.web()).await.unwrap();
-    RelayedGateways { relay, east, west, hbone }
+    GatewaysWithMiddlebox { middlebox, east, west, hbone }
 }
 
 /// Opens a flow and returns its connection. As sidecars do (`mesh::request::wait_for_healthy_upstream`), it retries
@@ -67,7 +67,7 @@ fn transport(gateway: &Gateway) -> Transport {
     gateway.running.context.paths.rows()[0].transport.known().expect("a known transport")
 }
 
-async fn until_transport(gateway: &Gateway, wanted: Transport, limit: Duration) {
+pub(super) async fn until_transport(gateway: &Gateway, wanted: Transport, limit: Duration) {
     let begun = OwnTime::begin();
     while transport(gateway) != wanted {
         assert!(begun.elapsed() < limit, "not over {wanted:?} within {limit:?}");
@@ -77,7 +77,7 @@ async fn until_transport(gateway: &Gateway, wanted: Transport, limit: Duration) 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_path_is_several_connections_with_a_udp_port_each() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     until_usable(&gateways.east, 1).await;
     let begun = Instant::now();
     let usable = || gateways.east.running.context.paths.rows()[0].connections.iter().filter(|it| it.usable).count();
@@ -85,13 +85,13 @@ async fn a_path_is_several_connections_with_a_udp_port_each() {
         assert!(begun.elapsed() < Duration::from_secs(20), "{} connections", usable());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    assert_eq!(gateways.relay.clients(), 3);
+    assert_eq!(gateways.middlebox.clients(), 3);
     assert_eq!(gateways.west.running.context.peer_connections.in_use(), 3);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn packets_grow_beyond_the_size_of_ethernet_where_the_network_carries_them() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     let begun = OwnTime::begin();
     let sent = vec![7; 100_000];
     let mtus = || gateways.east.running.context.paths.rows().remove(0).connections.into_iter().filter_map(|it| it.mtu);
@@ -106,7 +106,7 @@ async fn packets_grow_beyond_the_size_of_ethernet_where_the_network_carries_them
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn small_flows_keep_away_from_bulk() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     let rows = || gateways.east.running.context.paths.rows().remove(0).connections;
     let begun = Instant::now();
     while rows().iter().filter(|it| it.usable).count() < 3 {
@@ -136,7 +136,7 @@ async fn small_flows_keep_away_from_bulk() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_udp_flows_go_over_tcp_from_the_beginning() {
-    let gateways = start_relayed(|relay| relay.block_udp(true)).await;
+    let gateways = start_with_middlebox(|middlebox| middlebox.block_udp(true)).await;
     let begun = OwnTime::begin();
     let (mut io, path) = flow(&gateways.hbone).await;
     assert!(begun.elapsed() < Duration::from_secs(3), "{:?}", begun.elapsed());
@@ -155,18 +155,18 @@ async fn without_udp_flows_go_over_tcp_from_the_beginning() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn udp_blocked_amid_flows_moves_new_ones_to_tcp_and_back_and_drops_none() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     let (mut first, path) = flow(&gateways.hbone).await;
     assert!(path.contains("#quic-"), "{path}");
     assert_echoes(&mut first, b"over QUIC").await;
-    gateways.relay.block_udp(true);
+    gateways.middlebox.block_udp(true);
     let begun = OwnTime::begin();
     let (mut second, tcp_path) = flow(&gateways.hbone).await;
     assert!(begun.elapsed() < Duration::from_secs(3), "a new flow waited {:?}", begun.elapsed());
     assert!(tcp_path.contains("#tcp-"), "{tcp_path}");
     assert_echoes(&mut second, b"over TCP").await;
     until_transport(&gateways.east, Transport::Tcp, Duration::from_secs(5)).await;
-    gateways.relay.block_udp(false);
+    gateways.middlebox.block_udp(false);
     until_transport(&gateways.east, Transport::Quic, Duration::from_secs(30)).await;
     let (mut third, path) = flow(&gateways.hbone).await;
     assert!(path.contains("#quic-"), "{path}");
@@ -193,11 +193,11 @@ async fn udp_blocked_amid_flows_moves_new_ones_to_tcp_and_back_and_drops_none() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn flows_survive_a_nat_that_changes_their_port() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     let (mut io, _) = flow(&gateways.hbone).await;
     for round in 0..3_u8 {
         assert_echoes(&mut io, &[round; 1000]).await;
-        gateways.relay.rebind();
+        gateways.middlebox.rebind();
     }
     assert_echoes(&mut io, b"survived").await;
     assert_eq!(transport(&gateways.east), Transport::Quic);
@@ -205,9 +205,9 @@ async fn flows_survive_a_nat_that_changes_their_port() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_gateway_whose_address_changes_keeps_its_flows() {
-    let gateways = start_relayed(|_| {}).await;
+    let gateways = start_with_middlebox(|_| {}).await;
     let (mut old, _) = flow(&gateways.hbone).await;
-    let moved = Relay::new(gateways.west.quic()).await;
+    let moved = Middlebox::new(gateways.west.quic()).await;
     gateways.east.view.send(Arc::new(east_view(&[moved.address]))).unwrap();
     let begun = Instant::now();
     while moved.clients() == 0 {
@@ -222,7 +222,7 @@ async fn a_gateway_whose_address_changes_keeps_its_flows() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_destination_that_drains_finishes_what_came_over_tcp() {
-    let gateways = start_relayed(|relay| relay.block_udp(true)).await;
+    let gateways = start_with_middlebox(|middlebox| middlebox.block_udp(true)).await;
     let (mut io, path) = flow(&gateways.hbone).await;
     assert!(path.contains("#tcp-"), "{path}");
     gateways.west.shutdown.drain();

@@ -47,6 +47,8 @@ pub(crate) fn service(name: &str) -> ServiceName {
 pub(crate) struct Trust {
     pub(crate) east: ClusterCa,
     pub(crate) west: ClusterCa,
+    /// The relay, in the tests that have one.
+    pub(crate) north: ClusterCa,
     /// Claims to be `east` but is not.
     pub(crate) impostor: ClusterCa,
     _directories: Vec<TempDir>,
@@ -65,11 +67,12 @@ impl Trust {
         let east = ca("east.demo");
         let west = ca("west.demo");
         let impostor = ca("east.demo");
-        Self { east, west, impostor, _directories: directories }
+        let north = ca("north.demo");
+        Self { east, west, north, impostor, _directories: directories }
     }
 
     pub(crate) fn bundles(&self) -> TrustBundles {
-        [&self.east, &self.west].into_iter().map(|ca| ca.bundle(1).unwrap()).collect()
+        [&self.east, &self.west, &self.north].into_iter().map(|ca| ca.bundle(1).unwrap()).collect()
     }
 
     /// Credentials of `name` from `ca`, valid now.
@@ -96,7 +99,7 @@ impl Trust {
     }
 }
 
-fn own(name: &str) -> Option<Arc<MeshInfo>> {
+pub(super) fn own(name: &str) -> Option<Arc<MeshInfo>> {
     Some(Arc::new(MeshInfo {
         mesh_id: MeshId::new("demo").unwrap(),
         cluster: cluster(name),
@@ -106,7 +109,7 @@ fn own(name: &str) -> Option<Arc<MeshInfo>> {
     }))
 }
 
-fn remote(name: &str, gateways: &[SocketAddr]) -> BTreeMap<ClusterName, Arc<RemoteCluster>> {
+pub(super) fn remote(name: &str, gateways: &[SocketAddr]) -> BTreeMap<ClusterName, Arc<RemoteCluster>> {
     let gateway = |(n, address): (usize, &SocketAddr)| RemoteGateway {
         name: format!("gateway-{}", n + 1),
         quic_address: address.to_string(),
@@ -121,6 +124,7 @@ fn remote(name: &str, gateways: &[SocketAddr]) -> BTreeMap<ClusterName, Arc<Remo
         imported: !gateways.is_empty(),
         stale_since_ms: None,
         share_percent: 100,
+        peering: Default::default(),
     };
     BTreeMap::from([(cluster(name), Arc::new(remote))])
 }

@@ -5,35 +5,45 @@ use std::sync::Arc;
 
 use identity::Side;
 use mesh::transport::Transport;
+use proxy::io::stream::Io;
 use proxy::transport::hbone::HboneConnection;
 use proxy::transport::renewal::Renewing;
 use quinn::VarInt;
-use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::settings::TunnelSettings;
 use super::stream::{ConnectionFlows, TunnelIo};
-use super::tcp::{SocketBytes, http2_settings};
+use super::tcp::{Counting, SocketBytes, http2_settings};
 use crate::records::wire_meter::WireTotals;
 
 /// The authority of CONNECT: the remote gateway itself, which reads the stream's first frame only.
 const AUTHORITY: &str = "gateway.isthmus.invalid:15443";
 
-/// A connection over either transport.
-#[derive(Debug)]
+/// A connection over either transport; clones share it.
+#[derive(Debug, Clone)]
 pub(crate) enum Opener {
     Quic(quinn::Connection),
     Tcp { hbone: HboneConnection, remote: SocketAddr, bytes: Arc<SocketBytes> },
 }
 
 impl Opener {
-    /// Starts HTTP/2 on a connection to or from `remote`.
-    pub(crate) async fn over_tcp<T: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
-        stream: Renewing<T>,
+    /// Starts HTTP/2 on a connection that `remote` has dialled.
+    pub(crate) async fn over_accepted(
+        stream: Renewing<impl Io>,
+        remote: SocketAddr,
+        settings: &TunnelSettings,
+    ) -> Result<Self, String> {
+        let (stream, bytes) = Counting::new(stream.with_http2_side(Side::Client));
+        Self::over_tcp(stream, remote, bytes, settings).await
+    }
+
+    /// Starts HTTP/2 on a connection to `remote`.
+    pub(crate) async fn over_tcp(
+        stream: impl Io,
         remote: SocketAddr,
         bytes: Arc<SocketBytes>,
         settings: &TunnelSettings,
     ) -> Result<Self, String> {
-        let hbone = HboneConnection::handshake(stream.with_http2_side(Side::Client), &http2_settings(settings)).await;
+        let hbone = HboneConnection::handshake(stream, &http2_settings(settings)).await;
         Ok(Self::Tcp { hbone: hbone.map_err(|error| error.to_string())?, remote, bytes })
     }
 

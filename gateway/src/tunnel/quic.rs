@@ -28,6 +28,7 @@ use mesh::transport::STREAMS_PER_CONNECTION;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
 use quinn::congestion::{BbrConfig, ControllerFactory, CubicConfig, NewRenoConfig};
+use quinn::crypto::rustls::HandshakeData;
 use quinn::{
     AckFrequencyConfig, ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig, IdleTimeout,
     MtuDiscoveryConfig, Runtime, ServerConfig, TokioRuntime, TransportConfig, VarInt,
@@ -119,7 +120,7 @@ pub(crate) fn endpoint(
     credentials: &Credentials,
 ) -> Result<(Endpoint, SocketBuffers), TransportError> {
     let peers = PeerPolicy::System { account: "gateway", trust_domain: None };
-    let crypto = credentials.quic_server_config(peers, &[api::TUNNEL_ALPN])?;
+    let crypto = credentials.quic_server_config(peers, &[api::TUNNEL_ALPN, api::REVERSE_ALPN])?;
     let mut server = ServerConfig::with_crypto(Arc::new(Filtering(crypto)));
     server
         .transport_config(transport(&options.tunnel, &options.min_rtt, &options.exiting))
@@ -128,7 +129,8 @@ pub(crate) fn endpoint(
         .incoming_buffer_size_total(INCOMING_BUFFER * 64)
         // A NAT between the gateways may give a connection another port or address at any time.
         .migration(true);
-    open(options.listen, Some(server), options.state_dir.as_deref(), &options.tunnel, &options.min_rtt)
+    let server = (!options.tunnel.outbound_only).then_some(server);
+    open(options.listen, server, options.state_dir.as_deref(), &options.tunnel, &options.min_rtt)
 }
 
 /// Opens one more endpoint that only dials, so that its connections have a UDP port of their own: equal-cost paths,
@@ -175,15 +177,22 @@ fn open(
 pub(crate) fn client_config(
     credentials: &Credentials,
     trust_domain: &TrustDomain,
+    alpn: &[u8],
     tunnel: &TunnelSettings,
     min_rtt: &SharedMinRtt,
     exiting: &Exiting,
 ) -> Result<ClientConfig, TlsConfigError> {
     let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(trust_domain.clone()) };
-    let crypto = credentials.quic_client_config(peers, &[api::TUNNEL_ALPN])?;
+    let crypto = credentials.quic_client_config(peers, &[alpn])?;
     let mut config = ClientConfig::new(Arc::new(Filtering(crypto)));
     config.transport_config(transport(tunnel, min_rtt, exiting));
     Ok(config)
+}
+
+/// Whether the end that was dialled is to open the streams.
+pub(crate) fn is_reverse(connection: &quinn::Connection) -> bool {
+    let data = connection.handshake_data().and_then(|data| data.downcast::<HandshakeData>().ok());
+    data.is_some_and(|data| data.protocol.as_deref() == Some(api::REVERSE_ALPN))
 }
 
 /// Bytes that may be in flight. quinn's statistics have what the controller shows to the pacer, which may be a multiple.

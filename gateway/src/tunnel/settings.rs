@@ -14,6 +14,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(10);
 pub struct TunnelSettings {
     /// QUIC connections to each remote gateway, 1 to 8; as many over TCP while UDP is blocked.
     pub connections: u8,
+    /// Whether the gateway accepts no connections from other gateways, and dials through the HTTP proxy of its environment.
+    pub outbound_only: bool,
     /// The congestion controller of QUIC connections.
     pub congestion: Congestion,
     /// How many packets the peer may receive before it acknowledges, 2 to 64; 2 is the default of QUIC.
@@ -55,6 +57,7 @@ impl From<&Tunnel> for TunnelSettings {
     fn from(tunnel: &Tunnel) -> Self {
         Self {
             connections: tunnel.connections,
+            outbound_only: tunnel.outbound_only,
             congestion: tunnel.congestion,
             ack_every: tunnel.ack_every,
             fallback: tunnel.fallback,

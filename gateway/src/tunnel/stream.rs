@@ -97,9 +97,15 @@ impl TunnelIo {
 
     /// Waits until the peer has acknowledged everything, so that closing the connection loses nothing. Over TCP the
     /// connection itself ends only after its streams.
-    pub(crate) async fn wait_until_acked(&mut self) {
-        if let TransportStream::Quic { send, .. } = &mut self.wire {
-            let _ = tokio::time::timeout(ACK_TIMEOUT, send.stopped()).await;
+    pub(crate) fn wait_until_acked(&self) -> impl Future<Output = ()> + use<> {
+        let stopped = match &self.wire {
+            TransportStream::Quic { send, .. } => Some(send.stopped()),
+            TransportStream::Tcp(_) => None,
+        };
+        async move {
+            if let Some(stopped) = stopped {
+                let _ = tokio::time::timeout(ACK_TIMEOUT, stopped).await;
+            }
         }
     }
 }
@@ -372,6 +378,11 @@ impl ConnectionFlows {
         let bits_per_second = connection.congestion_state().metrics().pacing_rate?;
         // A few lost packets can end the controller's search too.
         (connection.stats().udp_tx.bytes >= BULK_BYTES).then_some(bits_per_second / 8)
+    }
+
+    /// The number of open streams, whether they are flows or not.
+    pub(crate) fn streams(&self) -> usize {
+        self.open().len()
     }
 
     /// The number of bulk streams.

@@ -8,16 +8,20 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use identity::{PeerIdentity, PeerPolicy};
+use http_proxy::ProxyRoute;
+use identity::{Credentials, PeerIdentity, PeerPolicy};
 use mesh::model::TrustDomain;
 use mesh::transport::STREAMS_PER_CONNECTION;
 use proxy::io::batch::ReadAhead;
+use proxy::io::stream::Io;
 use proxy::transport::hbone;
 use proxy::transport::http2::{Pings, WAN_FRAME};
-use proxy::transport::renewal::{Renewing, connect_tls};
+use proxy::transport::renewal::{Renewing, connect_tls_at};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
+use tokio_rustls::client::TlsStream;
 
+use super::happy_eyeballs::first_to_connect;
 use super::quic::Windows;
 use crate::records::wire_meter::WireTotals;
 use crate::tunnel::settings::TunnelSettings;
@@ -57,38 +61,82 @@ impl SocketBytes {
     }
 }
 
-/// Connects to the gateway of a trust domain at `address`, and counts the connection in `bytes`.
-pub(crate) async fn connect(
-    address: SocketAddr,
-    credentials: &identity::Credentials,
-    trust_domain: &TrustDomain,
-    bytes: Arc<SocketBytes>,
-) -> Result<(Renewing<impl AsyncRead + AsyncWrite + Unpin + Send + use<>>, PeerIdentity), String> {
-    let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(trust_domain.clone()) };
-    let config = credentials.client_config(peers, &[api::TUNNEL_TCP_ALPN]).map_err(|error| error.to_string())?;
-    let stream = TcpStream::connect(address).await.map_err(|error| format!("TCP: {error}"))?;
-    let _ = stream.set_nodelay(true);
-    let counting = ReadAhead::new(Counting { stream, bytes });
-    connect_tls(credentials, config, counting, HANDSHAKE_TIMEOUT)
-        .await
-        .map_err(|error| format!("TLS over TCP: {error}"))
+/// A connection after its TLS handshake, over a socket or a relay's stream.
+pub(crate) struct Dialled {
+    pub(crate) stream: Renewing<TlsStream<Box<dyn Io>>>,
+    pub(crate) peer: PeerIdentity,
+    /// The gateway, or the proxy or relay in front of it.
+    pub(crate) remote: SocketAddr,
+    pub(crate) bytes: Arc<SocketBytes>,
 }
 
-/// A TCP stream that counts its bytes.
+/// How to connect to a gateway of a trust domain.
+pub(crate) struct Connector<'a> {
+    pub(crate) credentials: &'a Credentials,
+    pub(crate) trust_domain: &'a TrustDomain,
+    pub(crate) alpn: &'static [u8],
+    /// `host:port` as the gateway announces it.
+    pub(crate) address: &'a str,
+    pub(crate) proxy: Option<ProxyRoute>,
+}
+
+impl Connector<'_> {
+    /// Dials the address. A name is resolved each time, because the addresses of a load balancer change.
+    pub(crate) async fn connect(&self) -> Result<Dialled, String> {
+        if let Some(proxy) = &self.proxy {
+            return self.over_socket(proxy.connect().await.map_err(|error| error.to_string())?).await;
+        }
+        let addresses = tokio::net::lookup_host(self.address).await.map_err(|error| error.to_string())?;
+        let connect = |address| async move {
+            self.over_socket(TcpStream::connect(address).await.map_err(|error| format!("TCP: {error}"))?).await
+        };
+        first_to_connect(addresses.collect(), connect).await
+    }
+
+    async fn over_socket(&self, socket: TcpStream) -> Result<Dialled, String> {
+        // A kernel without these options still connects.
+        let _ = socket.set_nodelay(true);
+        let _ = dial::bound_buffers(&socket, false);
+        let remote = socket.peer_addr().map_err(|error| format!("TCP: {error}"))?;
+        self.handshake(socket, remote).await
+    }
+
+    /// Runs TLS on a stream that leads to the gateway.
+    pub(crate) async fn handshake(&self, stream: impl Io, remote: SocketAddr) -> Result<Dialled, String> {
+        let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(self.trust_domain.clone()) };
+        let config = self.credentials.client_config(peers, &[self.alpn]).map_err(|error| error.to_string())?;
+        let (counting, bytes) = Counting::new(stream);
+        let io: Box<dyn Io> = Box::new(ReadAhead::new(counting));
+        let connected =
+            Box::pin(connect_tls_at(Some(self.address), self.credentials, config, io, HANDSHAKE_TIMEOUT)).await;
+        let (stream, peer) = connected.map_err(|error| match &self.proxy {
+            Some(proxy) if error.suggests_interception() => format!("{error}; {}", proxy.interception_hint()),
+            _ => format!("TLS over TCP: {error}"),
+        })?;
+        Ok(Dialled { stream, peer, remote, bytes })
+    }
+}
+
+/// A stream that counts its bytes.
 #[derive(Debug)]
-struct Counting {
-    stream: TcpStream,
+pub(super) struct Counting<T> {
+    stream: T,
     bytes: Arc<SocketBytes>,
 }
 
-impl Counting {
+impl<T> Counting<T> {
+    pub(super) fn new(stream: T) -> (Self, Arc<SocketBytes>) {
+        let bytes = Arc::default();
+        (Self { stream, bytes: Arc::clone(&bytes) }, bytes)
+    }
+
     fn count_sent(&self, count: usize) -> usize {
         self.bytes.sent.fetch_add(count as u64, Ordering::Relaxed);
         count
     }
 }
 
-impl AsyncRead for Counting {
+impl<T: Io> AsyncRead for Counting<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = buffer.filled().len();
         ready!(Pin::new(&mut self.stream).poll_read(cx, buffer))?;
@@ -97,7 +145,7 @@ impl AsyncRead for Counting {
     }
 }
 
-impl AsyncWrite for Counting {
+impl<T: Io> AsyncWrite for Counting<T> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         Pin::new(&mut self.stream).poll_write(cx, bytes).map_ok(|count| self.count_sent(count))
     }

@@ -227,7 +227,7 @@ async fn a_cluster_cannot_write_another_s_keys_nor_what_it_did_not_sign() {
     let domain = TrustDomain::new("east.demo").unwrap();
     let impostor = ClusterCa::create(&hub.directory.path().join("impostor"), &domain).unwrap();
     let gateways =
-        api::trust::GatewaySet { cluster: "east".to_owned(), serial: 1, gateways: vec![], revoked_ids: Vec::new() };
+        api::trust::GatewaySet { cluster: "east".to_owned(), serial: 1, gateways: vec![], ..Default::default() };
     let forged = signed(&impostor, "gateways", prost::Message::encode_to_vec(&gateways));
     assert_eq!(refused(&east, "6", put(key(pb::Kind::Gateways, "east", ""), forged)).await, Code::InvalidArgument);
 }

@@ -162,6 +162,9 @@ export interface Path {
   remoteGateway: string;
   state: string;
   lossy?: boolean;
+  reverse?: boolean;
+  relays?: string[];
+  lastError?: string;
   unreachableServices?: string[];
   transport: "quic" | "tcp" | null;
   splicing: Splicing;

@@ -58,8 +58,9 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
             ))
         }),
         Command::LogLevel(options) => (options.level.is_some() || options.reset).then_some(Target::Clusters),
-        // The demo reports its own fleet.
+        // The demo reports its own fleet, and a machine its own membership.
         Command::Demo(_)
+        | Command::Machine(_)
         | Command::Token(TokenCommand::List)
         | Command::Quota(QuotaCommand::List)
         | Command::Preflight(_)

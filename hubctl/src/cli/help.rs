@@ -9,7 +9,17 @@ const GROUPS: [(&str, &[&str]); 6] = [
     ("Try it on this machine", &["demo", "fleet", "sample"]),
     (
         "Install",
-        &["preflight", "install", "token", "join-cluster", "register", "inject", "verify-install", "uninstall"],
+        &[
+            "preflight",
+            "install",
+            "token",
+            "join-cluster",
+            "machine",
+            "register",
+            "inject",
+            "verify-install",
+            "uninstall",
+        ],
     ),
     ("Inspect the mesh", &["clusters", "services", "exports", "gateways", "plain-text"]),
     ("Watch live traffic", &["dashboard", "stat", "top", "links", "tap"]),

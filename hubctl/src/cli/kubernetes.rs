@@ -71,7 +71,7 @@ pub(crate) struct InstallProfile {
 #[derive(Debug, Subcommand)]
 pub(crate) enum InstallCommand {
     /// Install the hub of a new mesh
-    Hub(InstallHub),
+    Hub(Box<InstallHub>),
     /// Configure the cluster's DNS to forward clusterset.local to the DNS shim; the last step of a Helm installation
     Dns(InstallDns),
 }
@@ -101,6 +101,10 @@ pub(crate) struct InstallHub {
     /// changes the address; `auto` finds the default again [default: a cloud load balancer, or node ports from 30443]
     #[arg(long = "address", value_name = "HOST[:PORT]", value_delimiter = ',')]
     pub(crate) addresses: Vec<String>,
+    /// Address at which clusters join, once per voter, for example another host name at port 443 [default: the port after
+    /// that of --address]
+    #[arg(long = "join-address", value_name = "HOST:PORT", value_delimiter = ',', requires = "addresses")]
+    pub(crate) join_addresses: Vec<String>,
     /// Type of each voter's Service [default: load-balancer on known clouds, otherwise node-port]
     #[arg(long, value_enum)]
     pub(crate) service_type: Option<ServiceType>,
@@ -130,6 +134,19 @@ pub(crate) struct GatewayOptions {
     /// the gateways' Services]
     #[arg(long = "gateway-address", value_name = "HOST[:PORT]", value_delimiter = ',')]
     pub(crate) addresses: Vec<String>,
+    /// Port of the gateways' load balancers, such as 443 for clusters behind an HTTP proxy [default: 15443]
+    #[arg(long = "gateway-port", value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) port: Option<u16>,
+    /// Open no port and create no load balancer; the gateways dial the clusters that call this one [default: the installed
+    /// setting, otherwise false]
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    pub(crate) outbound_only: Option<bool>,
+    /// Cluster through which this outbound-only cluster reaches other outbound-only clusters [default: the installed list]
+    #[arg(long = "relay", value_name = "CLUSTER", value_delimiter = ',')]
+    pub(crate) relays: Vec<String>,
+    /// Outbound-only cluster that may use this cluster as its relay, or `*` for all [default: the installed list]
+    #[arg(long, value_name = "CLUSTER", value_delimiter = ',')]
+    pub(crate) relay_for: Vec<String>,
     /// Annotation for the gateways' Services, for example to select the type of load balancer
     #[arg(long = "gateway-annotation", value_name = "KEY=VALUE", value_parser = parse_pair)]
     pub(crate) annotations: Vec<(String, String)>,
@@ -152,6 +169,10 @@ impl Default for GatewayOptions {
             replicas: Gateways::default().replicas,
             service_type: None,
             addresses: Vec::new(),
+            port: None,
+            outbound_only: None,
+            relays: Vec::new(),
+            relay_for: Vec::new(),
             annotations: Vec::new(),
             idle_timeout_seconds: None,
             splice_with: Vec::new(),

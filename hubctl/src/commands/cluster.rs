@@ -1,5 +1,6 @@
 //! `hubctl drain|undrain` and `hubctl cluster leave`: requested by an operator, or by the cluster itself.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ::mesh::model::ClusterName;
@@ -42,7 +43,8 @@ pub(super) async fn undrain(context: &Context, options: Undrain) -> Result<u8> {
 pub(super) async fn leave(context: &Context, options: Leave) -> Result<u8> {
     let cluster = ClusterName::new(options.name)?;
     let client = client(context, &options.credential, &cluster).await?;
-    let step = |remove| LeaveClusterRequest { cluster: cluster.to_string(), force: options.force, remove };
+    let force = options.force || only_a_marker_would_disappear(&client, &cluster).await?;
+    let step = |remove| LeaveClusterRequest { cluster: cluster.to_string(), force, remove };
     let drained = drain_first(&client, &cluster).await?;
     if let Err(error) = client.leave_cluster(step(false)).await {
         if drained {
@@ -64,6 +66,16 @@ pub(super) async fn leave(context: &Context, options: Leave) -> Result<u8> {
          create --reuse-name`"
     ));
     print_result(context, &cluster, "left", revision)
+}
+
+/// The hub takes the request for a relay for a service, and would keep its last exporter from leaving.
+async fn only_a_marker_would_disappear(client: &HubClient, cluster: &ClusterName) -> Result<bool> {
+    let request = ReadRequest { kind: Kind::Export.into(), cluster: String::new(), stale: false };
+    let keys = client.read(request).await?.resources.into_iter().filter_map(|resource| resource.key);
+    let (own, others): (Vec<_>, Vec<_>) = keys.partition(|key| key.cluster == cluster.as_str());
+    let others: BTreeSet<_> = others.into_iter().map(|key| key.name).collect();
+    let mut alone = own.iter().filter(|key| !others.contains(&key.name)).peekable();
+    Ok(alone.peek().is_some() && alone.all(|key| hub_client::is_marker(&key.name)))
 }
 
 /// Lets requests in flight complete while new ones go to other clusters. True if the cluster was not draining yet.

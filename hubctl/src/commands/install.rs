@@ -61,6 +61,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
     let before = installation.voters.clone();
     if is_new || has_new_type || !options.addresses.is_empty() {
         installation.voters = addresses(&client, (&installation, &facts), &options, voters, deadline).await?;
+        hub_address::set_join_addresses(&mut installation.voters, &options.join_addresses)?;
     }
     if is_new {
         make_files(&home, &installation)?;

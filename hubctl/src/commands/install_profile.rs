@@ -323,6 +323,7 @@ async fn start_mesh(
         mesh_id: mesh_id.map_or_else(|| InstallHub::MESH_ID.to_owned(), |id| id.to_string()),
         voters: None,
         addresses: Vec::new(),
+        join_addresses: Vec::new(),
         service_type: None,
         storage_class: None,
         install: install(),

@@ -24,7 +24,7 @@ use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, Member, Service
 use crate::kubernetes::object::to_yaml;
 use crate::kubernetes::preflight::{self, Facts};
 use crate::kubernetes::rollback::Rollback;
-use crate::kubernetes::settings::{MemberSettings, PlatformDefaults, WEBHOOK_PORT};
+use crate::kubernetes::settings::{MemberSettings, PlatformDefaults, WEBHOOK_PORT, explain_field};
 use crate::kubernetes::values_file::{self, ValuesFile};
 use crate::kubernetes::{apply, changes, crds, deployed_gateways, gateway_address, hub_address, neighbours};
 use crate::output::{self, note};
@@ -74,7 +74,7 @@ async fn with_directory(context: &Context, options: JoinCluster, directory: Path
 pub(super) async fn on_kubernetes(
     client: &Client,
     context: String,
-    options: JoinCluster,
+    mut options: JoinCluster,
     given: Option<ValuesFile<MemberSettings>>,
 ) -> Result<u8> {
     let cluster = ClusterName::new(options.name)?;
@@ -88,15 +88,25 @@ pub(super) async fn on_kubernetes(
     let facts = Facts::gather(client).await?;
     let defaults = if is_new { facts.platform.defaults() } else { PlatformDefaults::default() };
     let new = Member { defaults, ..Member::new(cluster.clone(), String::new()) };
+    let recorded = recorded_member(client).await?.unwrap_or(new);
+    let GatewayOptions { relays, relay_for, outbound_only, .. } = &mut options.gateways;
+    // Repeating the command without the flag must not open a port.
+    outbound_only.get_or_insert(recorded.gateways.outbound_only);
+    let relay_flags = [relays, relay_for].map(std::mem::take);
     let mut member = Member {
         cluster: cluster.clone(),
         image: options.install.image.clone(),
         gateways: gateways(&facts, options.gateways)?,
         beside_istio: neighbours::has_istio(client).await?,
         no_dns: options.no_dns,
-        ..recorded_member(client).await?.unwrap_or(new)
+        ..recorded
     };
     values_file::apply(given, &mut member.settings)?;
+    for (setting, flag) in [&mut member.settings.relays, &mut member.settings.relay_for].into_iter().zip(relay_flags) {
+        if !flag.is_empty() {
+            *setting = flag;
+        }
+    }
     options.install.platform.set_pull_secrets(&mut member.settings.workloads);
     check(&facts, &mut member, options.install.skips_preflight())?;
     let grants = Grants { secrets_in: options.secrets_in, join };
@@ -158,6 +168,9 @@ pub(super) fn check(facts: &Facts, member: &mut Member, is_skipped: bool) -> Res
     /// The webhook's port in 0.1.0, and so in the NetworkPolicies that were written for it.
     const EARLIER_PORT: u16 = 15017;
     member.settings.check()?;
+    let MemberSettings { relays, relay_for, .. } = &member.settings;
+    settings::agent::connectivity(member.gateways.outbound_only, ("relays", relays), ("relayFor", relay_for))
+        .map_err(explain_field)?;
     // Some settings contradict each other only in the finished objects.
     member.proxies().and(member.profile_objects())?;
     let is_confined = facts.policies_name_port(EARLIER_PORT) && !facts.policies_name_port(WEBHOOK_PORT);
@@ -214,12 +227,32 @@ pub(super) fn gateways(facts: &Facts, options: GatewayOptions) -> Result<Gateway
         idle_timeout_seconds,
         splice_with,
         sidecar_lanes,
+        port,
+        outbound_only,
+        ..
     } = options;
+    let outbound_only = outbound_only.unwrap_or(false);
+    if outbound_only
+        && (service_type.is_some() || port.is_some() || addresses.len() + annotations.len() + splice_with.len() > 0)
+    {
+        let hint = "omit the flags for the gateways' Services, addresses and splicing, or pass --outbound-only=false";
+        return Err(Hint::error("an outbound-only cluster accepts no connections", hint));
+    }
     let service_type = match service_type {
         Some(wanted) => wanted,
         None if !addresses.is_empty() => ServiceType::NodePort,
         None => hub_address::service_type(&facts.nodes),
     };
+    if port.is_some() && service_type != ServiceType::LoadBalancer {
+        let hint =
+            "add --gateway-service-type load-balancer, or put the port of your own load balancer in --gateway-address";
+        return Err(Hint::error("--gateway-port has no effect on node ports", hint));
+    }
+    let with_port = |address: String| match (hub_address::split(&address), port) {
+        (Some((host, None)), Some(port)) => format!("{host}:{port}"),
+        _ => address,
+    };
+    let addresses: Vec<_> = addresses.into_iter().map(with_port).collect();
     let addresses = gateway_address::given(&addresses, replicas, service_type)?;
     Ok(Gateways {
         replicas,
@@ -229,6 +262,8 @@ pub(super) fn gateways(facts: &Facts, options: GatewayOptions) -> Result<Gateway
         idle_timeout_seconds,
         splice_with,
         sidecar_lanes,
+        port,
+        outbound_only,
     })
 }
 

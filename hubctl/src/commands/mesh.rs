@@ -31,7 +31,7 @@ pub(super) async fn read(context: &Context) -> Result<Vec<Resource>> {
 /// The resources of one kind: owning cluster, name, decoded value.
 fn of_kind<M: Message + Default>(resources: &[Resource], kind: Kind) -> Result<Vec<(String, String, M)>> {
     let of = resources.iter().filter_map(|resource| Some((resource.key.as_ref()?, &resource.value)));
-    of.filter(|(key, _)| key.kind() == kind && !hub_client::ca_rotation::is_acknowledgement(&key.name))
+    of.filter(|(key, _)| key.kind() == kind && !hub_client::is_marker(&key.name))
         .map(|(key, value)| {
             let decoded = M::decode(value.as_slice()).with_context(|| format!("the hub's {kind:?} is malformed"))?;
             Ok((key.cluster.clone(), key.name.clone(), decoded))
@@ -122,7 +122,11 @@ pub(super) fn member_rows(resources: &[Resource], mut observations: Observations
                 None => "never".to_owned(),
             },
             drain: drain.map(|drain| drain_status(drain, now_ms())).unwrap_or_default(),
-            gateways: gateways.iter().filter(|(cluster, _)| *cluster == name).map(|(_, set)| set.gateways.len()).sum(),
+            gateways: gateways
+                .iter()
+                .filter(|(cluster, _)| *cluster == name)
+                .map(|(_, set)| set.all_gateways().len())
+                .sum(),
             exports: exports.iter().filter(|(cluster, _)| *cluster == name).count(),
             cluster: name,
             trust_domain,
@@ -262,11 +266,13 @@ pub(super) async fn gateways(context: &Context) -> Result<u8> {
     let mut table = Table::new(&["CLUSTER", "GATEWAY", "QUIC ADDRESS", "SERIAL"]);
     let mut rows: Vec<Value> = Vec::new();
     for (cluster, set) in signed::<GatewaySet>(&resources, Kind::Gateways)? {
-        for gateway in set.gateways {
+        for gateway in set.all_gateways() {
             rows.push(json!({
                 "cluster": cluster, "gateway": gateway.name, "quic": gateway.quic_address, "serial": set.serial,
+                "outboundOnly": set.outbound_only, "relays": set.relays, "relayFor": set.relay_for,
             }));
-            table.row([cluster.clone(), gateway.name, gateway.quic_address, set.serial.to_string()]);
+            let address = if set.outbound_only { "outbound-only".to_owned() } else { gateway.quic_address };
+            table.row([cluster.clone(), gateway.name, address, set.serial.to_string()]);
         }
     }
     output::print(context.output, &table, &rows)?;

@@ -12,10 +12,10 @@ use crate::output::{self, Table, note};
 
 pub(super) async fn run(context: &Context, command: TokenCommand) -> Result<u8> {
     match command {
-        TokenCommand::Create { cluster, trust_domain, ttl, reuse_name } => {
+        TokenCommand::Create { cluster, trust_domain, ttl, reuse_name, machine } => {
             let cluster = ClusterName::new(cluster)?;
             let trust_domain = trust_domain.map(TrustDomain::new).transpose()?;
-            create(context, cluster, trust_domain, ttl, reuse_name).await
+            create(context, cluster, trust_domain, ttl, reuse_name, machine).await
         }
         TokenCommand::List => list(context).await,
         TokenCommand::Revoke { id } => {
@@ -32,6 +32,7 @@ async fn create(
     trust_domain: Option<TrustDomain>,
     ttl: u64,
     reuse_name: bool,
+    is_machine: bool,
 ) -> Result<u8> {
     let request = CreateTokenRequest {
         cluster: cluster.to_string(),
@@ -40,8 +41,9 @@ async fn create(
         reuse_name,
     };
     let token = context.hub()?.create_token(request).await?;
+    let command = if is_machine { "machine join" } else { "join-cluster" };
     let mut line = format!(
-        "hubctl join-cluster {cluster} --hub {} --token {} --ca-hash {}",
+        "hubctl {command} {cluster} --hub {} --token {} --ca-hash {}",
         token.join_addresses.join(","),
         token.token,
         token.hub_ca_hash
@@ -49,7 +51,13 @@ async fn create(
     if let Some(trust_domain) = &trust_domain {
         line.push_str(&format!(" --trust-domain {trust_domain}"));
     }
-    let target = join_target(context, &cluster);
+    let target = match is_machine {
+        true => JoinTarget {
+            arguments: String::new(),
+            description: "on the machine; add --systemd to start it at each boot".to_owned(),
+        },
+        false => join_target(context, &cluster),
+    };
     line.push_str(&target.arguments);
     if context.output.is_document() {
         output::document(
@@ -64,6 +72,9 @@ async fn create(
     }
     note(&format!("single use, valid for {}; run this {}:", lifetime(ttl), target.description));
     output::text(&format!("{line}\n"))?;
+    if !is_machine {
+        note("for a single Linux machine, create the token with --machine");
+    }
     Ok(0)
 }
 

@@ -20,7 +20,7 @@ use crate::gateway_health::{self, GatewayHealth};
 use crate::kubernetes::admission_probe::{self, Admission};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::cluster_dns::{self, Forwarders, Resolution};
-use crate::kubernetes::manifests::{HUB_NAMESPACE, Member};
+use crate::kubernetes::manifests::{Gateways, HUB_NAMESPACE, Member};
 use crate::kubernetes::{components, crds, gateway_address, pod_admin, wait};
 use crate::output::{self, Table};
 
@@ -90,6 +90,11 @@ async fn optional_components(client: &Client, member: Option<&Member>) -> Result
 }
 
 async fn gateway_addresses(client: &Client, gateways: &StatefulSet) -> Result<Finding> {
+    let annotations = gateways.spec.template.metadata.as_ref().and_then(|pod| pod.annotations.as_ref());
+    if annotations.is_some_and(|all| all.contains_key(Gateways::OUTBOUND_ONLY_ANNOTATION)) {
+        let detail = "none is needed: the cluster is outbound-only".to_owned();
+        return Ok(Finding { what: "addresses".to_owned(), ok: true, detail });
+    }
     let replicas = u16::try_from(gateways.spec.replicas.unwrap_or(1))?;
     let missing = gateway_address::missing(&gateway_address::services(client).await?, replicas);
     let detail = if missing.is_empty() { "each gateway has one".to_owned() } else { missing.join("; ") };

@@ -39,7 +39,7 @@ fn configured_proxy(kubeconfig: &Kubeconfig, context: &str) -> Option<String> {
 
 /// The client library would also send loopback through the proxy, and rejects a proxy without a scheme.
 fn proxy_from_environment(server: &http::Uri) -> Option<http::Uri> {
-    hub_client::proxy_for(&format!("https://{}", server.authority()?).parse().ok()?)?;
+    http_proxy::ProxyRoute::to(server.authority()?.as_str()).filter(http_proxy::ProxyRoute::is_valid)?;
     let url =
         ["HTTPS_PROXY", "https_proxy"].iter().find_map(|name| std::env::var(name).ok().filter(|it| !it.is_empty()))?;
     if url.contains("://") { url } else { format!("http://{url}") }.parse().ok()

@@ -99,12 +99,12 @@ pub(crate) async fn until_assigned(client: &Client, replicas: u16, deadline: Ins
 }
 
 /// Removes the Services that an installation with more gateways, or with separate Services for TCP, has left.
-pub(crate) async fn remove_surplus(client: &Client, wanted: &[Object]) -> Result<()> {
+pub(crate) async fn remove_surplus(client: &Client, wanted: &[Object], replicas: u16) -> Result<()> {
     let wanted: BTreeSet<&str> = wanted.iter().map(|service| service.name.as_str()).collect();
     let api: Api<Service> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
     for service in services(client).await? {
         let name = service.name_any();
-        if !wanted.contains(gateway_of(&name)) {
+        if (0..replicas).all(|ordinal| Gateways::name(ordinal) != gateway_of(&name)) {
             // Its last flows still come through the Service.
             super::wait::until_pod_is_gone(client, gateway_of(&name)).await?;
         }

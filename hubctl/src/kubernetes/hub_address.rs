@@ -53,6 +53,23 @@ pub(crate) fn given(addresses: &[String], voters: u64) -> Result<Vec<Address>> {
     }
 }
 
+/// Applies `--join-address`.
+pub(crate) fn set_join_addresses(voters: &mut [Address], given: &[String]) -> Result<()> {
+    let hint = "pass HOST:PORT once per voter, with another host or port than in --address";
+    if !given.is_empty() && given.len() != voters.len() {
+        return Err(Hint::error(
+            format!("--join-address: {} addresses for {} voters", given.len(), voters.len()),
+            hint,
+        ));
+    }
+    let is_usable = |join: &&String| hub_client::is_host_port(join) && voters.iter().all(|voter| voter.api != **join);
+    if let Some(bad) = given.iter().find(|join| !is_usable(join)) {
+        return Err(Hint::error(format!("--join-address: invalid address {bad:?}"), hint));
+    }
+    voters.iter_mut().zip(given).for_each(|(voter, join)| voter.join.clone_from(join));
+    Ok(())
+}
+
 /// The address of an additional pod, if those before it are at the ports of the nodes, or at ports of one host.
 pub(crate) fn continued(before: &[Address], nodes: &[Node], pod: u64) -> Option<Address> {
     let patterns = [at_nodes(nodes, pod), given(std::slice::from_ref(&before.first()?.api), pod)];
@@ -162,5 +179,18 @@ mod tests {
         assert_eq!(addresses[0].api, "1.2.3.4:7443");
         assert_eq!(addresses[1].join, "x.elb.example:7444");
         assert_eq!(at_load_balancers(&[ip, service(json!([]))]), None);
+    }
+
+    #[test]
+    fn a_join_address_needs_its_own_host_or_port() {
+        let mut voters = given(&["hub.example:443".to_owned()], 1).unwrap();
+        for bad in ["hub.example:443", "join.example", "a:443 b:443"] {
+            assert!(
+                set_join_addresses(&mut voters, &Vec::from_iter(bad.split(' ').map(str::to_owned))).is_err(),
+                "{bad}"
+            );
+        }
+        set_join_addresses(&mut voters, &["join.example:443".to_owned()]).unwrap();
+        assert_eq!((voters[0].api.as_str(), voters[0].join.as_str()), ("hub.example:443", "join.example:443"));
     }
 }

@@ -120,7 +120,14 @@ impl Member {
             }
             objects.push(Object::new(&agent::join_secret(join)?)?);
         }
-        objects.extend(agent::objects(&self.cluster, None, &self.image, &self.profile, &self.effective_settings())?);
+        objects.extend(agent::objects(
+            &self.cluster,
+            None,
+            &self.image,
+            &self.profile,
+            &self.effective_settings(),
+            self.gateways.outbound_only,
+        )?);
         for revision in self.revisions.keys() {
             objects.extend(self.agents_of(revision)?);
         }
@@ -144,7 +151,14 @@ impl Member {
     /// Nothing if there is no such revision.
     pub(crate) fn agents_of(&self, revision: &Revision) -> Result<Vec<Object>> {
         let objects = |image: &String| {
-            agent::objects(&self.cluster, Some(revision), image, &self.profile, &self.effective_settings())
+            agent::objects(
+                &self.cluster,
+                Some(revision),
+                image,
+                &self.profile,
+                &self.effective_settings(),
+                self.gateways.outbound_only,
+            )
         };
         self.revisions.get(revision).map_or(Ok(Vec::new()), objects)
     }

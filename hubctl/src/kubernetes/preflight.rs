@@ -39,6 +39,7 @@ pub(crate) fn of_member(facts: &Facts, member: &Member) -> Vec<Obstacle> {
     found.extend(pods.into_iter().find_map(|(name, own)| nodes::placement(&facts.nodes, name, &own.over(&all.pods))));
     found.extend(pull_secrets(facts, all, SYSTEM_NAMESPACE));
     match member.gateways.service_type {
+        _ if member.gateways.outbound_only => {}
         ServiceType::NodePort => {
             let port = |ordinal| (Gateways::name(ordinal), Gateways::outside_port(ServiceType::NodePort, ordinal));
             found.extend(network::node_ports(facts, SYSTEM_NAMESPACE, (0..member.gateways.replicas).map(port)));

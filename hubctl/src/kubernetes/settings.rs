@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use hint::Hint;
-use mesh::model::Namespace;
+use mesh::model::{Namespace, RELAY_CLIENTS_MAX, RELAYS_MAX};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use settings::hub::Hub;
@@ -95,7 +95,7 @@ pub(crate) struct MemberSettings {
     /// The port of the webhooks in the agent's pod. The default is 10250.
     #[schemars(range(min = 1024))]
     pub(crate) webhook_port: Option<u16>,
-    /// URL of an HTTP proxy through which the agent reaches the hub.
+    /// URL of an HTTP proxy through which the agent reaches the hub. In an outbound-only cluster, the gateways use it too.
     #[schemars(pattern(r"^http://[^\s$]+$"))]
     pub(crate) hub_proxy: Option<String>,
     /// Name of a Secret in `isthmus-system` whose key `url` has that URL, for a proxy with a password.
@@ -104,6 +104,14 @@ pub(crate) struct MemberSettings {
     /// `host:port` of the hub's API, for an agent that cannot reach the hub at the addresses that it knows.
     #[schemars(inner(pattern(r"^[\w.:\[\]-]+:[0-9]+$")))]
     pub(crate) hub_addresses: Vec<String>,
+    /// Clusters through which this outbound-only cluster exchanges traffic with other outbound-only clusters.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = RELAYS_MAX), inner(pattern(DNS_LABEL)))]
+    pub(crate) relays: Vec<String>,
+    /// Outbound-only clusters that may use this cluster as their relay. `*` allows every member.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = RELAY_CLIENTS_MAX), inner(pattern(r"^(\*|[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)$")))]
+    pub(crate) relay_for: Vec<String>,
 }
 
 /// The settings of the hub.

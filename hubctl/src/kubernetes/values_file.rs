@@ -26,6 +26,8 @@ impl Settings for MemberSettings {
     const KEPT: &[Feature] = &[
         Feature { keys: &["managedGateways", "managedGatewaysIn"], off: "false" },
         Feature { keys: &["hubProxy", "hubProxySecret"], off: "null" },
+        Feature { keys: &["relays"], off: "[]" },
+        Feature { keys: &["relayFor"], off: "[]" },
         Feature { keys: &["config.agent"], off: "{}" },
         Feature { keys: &["config.agent.acceptance"], off: "auto" },
         Feature { keys: &["config.gateway"], off: "{}" },

@@ -47,6 +47,9 @@ fn path(gateway: &str, row: PathRow, wire: &Totals) -> Path {
             .filter_map(|connection| connection.congestion_window)
             .reduce(u64::saturating_add),
         remote_gateway: row.remote_gateway,
+        reverse: row.reverse,
+        relays: row.relays,
+        last_error: row.last_error.filter(|_| !row.usable),
         lossy: row.lossy,
         unreachable_services: row.unreachable_services,
     }
@@ -98,7 +101,7 @@ fn splicing(row: &PathRow, wire: &Totals) -> Splicing {
     match (usable().any(|connection| connection.splicing), usable().any(|connection| connection.near)) {
         (true, true) => Splicing::On,
         (true, false) => Splicing::Paused,
-        (false, true) if is_busy => Splicing::Suggested,
+        (false, true) if is_busy && !row.reverse => Splicing::Suggested,
         (false, _) => Splicing::Off,
     }
 }

@@ -77,6 +77,8 @@ pub(crate) enum Part {
     Ingress,
     /// A gateway with thousands of routes, and its agent on an API server.
     Routes,
+    /// An outbound-only cluster beside a reachable one, a machine member, and one gateway with 200 idle sites.
+    Sites,
     /// Instructions and allocations of a sidecar for one request, by callgrind; little depends on the machine's load.
     Instructions,
 }
@@ -93,6 +95,7 @@ impl Part {
             Self::Agent => "agent",
             Self::Ingress => "ingress",
             Self::Routes => "routes",
+            Self::Sites => "sites",
             Self::Instructions => "instructions",
         }
     }

@@ -23,6 +23,7 @@ mod requests;
 mod route_objects;
 mod routes;
 mod setup;
+mod sites;
 mod tracing;
 mod usage;
 mod wan_link;
@@ -81,6 +82,7 @@ fn measure(part: Part, arguments: &Arguments) {
     match part {
         Part::Ingress => runtime().block_on(ingress::measure(arguments)).publish(part, arguments),
         Part::Routes => runtime().block_on(routes::measure(arguments)).publish(part, arguments),
+        Part::Sites => sites::measure(arguments).publish(part, arguments),
         _ => measure_on_common_fleet(part, arguments),
     }
 }
@@ -102,7 +104,7 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
             Part::Dns => dns_shim::measure(scenario, arguments).await,
             Part::Agent => agent_load::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
-            Part::Ingress | Part::Routes => unreachable!("they start their own fleets"),
+            Part::Ingress | Part::Routes | Part::Sites => unreachable!("they start their own fleets"),
         };
         report.publish(part, arguments);
     };

@@ -143,6 +143,9 @@ clusters:
     match part {
         // The server in the client's pod stands for the pods of large services, at one loopback address each.
         Part::Instructions => pair.replace("name: web", &format!("name: web, {app}")) + &west,
+        Part::Sites => {
+            pair + &west + &west.replace("west", "site\n    outboundOnly: true").replace("name: far", "name: inside")
+        }
         Part::Wan | Part::Long => pair + &others + "wan: [{between: [east, west], delay: 40ms}]\n",
         _ => pair + &others,
     }

@@ -62,6 +62,11 @@ pub(crate) fn peak_resident_mib((_, pid): &Proxy) -> f64 {
     number(Path::new(&format!("/proc/{pid}/status")), "VmHWM:").unwrap_or_default() / 1024.0
 }
 
+/// The memory of a process, with its part of the pages that it shares.
+pub(crate) fn proportional_mib(pid: i32) -> f64 {
+    number(Path::new(&format!("/proc/{pid}/smaps_rollup")), "Pss:").expect("the process runs") / 1024.0
+}
+
 /// The first number of the first line that begins with `key`.
 fn number(file: &Path, key: &str) -> Option<f64> {
     let text = std::fs::read_to_string(file).ok()?;

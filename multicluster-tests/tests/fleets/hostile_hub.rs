@@ -177,7 +177,7 @@ fn lies(truth: &[Resource], before: &[Resource], thief: &ClusterCa) -> Vec<Resou
             quic_address: "127.0.0.1:9".into(),
             tcp_address: String::new(),
         }],
-        revoked_ids: Vec::new(),
+        ..Default::default()
     };
     let lie = |resource: &Resource| {
         let key = resource.key.as_ref().expect("a key");

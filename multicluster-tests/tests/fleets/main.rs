@@ -27,6 +27,7 @@ mod istio;
 mod lifecycle;
 mod listeners;
 mod observability;
+mod outbound_only;
 mod refusals;
 mod released_data;
 mod released_surface;

@@ -127,11 +127,11 @@ fn docs() -> PathBuf {
 
 /// Runs a page, given by its path in `docs/`.
 fn run_page(name: &str) {
-    run_page_with(name, None);
+    run_page_with(name, None, &[]);
 }
 
-/// Runs a page with an additional directory in `PATH`.
-fn run_page_with(name: &str, programs: Option<&Path>) {
+/// Runs a page with an additional directory in `PATH`, and with a command in front of its shell.
+fn run_page_with(name: &str, programs: Option<&Path>, wrapper: &[&str]) {
     require_tool("curl", "curl");
     // Build first, so that a failed build does not panic again while the sandbox is dropped.
     binaries();
@@ -143,7 +143,8 @@ fn run_page_with(name: &str, programs: Option<&Path>) {
     fs::write(sandbox.path("page.sh"), script(&steps)).unwrap();
     // A file rather than a pipe, which a leftover process could keep open.
     let log = File::create(sandbox.path("output")).unwrap();
-    let mut bash = sandbox.command("bash");
+    let mut bash = sandbox.command("env");
+    bash.args(wrapper).arg("bash");
     bash.envs(programs.map(|programs| ("PATH", format!("{}:{}", programs.display(), search_path()))));
     let status = bash.args(["-euo", "pipefail"]).arg(sandbox.path("page.sh")).stdout(log).status().unwrap();
     let output = String::from_utf8_lossy(&fs::read(sandbox.path("output")).unwrap()).into_owned();
@@ -204,7 +205,7 @@ fn login_at_the_ingress() {
     require_tool("openssl", "openssl");
     require_tool("python3", "python3");
     let oauth2_proxy = conda_binary("oauth2-proxy=7.15.1", "oauth2-proxy");
-    run_page_with("tasks/login.md", oauth2_proxy.parent());
+    run_page_with("tasks/login.md", oauth2_proxy.parent(), &[]);
 }
 
 #[test]
@@ -217,13 +218,33 @@ fn authorization_across_clusters() {
     run_page("tasks/authorization.md");
 }
 
-#[test]
-fn database_across_clusters() {
+fn require_postgres() {
     if Command::new("initdb").arg("--version").output().is_err() {
         require_tool("/usr/lib/postgresql/*/bin/initdb", "postgresql");
     }
     require_tool("psql", "postgresql-client");
+}
+
+#[test]
+fn database_across_clusters() {
+    require_postgres();
     run_page("tasks/databases.md");
+}
+
+#[test]
+fn database_on_a_machine() {
+    require_postgres();
+    run_page("tasks/machine.md");
+}
+
+#[test]
+#[ignore = "needs root"]
+fn site_behind_a_proxy() {
+    multicluster_tests::require_netns();
+    for tool in ["squid", "haproxy", "openssl"] {
+        require_tool(tool, tool);
+    }
+    run_page_with("tasks/site-behind-a-proxy.md", None, &["unshare", "--net", "--mount"]);
 }
 
 #[test]

@@ -14,6 +14,7 @@ mod hub;
 mod ipv6;
 mod manual;
 mod observability;
+mod outbound_only;
 mod platforms;
 mod rejoin;
 mod restricted;

@@ -9,6 +9,7 @@ mod gateways;
 mod holes;
 mod loss;
 mod near;
+mod outbound_only;
 mod rollouts;
 mod shares;
 mod traffic;

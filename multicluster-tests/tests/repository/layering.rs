@@ -126,7 +126,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 24] = [
+    let below: [(&str, &[&str]); 25] = [
         ("isthmus-mesh", &[]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh", "isthmus-quantity"]),
@@ -138,12 +138,16 @@ fn libraries_point_down_only() {
         ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
         ("isthmus-hint", &[]),
+        ("isthmus-http-proxy", &[]),
         ("isthmus-http1-client", &[]),
         ("isthmus-capture-options", &[]),
         ("isthmus-canonical-labels", &[]),
         ("isthmus-quantity", &[]),
         ("isthmus-injection", &["isthmus-canonical-labels", "isthmus-capture-options", "isthmus-quantity"]),
-        ("isthmus-hub-client", &["isthmus-api", "isthmus-backoff", "isthmus-identity", "isthmus-mesh"]),
+        (
+            "isthmus-hub-client",
+            &["isthmus-api", "isthmus-backoff", "isthmus-http-proxy", "isthmus-identity", "isthmus-mesh"],
+        ),
         // ADR 5: every process next to a captured workload opens sockets through one crate.
         ("isthmus-dial", &[]),
         ("isthmus-grpc-listener", &["isthmus-identity", "isthmus-mesh", "isthmus-telemetry"]),

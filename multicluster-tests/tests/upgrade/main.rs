@@ -151,3 +151,29 @@ async fn the_released_programs_read_the_files_of_a_new_fleet() {
     fleet.check(Build::Released).await;
     fleet.announce(1).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocations() {
+    let file = multicluster_tests::SMALL.replace("name: east", "name: east\n    outboundOnly: true");
+    let fleet = &MixedFleet { scenario: Scenario::up(&file).await };
+    for process in fleet.processes(&[Hub, Agent, Gateway, Dns, Sidecar]).iter().filter(|it| !it.starts_with("east/")) {
+        // The first release cannot open the data of a new hub.
+        if !process.starts_with("hub-") || mixed::release().feature_level > 1 {
+            fleet.replace(process, Build::Released).await;
+        }
+    }
+    fleet.check(Build::Current).await;
+    fleet.scenario.get("9080/").await;
+    let east = fleet.scenario.fleet.layout.agent("east");
+    let id = "spiffe://east.demo/ns/default/sa/web";
+    fleet.scenario.ok(&["trust", "revoke", id, "--data", east.to_str().unwrap()]).await;
+    assert_eq!(fleet.admin("west/agent", "/debug/imports").await.unwrap()["refused"], serde_json::json!([]));
+    // It has no revocations either.
+    if mixed::release().feature_level > 1 {
+        eventually("the released sidecar has the revocation", PATIENCE, async || {
+            let revoked = fleet.admin("west/reviews-1/sidecar", "/debug/view").await?["revocations"].to_string();
+            holds(revoked.contains(id), &revoked)
+        })
+        .await;
+    }
+}

@@ -64,6 +64,7 @@ impl Agent {
         let content = watch::Sender::new(Arc::new(Content { gateways, ..Content::default() }));
         let local = watch::Sender::new(Arc::default());
         let exporter = Exporter {
+            connectivity: Default::default(),
             trust: watch::channel(Arc::default()).1,
             cluster: "east".parse().expect("valid"),
             authority: watch::channel(Arc::new(crate::trust::authority::Authority::new(Arc::clone(ca)))).1,

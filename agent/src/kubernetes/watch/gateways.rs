@@ -14,6 +14,8 @@ use crate::config::{GatewayConfig, is_host_port};
 const NAME_LABEL: (&str, &str) = ("app.kubernetes.io/name", "isthmus-gateway");
 /// The annotation of a Service that says where other clusters reach it, `host:port`.
 const ADDRESS_ANNOTATION: &str = "gateway.isthmus.dev/address";
+/// The annotation of a pod that only dials, and so has no Service.
+const OUTBOUND_ONLY_ANNOTATION: &str = "gateway.isthmus.dev/outbound-only";
 /// Ends the name of a gateway's second Service, if it has separate load balancers for UDP and TCP.
 const TCP_SERVICE_SUFFIX: &str = "-tcp";
 /// The port for workloads of the cluster.
@@ -29,6 +31,7 @@ pub(super) struct GatewayPod {
     node: Option<IpAddr>,
     /// The port of its node that leads to it without a Service.
     host_port: Option<u16>,
+    is_outbound_only: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -65,11 +68,15 @@ impl GatewayPod {
         let mut ports = containers.flat_map(|container| container.ports.iter().flatten());
         let host_port =
             ports.find_map(|port: &ContainerPort| port.host_port.filter(|_| port.container_port == QUIC_PORT));
-        Self { state, address, node, host_port: host_port.and_then(port_number) }
+        let is_outbound_only = pod.annotations().get(OUTBOUND_ONLY_ANNOTATION).is_some_and(|it| it == "true");
+        Self { state, address, node, host_port: host_port.and_then(port_number), is_outbound_only }
     }
 
-    /// Where other clusters reach it, or why they do not.
+    /// Where other clusters reach it, or why they do not. Empty if they need not.
     fn outside(&self, service: Option<&Service>) -> Result<String, String> {
+        if self.is_outbound_only {
+            return Ok(String::new());
+        }
         if let Some(address) = service.and_then(|service| service.annotations().get(ADDRESS_ANNOTATION)) {
             return match is_host_port(address) {
                 true => Ok(address.clone()),

@@ -183,7 +183,7 @@ pub enum Splicing {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Path {
-    /// The gateway that connects.
+    /// The gateway of the clients.
     pub gateway: String,
     /// The gateway in the other cluster.
     pub remote_gateway: String,
@@ -195,6 +195,15 @@ pub struct Path {
     /// The services with pods that the remote gateway cannot reach although another gateway can.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreachable_services: Vec<String>,
+    /// Whether the remote gateway dials, because its cluster is outbound-only.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reverse: bool,
+    /// The relays that both gateways dial, if both clusters are outbound-only.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub relays: Vec<String>,
+    /// Why the path is down.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_error: Option<String>,
     /// `None` while the path is down.
     pub transport: Option<LinkTransport>,
     /// Whether busy flows move to lanes.

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::model::{
-    AddressEntry, ExportPolicy, LocalGateway, MeshId, MeshInfo, MtlsMode, PlainPorts, Pod, RemoteCluster,
-    RemoteGateway, Secret, TrustDomain, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
+    AddressEntry, Connectivity, ExportPolicy, LocalGateway, MeshId, MeshInfo, MtlsMode, Peering, PlainPorts, Pod,
+    Reach, RemoteCluster, RemoteGateway, Secret, TrustDomain, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
 };
 
 use super::{WireError, document, error, parse, parse_all, port_number, protocol, to_document};
@@ -42,6 +42,52 @@ impl From<&trust::Gateway> for RemoteGateway {
     }
 }
 
+impl trust::GatewaySet {
+    /// Its gateways. Those of an outbound-only cluster have no address.
+    pub fn all_gateways(&self) -> Vec<trust::Gateway> {
+        let named = |name: &String| trust::Gateway { name: name.clone(), ..trust::Gateway::default() };
+        if self.outbound_only { self.outbound_gateways.iter().map(named).collect() } else { self.gateways.clone() }
+    }
+}
+
+impl From<&trust::GatewaySet> for Connectivity {
+    fn from(set: &trust::GatewaySet) -> Self {
+        Self {
+            outbound_only: set.outbound_only,
+            accepts_reverse: set.accepts_reverse && !set.outbound_only,
+            relays: set.relays.iter().flat_map(|name| name.parse()).collect(),
+            relay_for: set.relay_for.iter().cloned().collect(),
+        }
+    }
+}
+
+impl TryFrom<&discovery::Peering> for Peering {
+    type Error = WireError;
+    fn try_from(peering: &discovery::Peering) -> Result<Self, WireError> {
+        let reach = match (peering.needs_relay, peering.is_reverse) {
+            (true, _) if peering.relays.is_empty() => Reach::NoRelay,
+            (true, _) => Reach::Relayed(parse_all("relays", &peering.relays)?),
+            (false, true) => Reach::Reverse,
+            (false, false) => Reach::Direct,
+        };
+        let discovery::Peering { awaits_reverse, is_relay, is_relay_client, .. } = *peering;
+        Ok(Self { reach, awaits_reverse, is_relay, is_relay_client })
+    }
+}
+
+impl From<&Peering> for discovery::Peering {
+    fn from(peering: &Peering) -> Self {
+        Self {
+            is_reverse: peering.reach == Reach::Reverse,
+            needs_relay: matches!(peering.reach, Reach::Relayed(_) | Reach::NoRelay),
+            relays: peering.reach.relays().iter().map(ToString::to_string).collect(),
+            awaits_reverse: peering.awaits_reverse,
+            is_relay: peering.is_relay,
+            is_relay_client: peering.is_relay_client,
+        }
+    }
+}
+
 impl TryFrom<&discovery::Cluster> for RemoteCluster {
     type Error = WireError;
     fn try_from(cluster: &discovery::Cluster) -> Result<Self, WireError> {
@@ -54,6 +100,7 @@ impl TryFrom<&discovery::Cluster> for RemoteCluster {
             imported: cluster.imported,
             stale_since_ms: (cluster.stale_since_ms > 0).then_some(cluster.stale_since_ms),
             share_percent: 100_u32.saturating_sub(cluster.drained_percent),
+            peering: cluster.peering.as_ref().map(Peering::try_from).transpose()?.unwrap_or_default(),
         })
     }
 }
@@ -74,6 +121,7 @@ impl From<&RemoteCluster> for discovery::Cluster {
             imported: cluster.imported,
             stale_since_ms: cluster.stale_since_ms.unwrap_or(0),
             drained_percent: 100_u32.saturating_sub(cluster.share_percent),
+            peering: (!cluster.peering.is_symmetric()).then(|| (&cluster.peering).into()),
         }
     }
 }

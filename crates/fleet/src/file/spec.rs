@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use mesh::model::{ClusterName, MeshId, Namespace};
+use mesh::model::{ClusterName, Connectivity, MeshId, Namespace};
 use serde::{Deserialize, Serialize};
 use settings::hub::Hub;
-use settings::{ClusterConfig, Overrides};
+use settings::{ClusterConfig, InvalidField, Overrides};
 use wan::WanSpec;
 
 use super::edge::EdgeSpec;
@@ -50,6 +50,9 @@ pub struct ClusterSpec {
     /// Whether busy flows may move to lanes between sidecars and the gateways; `None`: the gateways' default.
     #[serde(default)]
     pub sidecar_lanes: Option<bool>,
+    /// Who dials, and who relays.
+    #[serde(flatten)]
+    pub dialling: Dialling,
     /// Keys for the configuration files of its components.
     #[serde(default, skip_serializing_if = "ClusterConfig::is_empty")]
     pub config: ClusterConfig,
@@ -57,6 +60,28 @@ pub struct ClusterSpec {
     pub edges: Vec<EdgeSpec>,
     /// The workloads that run in the cluster.
     pub workloads: Vec<WorkloadSpec>,
+}
+
+/// The agent's keys for outbound-only clusters and their relays. Defaults are left out, so that a fleet can run older agents.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Dialling {
+    /// The cluster accepts no connections.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub outbound_only: bool,
+    /// The clusters that it uses as relays.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub relays: Vec<String>,
+    /// The clusters that may use it as a relay.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub relay_for: Vec<String>,
+}
+
+impl Dialling {
+    /// The checked settings.
+    pub fn connectivity(&self) -> Result<Connectivity, InvalidField> {
+        settings::agent::connectivity(self.outbound_only, ("relays", &self.relays), ("relayFor", &self.relay_for))
+    }
 }
 
 /// One workload: `replicas` identical pods.

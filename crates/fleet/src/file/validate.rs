@@ -14,7 +14,9 @@ use super::labels::{check_labels, label};
 use super::read::{Reader, name, report, text};
 use crate::network_mode::NetworkMode;
 
-use super::spec::{ClusterSpec, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec};
+use super::spec::{
+    ClusterSpec, Dialling, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec,
+};
 use super::wans;
 
 /// Ports that Isthmus listens on next to a workload (see the port table in docs/concepts/architecture.md).
@@ -69,7 +71,19 @@ fn hub(reader: &Reader<'_>, problems: &mut Problems) -> u64 {
 }
 
 fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<ClusterSpec> {
-    let fields = ["name", "gateways", "spliceWith", "sidecarLanes", "config", "ingress", "egress", "workloads"];
+    let fields = [
+        "name",
+        "gateways",
+        "spliceWith",
+        "sidecarLanes",
+        "outboundOnly",
+        "relays",
+        "relayFor",
+        "config",
+        "ingress",
+        "egress",
+        "workloads",
+    ];
     let reader = Reader::open(path, value, &fields, problems)?;
     if reader.get("name").is_none() {
         reader.missing("name", "for example `name: east`", problems);
@@ -91,7 +105,19 @@ fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<Cluster
     let splice_with = listed.iter().filter_map(cluster_name).collect();
     let sidecar_lanes = reader.flag("sidecarLanes", problems);
     let config = config(path, value, ClusterConfig::check, problems);
-    Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, config, edges, workloads })
+    let dialling = dialling(&reader, problems);
+    Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, dialling, config, edges, workloads })
+}
+
+fn dialling(reader: &Reader<'_>, problems: &mut Problems) -> Dialling {
+    let [relays, relay_for] = ["relays", "relayFor"]
+        .map(|key| reader.list(key, problems).iter().filter_map(|(path, value)| text(path, value, problems)).collect());
+    let dialling =
+        Dialling { outbound_only: reader.flag("outboundOnly", problems).unwrap_or(false), relays, relay_for };
+    if let Err(InvalidField { field, why, hint }) = dialling.connectivity() {
+        report(problems, &reader.at(&field), why, hint);
+    }
+    dialling
 }
 
 /// The section `config` of the hub or a cluster.

@@ -124,6 +124,9 @@ pub async fn join(fleet: &Fleet, plan: &ClusterPlan) -> Result<()> {
     let mut gateways = vec![format!("--gateways={}", plan.gateways.len())];
     gateways.extend(plan.splice_with.iter().map(|cluster| format!("--gateway-splice-with={cluster}")));
     gateways.extend(plan.sidecar_lanes.map(|is_on| format!("--gateway-sidecar-lanes={is_on}")));
+    gateways.extend(plan.dialling.outbound_only.then(|| "--outbound-only".to_owned()));
+    gateways.extend(plan.dialling.relays.iter().map(|cluster| format!("--relay={cluster}")));
+    gateways.extend(plan.dialling.relay_for.iter().map(|cluster| format!("--relay-for={cluster}")));
     if !plan.config.is_empty() {
         gateways.push(values_flag(fleet, plan.name.as_str(), &plan.config)?);
     }

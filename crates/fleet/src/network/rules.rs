@@ -30,6 +30,7 @@ pub(super) fn fabric(plan: &Plan, k: u8) -> String {
 /// The flows that network `from` may open to network `to`.
 fn allowed_flows(plan: &Plan, from: u8, to: u8) -> Vec<String> {
     match (cluster_of(plan, from), cluster_of(plan, to)) {
+        (_, Some(to)) if to.dialling.outbound_only => Vec::new(),
         (Some(from), Some(to)) => {
             // Behind NAT, the gateways of a network have its NAT addresses.
             let hidden = nat_addresses(plan, number_of(plan, from.name.as_str()), number_of(plan, to.name.as_str()));

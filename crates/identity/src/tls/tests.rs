@@ -319,3 +319,11 @@ async fn quic_refuses_the_same_peers_as_tls() {
     let (server, client) = quic_handshake_between(&untrusted, &world.web()).await;
     assert!(server.is_err() && client.is_err(), "wrong server: {server:?} {client:?}");
 }
+
+#[test]
+fn only_a_host_name_at_port_443_is_sent() {
+    assert_eq!(super::server_name("hub.example:443").unwrap().to_str(), "hub.example");
+    for address in ["hub.example:15443", "192.0.2.1:443", "[2001:db8::1]:443"] {
+        assert_eq!(super::server_name(address), None, "{address}");
+    }
+}

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::Serialize;
 
+use super::peering::Peering;
 use super::trust::{FederatedBundle, Revocations};
 use super::{
     AddressEntry, ClusterName, HostEntry, MeshId, PathNormalization, Service, ServiceName, SpiffeId, TrustDomain,
@@ -149,6 +150,16 @@ pub struct RemoteCluster {
     pub stale_since_ms: Option<u64>,
     /// How much of its usual share it gets, in percent: less than 100 while it drains, 0 once it is drained.
     pub share_percent: u32,
+    /// Who dials whom.
+    #[serde(skip_serializing_if = "Peering::is_symmetric")]
+    pub peering: Peering,
+}
+
+impl RemoteCluster {
+    /// Whether local gateways open streams to its gateways.
+    pub fn needs_paths(&self) -> bool {
+        self.imported || self.peering.is_relay || self.peering.is_relay_client
+    }
 }
 
 /// A gateway of another cluster.
@@ -156,7 +167,7 @@ pub struct RemoteCluster {
 pub struct RemoteGateway {
     /// Its name there.
     pub name: String,
-    /// `host:port` of its QUIC listener; a host name is resolved by the dialling gateway.
+    /// `host:port` of its QUIC listener; a host name is resolved by the dialling gateway. Empty if it is outbound-only.
     pub quic_address: String,
     /// `host:port` of its TCP listener, if that differs.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -29,9 +29,20 @@ pub async fn connect_tls<T: AsyncRead + AsyncWrite + Unpin>(
     io: T,
     timeout: Duration,
 ) -> Result<(Renewing<client::TlsStream<T>>, PeerIdentity), TlsError> {
+    connect_tls_at(None, credentials, config, io, timeout).await
+}
+
+/// As [`connect_tls`], with the server name of [`identity::connect_tls_at`].
+pub async fn connect_tls_at<T: AsyncRead + AsyncWrite + Unpin>(
+    address: Option<&str>,
+    credentials: &Credentials,
+    config: Arc<ClientConfig>,
+    io: T,
+    timeout: Duration,
+) -> Result<(Renewing<client::TlsStream<T>>, PeerIdentity), TlsError> {
     let renewal = Renewal::prepare(credentials);
     let began = Instant::now();
-    let (tls, mut peer) = identity::connect_tls(config, io, timeout).await?;
+    let (tls, mut peer) = identity::connect_tls_at(address, config, io, timeout).await?;
     let boxes = bind(renewal, Side::Client, &mut peer, tls.get_ref().1)?;
     Ok((Renewing::new(tls, Side::Client, boxes, began.elapsed()), peer))
 }

@@ -8,7 +8,7 @@
 
 use std::io;
 
-use api::tunnel::{Header, PathEvent, Pod, Reply};
+use api::tunnel::{Header, PathEvent, Pod, Reply, ReverseHello};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -48,6 +48,7 @@ mod sealed {
     pub trait Sealed {}
     impl Sealed for api::tunnel::Header {}
     impl Sealed for api::tunnel::Reply {}
+    impl Sealed for api::tunnel::ReverseHello {}
     impl Sealed for api::tunnel::Pod {}
 }
 
@@ -55,6 +56,7 @@ mod sealed {
 pub trait TunnelMessage: Message + Default + sealed::Sealed {}
 impl TunnelMessage for Header {}
 impl TunnelMessage for Reply {}
+impl TunnelMessage for ReverseHello {}
 impl TunnelMessage for Pod {}
 
 /// The message as the value of an HTTP header.

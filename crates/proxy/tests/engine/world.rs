@@ -231,6 +231,7 @@ fn member(name: &str) -> RemoteCluster {
         imported: false,
         stale_since_ms: None,
         share_percent: 100,
+        peering: Default::default(),
     }
 }
 

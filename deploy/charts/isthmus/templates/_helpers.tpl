@@ -60,3 +60,13 @@ from the annotation of its .pods, the overrides or MeshConfig, in this order.
 {{- $added := sub (fromYaml $after).drain_seconds (fromYaml $before).drain_seconds }}
 {{- $_ = set $pod "terminationGracePeriodSeconds" (add $pod.terminationGracePeriodSeconds $added) }}
 {{- end }}
+
+{{/* Tells .container of the HTTP proxy, if there is one. */}}
+{{- define "isthmus.setHttpProxy" }}
+{{- $proxy := list }}
+{{- with .root.Values.hubProxy }}{{ $proxy = list (dict "name" "HTTPS_PROXY" "value" .) }}{{ end }}
+{{- with .root.Values.hubProxySecret }}
+  {{- $proxy = list (dict "name" "HTTPS_PROXY" "valueFrom" (dict "secretKeyRef" (dict "name" . "key" "url"))) }}
+{{- end }}
+{{- $_ := set .container "env" (concat .container.env $proxy) }}
+{{- end }}

@@ -68,13 +68,10 @@
   {{- $shared = printf "%ssidecar_resources: {\"requests\":%s,\"limits\":%s}\n" $shared (.requests | default dict | toJson) (.limits | default dict | toJson) }}
 {{- end }}
 {{- if .Values.cni.enabled }}{{ $shared = print $shared "cni: true\n" }}{{ end }}
+{{- if .Values.gateways.outboundOnly }}{{ $shared = print $shared "outbound_only: true\n" }}{{ end }}
 {{- with .Values.imagePullSecrets }}{{ $shared = printf "%ssidecar_pull_secrets: %s\n" $shared (toJson .) }}{{ end }}
 {{- with .Values.hubAddresses }}{{ $shared = printf "%shub_addresses: %s\n" $shared (toJson .) }}{{ end }}
-{{- $proxy := list }}
-{{- with .Values.hubProxy }}{{ $proxy = list (dict "name" "HTTPS_PROXY" "value" .) }}{{ end }}
-{{- with .Values.hubProxySecret }}
-  {{- $proxy = list (dict "name" "HTTPS_PROXY" "valueFrom" (dict "secretKeyRef" (dict "name" . "key" "url"))) }}
-{{- end }}
+{{- with .Values.relays }}{{ $shared = printf "%srelays: %s\n" $shared (toJson .) }}{{ end }}
 
 {{- /* The default revision has no name. */}}
 {{- range $revision, $image := set (deepCopy .Values.revisions) "" .Values.image }}
@@ -82,6 +79,7 @@
   {{- $config := $shared }}
   {{- if and $managed.namespaces (not $revision) }}{{ $config = printf "%smanaged_gateways_in: %s\n" $config (toJson $managed.namespaces) }}{{ end }}
   {{- if and $managed.everywhere (not $revision) }}{{ $config = print $config "managed_gateways: true\n" }}{{ end }}
+  {{- if and $.Values.relayFor (not $revision) }}{{ $config = printf "%srelay_for: %s\n" $config (toJson $.Values.relayFor) }}{{ end }}
   {{- if $revision }}{{ $config = printf "%srevision: '%s'\n" $config $revision }}{{ end }}
   {{- range $kind := list "ConfigMap" "Service" "PodDisruptionBudget" "Deployment" }}
     {{- $label := printf `"app.kubernetes.io/name":"isthmus-%s"` $name }}
@@ -92,8 +90,8 @@
     {{- else if eq $kind "Deployment" }}
       {{- with $.Values.agent.replicas }}{{ $_ := set $object.spec "replicas" . }}{{ end }}
       {{- $container := first $object.spec.template.spec.containers }}
-      {{- $_ := set $container "env" (concat $container.env $proxy) }}
-      {{- range $container.ports }}{{ if eq .name "webhook" }}{{ $_ = set . "containerPort" $webhookPort }}{{ end }}{{ end }}
+      {{- include "isthmus.setHttpProxy" (dict "root" $ "container" $container) }}
+      {{- range $container.ports }}{{ if eq .name "webhook" }}{{ $_ := set . "containerPort" $webhookPort }}{{ end }}{{ end }}
       {{- include "isthmus.setPods" (dict "root" $ "workload" $object "image" $image "config" $config "pods" $.Values.agent) }}
     {{- end }}
     {{- include "isthmus.print" $object }}

@@ -5,9 +5,21 @@
   {{- fail (printf "gateways.addresses: %d gateways need as many different addresses\nhint: write host:port for each, or none" $count) }}
 {{- end }}
 
-{{- range $ordinal := until $count }}
+{{- if $gateways.outboundOnly }}
+  {{- if or $gateways.addresses $gateways.port $gateways.spliceWith .Values.relayFor }}
+    {{- fail "gateways.outboundOnly: the cluster accepts no connections\nhint: remove gateways.addresses, gateways.port, gateways.spliceWith and relayFor" }}
+  {{- end }}
+  {{- $template := (get $objects "StatefulSet gateway").spec.template }}
+  {{- $_ := set $template.metadata.annotations "gateway.isthmus.dev/outbound-only" "true" }}
+  {{- include "isthmus.setHttpProxy" (dict "root" $ "container" (first $template.spec.containers)) }}
+{{- else if .Values.relays }}
+  {{- fail "relays: only an outbound-only cluster uses relays\nhint: set gateways.outboundOnly, or remove the relays" }}
+{{- end }}
+
+{{- range $ordinal := $gateways.outboundOnly | empty | ternary $count 0 | until }}
   {{- $service := get $objects "Service gateway-0" | toJson | replace "gateway-0" (printf "gateway-%d" $ordinal) | fromJson }}
   {{- range $port := $service.spec.ports }}{{ $_ := set $port "nodePort" (add $port.nodePort $ordinal) }}{{ end }}
+  {{- range $port := $service.spec.ports }}{{ $_ := set $port "port" ($gateways.port | default $port.port) }}{{ end }}
   {{- $annotations := deepCopy $gateways.annotations }}
   {{- with $gateways.addresses }}{{ $_ := set $annotations "gateway.isthmus.dev/address" (index . $ordinal) }}{{ end }}
   {{- $_ := set $service.metadata "annotations" $annotations }}
@@ -26,6 +38,7 @@
 {{- with .Values.dnsPods.replicas }}{{ $_ := set (get $objects "Deployment dns").spec "replicas" . }}{{ end }}
 {{- $_ := set (get $objects "StatefulSet gateway").spec "replicas" $count }}
 {{- $tunnel := list }}
+{{- if $gateways.outboundOnly }}{{ $tunnel = append $tunnel "outbound_only: true, connections: 1" }}{{ end }}
 {{- with $gateways.idleTimeoutSeconds }}{{ $tunnel = append $tunnel (printf "idle_timeout_seconds: %d" (int .)) }}{{ end }}
 {{- if eq (toString $gateways.sidecarLanes) "false" }}{{ $tunnel = append $tunnel "sidecar_lanes: false" }}{{ end }}
 {{- with $gateways.spliceWith }}{{ $tunnel = append $tunnel (print "splice_with: " (toJson .)) }}{{ end }}

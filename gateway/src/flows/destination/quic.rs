@@ -9,10 +9,12 @@ use quinn::{Connection, Endpoint, Incoming};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
-use super::{UNTRUSTED, admit_peer, begin_stream, reset_slow_readers};
+use super::{FirstStream, UNTRUSTED, admit_peer, hold_reverse, on_stream, reset_slow_readers};
 use crate::flows::context::Context;
 use crate::flows::quota::{HANDSHAKE_TIMEOUT, QUIC_HANDSHAKES};
 use crate::tunnel::acceptor;
+use crate::tunnel::opener::Opener;
+use crate::tunnel::quic::is_reverse;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::stream::ConnectionFlows;
 
@@ -43,7 +45,11 @@ pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
             let accepted = handshake(&context, incoming).await;
             drop(permit);
             match accepted {
-                Ok((connection, peer, renewals)) => serve(context, connection, peer, renewals).await,
+                Ok((connection, peer, renewals)) if is_reverse(&connection) => tokio::select! {
+                    () = hold_reverse(&context, Opener::Quic(connection), peer) => {}
+                    never = when_woken(renewals.exchange()) => match never {},
+                },
+                Ok(connected) => serve(context, connected, None).await,
                 Err(error) => {
                     context.metrics.refuse("quic", "handshake");
                     telemetry::record_shed_connection("quic", "handshake");
@@ -72,7 +78,11 @@ async fn handshake(context: &Context, incoming: Incoming) -> Result<(Connection,
     }
 }
 
-async fn serve(context: Arc<Context>, connection: Connection, peer: PeerIdentity, renewals: QuicRenewals) {
+pub(super) async fn serve(
+    context: Arc<Context>,
+    (connection, peer, renewals): (Connection, PeerIdentity, QuicRenewals),
+    first: FirstStream,
+) {
     let admission = match admit_peer(&context, peer, "quic") {
         Ok(admission) => admission,
         Err((code, reason)) => return connection.close(code, reason.as_bytes()),
@@ -80,7 +90,7 @@ async fn serve(context: Arc<Context>, connection: Connection, peer: PeerIdentity
     let peer = &admission.peer;
     tracing::info!(peer = %peer.id, address = %connection.remote_address(), "QUIC connection accepted");
     let flows = ConnectionFlows::over_quic(&connection, context.paths.context().windows());
-    let accept = acceptor::over_quic(&connection, &flows, |io| begin_stream(&context, peer, io));
+    let accept = acceptor::over_quic(&connection, &flows, on_stream(&context, peer, first));
     tokio::select! {
         error = accept => tracing::info!(peer = %peer.id, %error, "QUIC connection ended"),
         never = when_woken(renewals.exchange()) => match never {},

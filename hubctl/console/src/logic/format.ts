@@ -67,6 +67,13 @@ export function transport({ transport: name, splicing }: { transport: string | n
   return (name === "mixed" ? "QUIC + TCP" : name.toUpperCase()) + (splicing === "on" ? " + lanes" : "");
 }
 
+/** The cluster whose gateways open the connections of a link. */
+export function dialler(link: { from: string; to: string; paths: { reverse?: boolean; relays?: string[] }[] }): string {
+  const [path] = link.paths;
+  if (path?.relays) return `both, via ${path.relays.join(" or ")}`;
+  return path?.reverse ? link.to : link.from;
+}
+
 const REASONS = new Map([
   ["no-local-endpoint", "No local endpoint"],
   ["cluster-policy", "Cluster policy"],

@@ -74,7 +74,7 @@ impl Steps<'_> {
         apply::apply(client, &self.member.gateway_services()?).await?;
         // With that policy some load balancers get their address only once the pod runs.
         if self.member.settings.gateway_service.external_traffic_policy.as_deref() != Some("Local") {
-            gateway_address::until_assigned(client, self.member.gateways.replicas, deadline).await?;
+            gateway_address::until_assigned(client, self.member.gateways.exposed(), deadline).await?;
         }
         Ok(())
     }
@@ -89,6 +89,6 @@ pub(in crate::commands) async fn until_proxies_are_ready(
     let optional = member.optional_components();
     let components: Vec<&str> = ["gateway", "dns"].into_iter().chain(optional.iter().map(String::as_str)).collect();
     wait::until_ready(client, &components, deadline).await?;
-    gateway_address::remove_surplus(client, &member.gateway_services()?).await?;
-    gateway_address::until_assigned(client, member.gateways.replicas, deadline).await
+    gateway_address::remove_surplus(client, &member.gateway_services()?, member.gateways.replicas).await?;
+    gateway_address::until_assigned(client, member.gateways.exposed(), deadline).await
 }

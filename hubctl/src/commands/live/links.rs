@@ -40,6 +40,11 @@ pub(crate) async fn run(context: &Context, options: Links) -> Result<u8> {
     }
     note_unreachable_services(&found.links);
     found.links.iter().filter(|link| link.state == LinkState::Degraded).for_each(note_bad_paths);
+    for link in found.links.iter().filter(|link| link.state == LinkState::Down) {
+        if let Some(error) = link.paths.iter().find_map(|path| path.last_error.as_ref()) {
+            note(&escaped(&format!("the link from {} to {} is down: {error}", link.from, link.to)));
+        }
+    }
     Ok(text::report(&found.problems))
 }
 
@@ -75,8 +80,19 @@ fn note_unreachable_services(links: &[Link]) {
 }
 
 fn links(links: &[Link]) -> Table {
-    let mut table =
-        Table::new(&["FROM", "TO", "STATE", "PATHS", "TRANSPORT", "RTT", "LOSS", "SENT", "RECEIVED", "SERVICES"]);
+    let mut table = Table::new(&[
+        "FROM",
+        "TO",
+        "STATE",
+        "PATHS",
+        "TRANSPORT",
+        "RTT",
+        "LOSS",
+        "SENT",
+        "RECEIVED",
+        "DIALLED BY",
+        "SERVICES",
+    ]);
     for link in links {
         let up = link.paths.iter().filter(|path| path.state == LinkState::Up).count();
         let mut services: Vec<_> = link.services.iter().take(SERVICES_SHOWN).map(|it| escaped(&it.service)).collect();
@@ -93,6 +109,7 @@ fn links(links: &[Link]) -> Table {
             percent(link.loss_share),
             bytes_per_second(link.sent_bytes_per_second),
             bytes_per_second(link.received_bytes_per_second),
+            link.paths.first().map(|path| dialler(link, path)).unwrap_or_default(),
             services.join(", "),
         ]);
     }
@@ -100,7 +117,7 @@ fn links(links: &[Link]) -> Table {
 }
 
 fn paths(links: &[Link]) -> Table {
-    let mut table = Table::new(&["FROM", "TO", "STATE", "TRANSPORT", "RTT", "LOSS", "MTU", "WINDOW"]);
+    let mut table = Table::new(&["FROM", "TO", "STATE", "TRANSPORT", "RTT", "LOSS", "MTU", "WINDOW", "DIALLED BY"]);
     for (link, path) in links.iter().flat_map(|link| link.paths.iter().map(move |path| (link, path))) {
         table.row([
             escaped(&format!("{}/{}", link.from, path.gateway)),
@@ -111,9 +128,17 @@ fn paths(links: &[Link]) -> Table {
             percent(path.loss_share),
             path.mtu.map(|mtu| mtu.to_string()).unwrap_or_default(),
             path.congestion_window_bytes.map(|window| bytes(window as f64)).unwrap_or_default(),
+            dialler(link, path),
         ]);
     }
     table
+}
+
+fn dialler(link: &Link, path: &Path) -> String {
+    match path.relays.is_empty() {
+        true => escaped(if path.reverse { &link.to } else { &link.from }),
+        false => escaped(&format!("both, via {}", path.relays.join(" or "))),
+    }
 }
 
 fn state(state: LinkState) -> String {

@@ -1,6 +1,6 @@
 //! Which other clusters each cluster reaches, and which it has revoked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
@@ -23,6 +23,8 @@ pub(in crate::commands) type Observations = BTreeMap<String, Observed>;
 pub(in crate::commands) struct Observed {
     /// Whether its gateways reach each of them.
     pub(in crate::commands) reachable: BTreeMap<String, bool>,
+    /// Those that are outbound-only like itself, and have no relay in common with it.
+    pub(in crate::commands) lacking_relay: BTreeSet<String>,
     /// The cluster names and SPIFFE IDs on its revocation list, which the hub does not know.
     pub(in crate::commands) revoked: Vec<String>,
 }
@@ -83,6 +85,7 @@ pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
 /// One gateway that reaches a cluster is enough.
 fn add(observed: &mut Observed, rows: &[ClusterRow]) {
     for row in rows {
+        observed.lacking_relay.extend(row.lacks_relay.then(|| row.cluster.clone()));
         if let Some(reachable) = row.reachable {
             *observed.reachable.entry(row.cluster.clone()).or_default() |= reachable;
         }

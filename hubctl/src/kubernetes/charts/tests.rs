@@ -115,12 +115,15 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
         idle_timeout_seconds: Some(20),
         splice_with: vec!["west".to_owned(), "1".to_owned()],
         sidecar_lanes: Some(false),
+        port: Some(443),
+        outbound_only: false,
     };
     let mut member_settings = workloads();
     member_settings["gatewayService"] = service();
     member_settings["dnsPods"] = json!({"replicas": 3, "labels": {"team": "dns"}, "priorityClassName": "dns"});
     member_settings["gatewayPods"] = json!({"tolerations": [{"key": "edge"}], "resources": {"limits": {"cpu": "2"}}});
     member_settings["managedGateways"] = json!(true);
+    member_settings["relayFor"] = json!(["*", "7"]);
     member_settings["webhookPort"] = json!(9443);
     member_settings["hubProxy"] = json!("http://proxy.example:3128");
     member_settings["hubAddresses"] = json!(["[fd00::1]:7443"]);
@@ -153,7 +156,10 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
     let annotations = &mut member.profile.edge_gateways[0].pods.annotations;
     annotations.insert("proxy.istio.io/config".to_owned(), "terminationDrainDuration: 2h".to_owned());
     grants.join.trust_domain = "east.example".parse().ok();
-    assert_same_member(member, Some(grants));
+    assert_same_member(member.clone(), Some(grants));
+    member.gateways = Gateways { outbound_only: true, ..Gateways::default() };
+    (member.settings.relays, member.settings.relay_for) = (vec!["7".to_owned()], Vec::new());
+    assert_same_member(member, None);
 }
 
 #[test]

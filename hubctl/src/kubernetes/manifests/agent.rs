@@ -7,7 +7,8 @@ use injection::Revision;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
 use k8s_openapi::api::core::v1::{
-    ConfigMapVolumeSource, EnvVar, EnvVarSource, Secret, SecretKeySelector, SecretVolumeSource, ServicePort, Volume,
+    ConfigMapVolumeSource, EnvVar, EnvVarSource, PodTemplateSpec, Secret, SecretKeySelector, SecretVolumeSource,
+    ServicePort, Volume,
 };
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::model::{ClusterName, TrustDomain};
@@ -53,6 +54,7 @@ pub(super) fn objects(
     image: &str,
     profile: &Profile,
     settings: &MemberSettings,
+    outbound_only: bool,
 ) -> Result<Vec<Object>> {
     let name = injection::agent_name(revision);
     let mut config =
@@ -63,8 +65,14 @@ pub(super) fn objects(
     if profile.cni.enabled {
         config.push_str("cni: true\n");
     }
-    let lists =
-        [("sidecar_pull_secrets", &settings.workloads.image_pull_secrets), ("hub_addresses", &settings.hub_addresses)];
+    if outbound_only {
+        config.push_str("outbound_only: true\n");
+    }
+    let lists = [
+        ("sidecar_pull_secrets", &settings.workloads.image_pull_secrets),
+        ("hub_addresses", &settings.hub_addresses),
+        ("relays", &settings.relays),
+    ];
     for (key, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
         config.push_str(&format!("{key}: {}\n", serde_json::to_string(list)?));
     }
@@ -74,6 +82,9 @@ pub(super) fn objects(
             true => "managed_gateways: true\n".to_owned(),
             false => format!("managed_gateways_in: {}\n", serde_json::to_string(&settings.managed_gateways_in)?),
         });
+    }
+    if !settings.relay_for.is_empty() && revision.is_none() {
+        config.push_str(&format!("relay_for: {}\n", serde_json::to_string(&settings.relay_for)?));
     }
     config.extend(revision.map(|revision| format!("revision: '{revision}'\n")));
     let ports = vec![
@@ -146,9 +157,7 @@ fn deployment(name: &str, image: &str, config: &str, options: &PodOptions, setti
     };
     let mut template = pod.template();
     template.metadata.get_or_insert_default().labels.get_or_insert_default().extend(name_label(name));
-    for container in template.spec.iter_mut().flat_map(|pod| &mut pod.containers) {
-        container.env.get_or_insert_default().extend(hub_proxy(settings));
-    }
+    set_http_proxy(&mut template, settings);
     let spec = DeploymentSpec {
         // Without an agent no pod with a sidecar can be created.
         replicas: Some(options.replicas.unwrap_or(2).into()),
@@ -158,6 +167,13 @@ fn deployment(name: &str, image: &str, config: &str, options: &PodOptions, setti
         ..DeploymentSpec::default()
     };
     Deployment { metadata: metadata(name, name), spec, ..Deployment::default() }
+}
+
+/// Tells a pod of the HTTP proxy, if there is one.
+pub(super) fn set_http_proxy(template: &mut PodTemplateSpec, settings: &MemberSettings) {
+    for container in template.spec.iter_mut().flat_map(|pod| &mut pod.containers) {
+        container.env.get_or_insert_default().extend(hub_proxy(settings));
+    }
 }
 
 /// The agent's client of the API server does not read this variable, so only the hub is reached through the proxy.

@@ -11,6 +11,7 @@ use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{Service, ServicePort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
+use super::agent::set_http_proxy;
 use super::drain::{DRAIN_SECONDS, GatewayConfig};
 use super::exposed::{ExposedPod, ServiceType};
 use super::parts::{config_map, metadata, selector, service_port};
@@ -34,6 +35,13 @@ pub(crate) struct Gateways {
     /// Number of gateways. Each has a dedicated Service.
     #[schemars(range(min = 1, max = 64))]
     pub(crate) replicas: u16,
+    /// Whether the gateways have no Services and accept no connections. They dial the clusters that call this one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) outbound_only: bool,
+    /// Port of the gateways' load balancers. The default is 15443.
+    #[schemars(range(min = 1))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) port: Option<u16>,
     /// Type of the Services through which other clusters reach the gateways.
     pub(crate) service_type: ServiceType,
     /// `host:port` for each gateway. If empty, the agent announces the addresses assigned to the Services.
@@ -56,6 +64,8 @@ impl Default for Gateways {
     fn default() -> Self {
         Self {
             replicas: 2,
+            outbound_only: false,
+            port: None,
             service_type: ServiceType::NodePort,
             addresses: Vec::new(),
             annotations: BTreeMap::new(),
@@ -69,6 +79,9 @@ impl Default for Gateways {
 impl Gateways {
     /// The annotation of a Service whose value the agent announces as the gateway's address.
     pub(crate) const ADDRESS_ANNOTATION: &str = "gateway.isthmus.dev/address";
+
+    /// The annotation of a pod for which the agent expects no Service.
+    pub(crate) const OUTBOUND_ONLY_ANNOTATION: &str = "gateway.isthmus.dev/outbound-only";
 
     /// Ends the name of a gateway's separate Service for TCP.
     pub(crate) const TCP_SUFFIX: &str = "-tcp";
@@ -86,6 +99,11 @@ impl Gateways {
         }
     }
 
+    /// How many gateways have a Service.
+    pub(crate) fn exposed(&self) -> u16 {
+        if self.outbound_only { 0 } else { self.replicas }
+    }
+
     /// The annotations of load balancers; `None` if the gateways have node ports.
     pub(crate) fn load_balancer_annotations(&self) -> Option<&BTreeMap<String, String>> {
         (self.service_type == ServiceType::LoadBalancer).then_some(&self.annotations)
@@ -97,7 +115,7 @@ impl Gateways {
         let others = vec![
             Object::new(&config_map(NAME, "gateway.yaml", &config.text))?,
             Object::new(&disruption_budget(NAME))?,
-            Object::new(&stateful_set(image, &config, self.replicas, settings))?,
+            Object::new(&stateful_set(image, &config, self, settings))?,
         ];
         Ok([self.services(settings)?, others].concat())
     }
@@ -109,13 +127,18 @@ impl Gateways {
             if is_separate { &[("", &["UDP"]), (Self::TCP_SUFFIX, &["TCP"])] } else { &[("", &["UDP", "TCP"])] };
         let of_gateway =
             |ordinal| layout.iter().map(move |part| self.service(ordinal, *part, &settings.gateway_service));
-        (0..self.replicas).flat_map(of_gateway).map(|service| Object::new(&service)).collect()
+        (0..self.exposed()).flat_map(of_gateway).map(|service| Object::new(&service)).collect()
     }
 
     fn service(&self, ordinal: u16, (suffix, protocols): (&str, &[&str]), options: &ServiceOptions) -> Service {
         let port = |protocol: &&str| ServicePort {
             node_port: Some(Self::outside_port(ServiceType::NodePort, ordinal).into()),
-            ..service_port(&format!("{}-tunnel", protocol.to_lowercase()), TUNNEL, TUNNEL, protocol)
+            ..service_port(
+                &format!("{}-tunnel", protocol.to_lowercase()),
+                self.port.unwrap_or(TUNNEL),
+                TUNNEL,
+                protocol,
+            )
         };
         let (name, index) = (Self::name(ordinal), usize::from(ordinal));
         let mut annotations = self.annotations.clone();
@@ -130,6 +153,7 @@ impl Gateways {
 fn config(gateways: &Gateways) -> String {
     // Without a key, an image that does not know it can read the file.
     let keys = [
+        gateways.outbound_only.then(|| "outbound_only: true, connections: 1".to_owned()),
         gateways.idle_timeout_seconds.map(|seconds| format!("idle_timeout_seconds: {seconds}")),
         (gateways.sidecar_lanes == Some(false)).then(|| "sidecar_lanes: false".to_owned()),
         (!gateways.splice_with.is_empty()).then(|| format!("splice_with: {}", serde_json::json!(gateways.splice_with))),
@@ -149,7 +173,7 @@ drain_seconds: {DRAIN_SECONDS}
     )
 }
 
-fn stateful_set(image: &str, config: &GatewayConfig, replicas: u16, settings: &MemberSettings) -> StatefulSet {
+fn stateful_set(image: &str, config: &GatewayConfig, gateways: &Gateways, settings: &MemberSettings) -> StatefulSet {
     let pod = ProgramPod {
         component: NAME,
         image,
@@ -164,14 +188,20 @@ fn stateful_set(image: &str, config: &GatewayConfig, replicas: u16, settings: &M
         grace_seconds: config.grace_seconds,
         calls_api_server: false,
     };
+    let mut template = pod.template();
+    if gateways.outbound_only {
+        let annotations = template.metadata.get_or_insert_default().annotations.get_or_insert_default();
+        annotations.insert(Gateways::OUTBOUND_ONLY_ANNOTATION.to_owned(), "true".to_owned());
+        set_http_proxy(&mut template, settings);
+    }
     let spec = StatefulSetSpec {
-        replicas: Some(replicas.into()),
+        replicas: Some(gateways.replicas.into()),
         selector: selector(NAME),
         service_name: Some(NAME.to_owned()),
         // A gateway that cannot start must not hold up the others. Updates still replace one at a time.
         pod_management_policy: Some("Parallel".to_owned()),
         min_ready_seconds: Some(PROPAGATION_SECONDS),
-        template: placed(replaceable(NAME, pod.template()), &settings.workloads, &settings.gateway_pods),
+        template: placed(replaceable(NAME, template), &settings.workloads, &settings.gateway_pods),
         ..StatefulSetSpec::default()
     };
     StatefulSet { metadata: metadata(NAME, NAME), spec, ..StatefulSet::default() }

@@ -139,10 +139,25 @@ async fn send_datagrams(client: Association, server: UdpSocket, done: &Cancellat
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_application_notices_a_restart_of_every_gateway() {
+    Box::pin(restart_every_gateway(APPLICATIONS)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_application_notices_restarts_on_a_reverse_path() {
+    Box::pin(restart_every_gateway(&APPLICATIONS.replace("spliceWith: [east]", "outboundOnly: true"))).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn no_application_notices_restarts_on_a_relayed_path() {
+    let sites = APPLICATIONS.replace("spliceWith:", "outboundOnly: true\n    relays: [north]\n    spliceWith:");
+    Box::pin(restart_every_gateway(&format!("{sites}  - {{name: north, gateways: 2, relayFor: ['*']}}\n"))).await;
+}
+
+async fn restart_every_gateway(file: &str) {
     require_tool("/usr/lib/postgresql/*/bin/pgbench", "postgresql");
     let data = tempfile::tempdir().unwrap();
     let wal = tempfile::tempdir().unwrap();
-    let scenario = Scenario::up(&APPLICATIONS.replace("<database>", data.path().to_str().unwrap())).await;
+    let scenario = Scenario::up(&file.replace("<database>", data.path().to_str().unwrap())).await;
     scenario.apply("east", INGRESS).await;
 
     step("open");
@@ -168,6 +183,10 @@ async fn no_application_notices_a_restart_of_every_gateway() {
     let done = CancellationToken::new();
     let restart = async {
         scenario.roll_gateways().await;
+        for relay in scenario.fleet.gateway_names().iter().filter(|name| name.starts_with("north/")) {
+            scenario.drain_gateways(&[relay]).await;
+            scenario.fleet.start_again(&[relay]).await.unwrap();
+        }
         for both_sides in [["east/gateway-1", "west/gateway-1"], ["east/gateway-2", "west/gateway-2"]] {
             scenario.drain_gateways(&both_sides).await;
             scenario.fleet.start_again(&both_sides).await.unwrap();

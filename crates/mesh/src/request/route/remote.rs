@@ -10,7 +10,7 @@ use super::locality::TargetCandidate;
 use super::splits::{SplitDraw, SplitGroups};
 use super::tier::Target;
 use crate::model::{
-    ClusterMode, ClusterName, ClusterTraffic, Group, Import, Labels, Protocol, Reason, RemoteCluster, Service,
+    ClusterMode, ClusterName, ClusterTraffic, Group, Import, Labels, Protocol, Reach, Reason, RemoteCluster, Service,
     SpiffeId, TopologyLabels, View,
 };
 
@@ -162,6 +162,9 @@ fn usable<'a>(
         return Err("the policy does not import from this cluster");
     }
     let cluster = view.clusters.get(name).ok_or("its trust bundle is not known")?;
+    if cluster.peering.reach == Reach::NoRelay {
+        return Err("both clusters are outbound-only, and they have no common relay");
+    }
     if cluster.gateways.is_empty() {
         return Err("it announces no gateway");
     }

@@ -66,6 +66,7 @@ pub(super) fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credential
         avoided_pods: avoided_pods.to_vec(),
         watch_pods: false,
         is_move: false,
+        relay_to: None,
     }
 }
 

@@ -9,7 +9,7 @@ import { hrefWith } from "../../data/useLocation";
 import { usePoll } from "../../data/usePoll";
 import { sortBy } from "../../logic/collections";
 import { COMMANDS } from "../../logic/commands";
-import { byteRate, millis, NONE, percent, plural, rate, transport } from "../../logic/format";
+import { byteRate, dialler, millis, NONE, percent, plural, rate, transport } from "../../logic/format";
 import { windowSeconds } from "../../logic/location";
 import { linkSeverity, pairId, pairs } from "../../logic/map";
 import { lossTone } from "../../logic/marks";
@@ -30,6 +30,7 @@ const COLUMNS: Column<Link>[] = [
   },
   { title: "State", sort: linkSeverity, cell: ({ state }) => <Status tone={LINK_TONES[state]}>{state}</Status> },
   textColumn("Transport", (link) => transport(link) + (link.splicing === "suggested" ? " (splicing suggested)" : "")),
+  textColumn("Dialled by", dialler),
   numberColumn("RTT", (link) => link.rttMs, millis),
   {
     ...numberColumn("Loss", (link) => link.lossShare),

@@ -89,6 +89,7 @@ function Direction({ link }: { link: Link }) {
                 {path.remoteGateway} cannot reach the pods of {path.unreachableServices.join(", ")}
               </small>
             )}
+            {path.lastError && <small>{path.lastError}</small>}
             {path.lossy && <small>Heavy packet loss, so new flows prefer other paths</small>}
             <small>
               {transport(path)} · RTT {millis(path.rttMs)}

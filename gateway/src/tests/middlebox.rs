@@ -1,4 +1,4 @@
-//! A relay between two gateways: a UDP and a TCP hop on one port that can block either and move to another source port,
+//! A middlebox between two gateways: a UDP and a TCP hop on one port that can block either and move to another source port,
 //! as a NAT does.
 
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::JoinSet;
 
 /// The hop; its tasks end with it.
-pub(super) struct Relay {
+pub(super) struct Middlebox {
     /// Where it is reached, over UDP and TCP.
     pub(super) address: SocketAddr,
     shared: Arc<Shared>,
@@ -20,6 +20,7 @@ pub(super) struct Relay {
 #[derive(Default)]
 struct Shared {
     udp_blocked: AtomicBool,
+    udp_answers_blocked: AtomicBool,
     tcp_blocked: AtomicBool,
     /// By the client's address.
     back: Mutex<BTreeMap<SocketAddr, Back>>,
@@ -31,7 +32,7 @@ struct Back {
     _answers: JoinSet<()>,
 }
 
-impl Relay {
+impl Middlebox {
     pub(super) async fn new(to: SocketAddr) -> Self {
         let (front, listener) = loop {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -50,6 +51,11 @@ impl Relay {
     /// Whether UDP is dropped, in both directions.
     pub(super) fn block_udp(&self, blocked: bool) {
         self.shared.udp_blocked.store(blocked, Ordering::Relaxed);
+    }
+
+    /// Drops UDP only on its way to the client.
+    pub(super) fn block_udp_answers(&self) {
+        self.shared.udp_answers_blocked.store(true, Ordering::Relaxed);
     }
 
     /// Whether TCP connections are refused.
@@ -102,7 +108,7 @@ async fn answers(back: Arc<UdpSocket>, front: Arc<UdpSocket>, client: SocketAddr
     let mut packet = vec![0; 65536];
     loop {
         let Ok(count) = back.recv(&mut packet).await else { continue };
-        if !shared.udp_blocked.load(Ordering::Relaxed) {
+        if !shared.udp_blocked.load(Ordering::Relaxed) && !shared.udp_answers_blocked.load(Ordering::Relaxed) {
             let _ = front.send_to(&packet[..count], client).await;
         }
     }

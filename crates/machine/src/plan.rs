@@ -1,0 +1,216 @@
+//! The processes and manifests of a machine. Pure.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use federation_crds::{EXPORT_TO_ANNOTATION, MESHED_ANNOTATION, POD_LABELS_ANNOTATION, SERVICE_ACCOUNT_ANNOTATION};
+use hub_client::MemberFile;
+use mesh::model::{ClusterName, MTLS_PORT, SYSTEM_NAMESPACE, ServiceName};
+use serde_json::{Value, json};
+
+use crate::directory::Directory;
+use crate::settings::{Export, ExportedPort, Import, ServicePort, Settings};
+
+/// The name of the agent's process.
+pub const AGENT: &str = "agent";
+/// The name of the gateway's process.
+pub const GATEWAY: &str = "gateway";
+pub(crate) const AGENT_HOST: u8 = 1;
+const GATEWAY_HOST: u8 = 2;
+pub(crate) const DISCOVERY_PORT: u16 = 15010;
+pub(crate) const CA_PORT: u16 = 15012;
+const ADMIN_PORT: u16 = 15020;
+
+/// One process. It is restarted when anything here changes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Process {
+    /// Also the name of its directory.
+    pub name: String,
+    /// Its admin listener.
+    pub admin: SocketAddr,
+    /// What it exports or imports.
+    pub ports: Vec<ServedPort>,
+    pub(crate) program: &'static str,
+    pub(crate) config: Value,
+    /// `None` for the agent.
+    pub(crate) workload: Option<Workload>,
+}
+
+/// A port that a sidecar exports or imports.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ServedPort {
+    /// Its name in the mesh.
+    pub target: ServicePort,
+    /// Its address on the machine.
+    pub local: SocketAddr,
+    /// Whether the server is on the machine.
+    pub is_export: bool,
+    /// Whether it is a UDP port.
+    pub is_udp: bool,
+}
+
+/// How a proxy is registered with the agent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Workload {
+    pub(crate) namespace: String,
+    pub(crate) name: String,
+    pub(crate) service_account: String,
+}
+
+impl Workload {
+    fn of_sidecar(identity: &ServiceName, host: u8) -> Self {
+        Self {
+            namespace: identity.namespace().to_string(),
+            name: pod_name(host),
+            service_account: identity.name().to_owned(),
+        }
+    }
+}
+
+fn pod_name(host: u8) -> String {
+    format!("sidecar-{host}")
+}
+
+/// An address in the machine's network.
+pub(crate) fn address(network: Ipv4Addr, host: u8, port: u16) -> SocketAddr {
+    let [a, b, c, _] = network.octets();
+    ([a, b, c, host], port).into()
+}
+
+/// The agent, the gateway, and the sidecars.
+pub fn processes(directory: &Directory, member: &MemberFile, settings: &Settings) -> Vec<Process> {
+    let planner = Planner { directory, settings };
+    let exports = settings.exports.iter().map(|export| planner.export(export));
+    let imports = settings.imports.iter().map(|import| planner.import(import));
+    [planner.agent(member), planner.gateway()].into_iter().chain(exports).chain(imports).collect()
+}
+
+struct Planner<'a> {
+    directory: &'a Directory,
+    settings: &'a Settings,
+}
+
+impl Planner<'_> {
+    fn at(&self, host: u8, port: u16) -> SocketAddr {
+        address(self.settings.network, host, port)
+    }
+
+    fn agent(&self, member: &MemberFile) -> Process {
+        let [discovery, ca, admin] = [DISCOVERY_PORT, CA_PORT, ADMIN_PORT].map(|port| self.at(AGENT_HOST, port));
+        let config = json!({
+            "cluster": member.cluster,
+            "mesh_id": member.mesh_id,
+            "data_dir": self.directory.agent().to_string_lossy(),
+            "source": {"directory": self.directory.manifests().to_string_lossy()},
+            "listen": {"discovery": discovery, "ca": ca, "admin": admin},
+            "gateways": [{"name": GATEWAY, "hbone": self.at(GATEWAY_HOST, MTLS_PORT)}],
+            "outbound_only": true,
+            "relays": self.settings.relays,
+        });
+        Process { name: AGENT.to_owned(), admin, ports: Vec::new(), program: "isthmus-agent", config, workload: None }
+    }
+
+    fn gateway(&self) -> Process {
+        let config = json!({
+            "name": GATEWAY,
+            "listen": {"hbone": self.at(GATEWAY_HOST, MTLS_PORT), "quic": "[::]:0"},
+            "tunnel": {"outbound_only": true, "connections": 1},
+        });
+        let workload =
+            Workload { namespace: SYSTEM_NAMESPACE.into(), name: GATEWAY.into(), service_account: GATEWAY.into() };
+        self.proxy("isthmus-gateway", GATEWAY.to_owned(), GATEWAY_HOST, workload, config)
+    }
+
+    fn export(&self, export: &Export) -> Process {
+        let Export { service, ports, host, .. } = export;
+        let configured = ports
+            .iter()
+            .map(|(number, it)| json!({"number": number, "app": it.local, "protocol": it.protocol.as_str()}));
+        let served = |(port, it): (&u16, &ExportedPort)| ServedPort {
+            target: ServicePort { service: service.clone(), port: *port },
+            local: it.local,
+            is_export: true,
+            is_udp: it.protocol.is_udp(),
+        };
+        let config = json!({"ports": Vec::from_iter(configured)});
+        Process { ports: ports.iter().map(served).collect(), ..self.sidecar(service, *host, config) }
+    }
+
+    fn import(&self, import: &Import) -> Process {
+        let Import { target, local, identity, host } = import.clone();
+        let config = json!({"forwards": [{"listen": local, "to": format!("{}:{}", target.service.clusterset_host(), target.port)}]});
+        Process {
+            ports: vec![ServedPort { target, local, is_export: false, is_udp: false }],
+            ..self.sidecar(&identity, host, config)
+        }
+    }
+
+    fn sidecar(&self, identity: &ServiceName, host: u8, mut config: Value) -> Process {
+        let mtls = self.at(host, MTLS_PORT);
+        config["listen"]["mtls"] = json!(mtls);
+        config["bind"] = json!(mtls.ip());
+        config["plain_text"] = json!(false);
+        self.proxy("isthmus-sidecar", pod_name(host), host, Workload::of_sidecar(identity, host), config)
+    }
+
+    fn proxy(&self, program: &'static str, name: String, host: u8, workload: Workload, mut config: Value) -> Process {
+        let admin = self.at(host, ADMIN_PORT);
+        config["listen"]["admin"] = json!(admin);
+        config["credential"] = json!(self.directory.credential(&name).to_string_lossy());
+        // A service that takes over an address must not start with the cached policies of another.
+        let cache = format!("cache.{}.{}", workload.namespace, workload.service_account);
+        config["cache_dir"] = json!(self.directory.process(&name).join(cache).to_string_lossy());
+        Process { name, admin, ports: Vec::new(), program, config, workload: Some(workload) }
+    }
+}
+
+/// A Service, an EndpointSlice and a ServiceExport for each export.
+pub(crate) fn manifests(settings: &Settings) -> String {
+    let objects = settings.exports.iter().flat_map(|export| objects(settings.network, export));
+    let documents: String = objects.map(|object| format!("---\n{object:#}\n")).collect();
+    format!("# Generated by `hubctl machine`. Put your own objects into other files.\n{documents}")
+}
+
+fn objects(network: Ipv4Addr, export: &Export) -> [Value; 3] {
+    let (name, namespace) = (export.service.name(), export.service.namespace());
+    let port = |(number, it): (&u16, &ExportedPort)| {
+        let mut port = json!({"name": format!("port-{number}"), "port": number});
+        if it.protocol.is_udp() {
+            port["protocol"] = json!("UDP");
+        } else {
+            port["appProtocol"] = json!(it.protocol.as_str());
+        }
+        port
+    };
+    let ports: Vec<_> = export.ports.iter().map(port).collect();
+    let mut metadata = json!({"name": name, "namespace": namespace});
+    let service = json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"ports": ports}});
+    let slice = json!({
+        "apiVersion": "discovery.k8s.io/v1",
+        "kind": "EndpointSlice",
+        "metadata": {
+            "name": name,
+            "namespace": namespace,
+            "labels": {"kubernetes.io/service-name": name},
+            "annotations": {
+                SERVICE_ACCOUNT_ANNOTATION: name,
+                MESHED_ANNOTATION: "true",
+                POD_LABELS_ANNOTATION: format!("app={name}"),
+            },
+        },
+        "addressType": "IPv4",
+        "endpoints": [{
+            "addresses": [address(network, export.host, MTLS_PORT).ip()],
+            "targetRef": {"kind": "Pod", "name": pod_name(export.host), "namespace": namespace},
+        }],
+        "ports": ports,
+    });
+    if !export.to.is_empty() {
+        metadata["annotations"][EXPORT_TO_ANNOTATION] =
+            json!(Vec::from_iter(export.to.iter().map(ClusterName::as_str)).join(","));
+    }
+    [
+        service,
+        slice,
+        json!({"apiVersion": "multicluster.x-k8s.io/v1beta1", "kind": "ServiceExport", "metadata": metadata}),
+    ]
+}

@@ -1,0 +1,228 @@
+//! The content of `machine.json`, and its changes. Pure.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::ops::Range;
+use std::str::FromStr;
+
+use anyhow::Result;
+use hint::Hint;
+use mesh::model::{ClusterName, Namespace, Protocol, ServiceName};
+use serde::{Deserialize, Serialize};
+
+/// The last bytes of the sidecars' addresses. Each sidecar needs its own address, because the port for mTLS is fixed.
+const SIDECAR_HOSTS: Range<u8> = 10..110;
+
+/// What a machine does in the mesh.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Settings {
+    /// The /24 on loopback in which its processes listen.
+    pub network: Ipv4Addr,
+    /// The clusters that it uses as relays.
+    pub relays: Vec<ClusterName>,
+    /// The variables for an HTTP proxy, which may contain a password.
+    pub environment: BTreeMap<String, String>,
+    pub(crate) exports: Vec<Export>,
+    pub(crate) imports: Vec<Import>,
+}
+
+/// A local server that other clusters can call.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Export {
+    pub(crate) service: ServiceName,
+    pub(crate) ports: BTreeMap<u16, ExportedPort>,
+    /// Empty for every cluster.
+    pub(crate) to: Vec<ClusterName>,
+    pub(crate) host: u8,
+}
+
+/// One port of an exported service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ExportedPort {
+    /// Where the server listens.
+    pub local: SocketAddr,
+    /// What it speaks.
+    pub protocol: Protocol,
+}
+
+/// A service of the mesh at a local port.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Import {
+    pub(crate) target: ServicePort,
+    pub(crate) local: SocketAddr,
+    /// The namespace and the service account of its clients.
+    pub(crate) identity: ServiceName,
+    pub(crate) host: u8,
+}
+
+/// `<service>.<namespace>:<port>`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServicePort {
+    /// The service.
+    pub service: ServiceName,
+    /// The port that clients use.
+    pub port: u16,
+}
+
+impl FromStr for ServicePort {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let parse = || {
+            let (host, port) = text.rsplit_once(':')?;
+            let (name, namespace) = host.strip_suffix(".svc.clusterset.local").unwrap_or(host).split_once('.')?;
+            // A Service's name is a label that begins with a letter.
+            Namespace::new(name).ok().filter(|_| name.starts_with(|first: char| first.is_ascii_lowercase()))?;
+            let service = ServiceName::new(Namespace::new(namespace).ok()?, name).ok()?;
+            Some(Self { service, port: port.parse().ok().filter(|port| *port > 0)? })
+        };
+        parse().ok_or("invalid service or port\nhint: use <service>.<namespace>:<port>, such as postgres.default:5432")
+    }
+}
+
+impl fmt::Display for ServicePort {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}:{}", self.service.name(), self.service.namespace(), self.port)
+    }
+}
+
+impl Settings {
+    /// A machine without services.
+    pub fn new(network: Ipv4Addr) -> Self {
+        Self { network, relays: Vec::new(), environment: BTreeMap::new(), exports: Vec::new(), imports: Vec::new() }
+    }
+
+    /// Adds or changes a port. Without `to`, a service keeps its clusters, so that adding a port never widens access.
+    pub fn export(&mut self, target: &ServicePort, port: ExportedPort, to: Vec<ClusterName>) -> Result<()> {
+        refuse_system_namespace(&target.service)?;
+        match self.exports.iter_mut().find(|export| export.service == target.service) {
+            Some(export) => {
+                export.ports.insert(target.port, port);
+                if !to.is_empty() {
+                    export.to = to;
+                }
+            }
+            None => {
+                let (service, host) = (target.service.clone(), self.free_host()?);
+                self.exports.push(Export { service, ports: [(target.port, port)].into(), to, host });
+            }
+        }
+        self.refuse_loop()
+    }
+
+    /// Adds or changes an import.
+    pub fn import(&mut self, target: ServicePort, local: SocketAddr, identity: ServiceName) -> Result<()> {
+        refuse_system_namespace(&identity)?;
+        if let Some(other) = self.imports.iter().find(|it| it.local == local && it.target != target) {
+            return Err(Hint::error(
+                format!("{local} already leads to {}", other.target),
+                "choose another address with --local",
+            ));
+        }
+        let earlier = self.imports.extract_if(.., |import| import.target == target).last();
+        let host = earlier.map_or_else(|| self.free_host(), |import| Ok(import.host))?;
+        self.imports.push(Import { target, local, identity, host });
+        self.refuse_loop()
+    }
+
+    /// Whether an import listens on this port.
+    pub fn imports_on(&self, port: u16) -> bool {
+        self.imports.iter().any(|import| import.local.port() == port)
+    }
+
+    /// Removes the export and the import of a port.
+    pub fn remove(&mut self, target: &ServicePort) -> Result<()> {
+        let export = self.exports.iter_mut().find(|export| export.service == target.service);
+        let was_exported = export.is_some_and(|export| export.ports.remove(&target.port).is_some());
+        self.exports.retain(|export| !export.ports.is_empty());
+        match self.imports.extract_if(.., |import| import.target == *target).count() {
+            0 if !was_exported => {
+                Err(Hint::error(format!("{target} is neither exported nor imported"), "see `hubctl machine status`"))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn free_host(&self) -> Result<u8> {
+        let used: BTreeSet<_> =
+            self.exports.iter().map(|it| it.host).chain(self.imports.iter().map(|it| it.host)).collect();
+        SIDECAR_HOSTS.into_iter().find(|host| !used.contains(host)).ok_or_else(|| {
+            Hint::error(format!("a machine can have at most {} exports and imports", SIDECAR_HOSTS.len()), "remove one")
+        })
+    }
+
+    fn refuse_loop(&self) -> Result<()> {
+        let leads_to_itself = |import: &&Import| {
+            let export = self.exports.iter().find(|export| export.service == import.target.service);
+            export
+                .and_then(|export| export.ports.get(&import.target.port))
+                .is_some_and(|port| port.local == import.local)
+        };
+        match self.imports.iter().find(leads_to_itself) {
+            Some(import) => Err(Hint::error(
+                format!("{} would lead to itself", import.target),
+                "choose another address with --local",
+            )),
+            None => Ok(()),
+        }
+    }
+}
+
+fn refuse_system_namespace(name: &ServiceName) -> Result<()> {
+    match name.namespace().as_str() {
+        own @ mesh::model::SYSTEM_NAMESPACE => {
+            Err(Hint::error(format!("the namespace {own} is reserved"), "use another namespace"))
+        }
+        _ => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn export(settings: &mut Settings, target: &str, to: &[&str]) -> Result<()> {
+        let port = ExportedPort { local: ([127, 0, 0, 1], 5432).into(), protocol: Protocol::Tcp };
+        settings.export(&target.parse().unwrap(), port, to.iter().map(|name| name.parse().unwrap()).collect())
+    }
+
+    fn import(settings: &mut Settings, target: &str, port: u16) -> Result<()> {
+        settings.import(target.parse().unwrap(), ([127, 0, 0, 1], port).into(), "default/machine".parse().unwrap())
+    }
+
+    #[test]
+    fn a_target_needs_a_service_a_namespace_and_a_port() {
+        assert_eq!("db.shop.svc.clusterset.local:1".parse::<ServicePort>().unwrap().to_string(), "db.shop:1");
+        for bad in ["db:1", "db.shop", "db.shop:0", "DB.shop:1", "1db.shop:1", "../x.shop:1", "db.shop.svc:1"] {
+            assert!(bad.parse::<ServicePort>().is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn changes_keep_the_restrictions_and_addresses_of_a_service() {
+        let settings = &mut Settings::new(Ipv4Addr::LOCALHOST);
+        import(settings, "web.shop:80", 8080).unwrap();
+        export(settings, "db.shop:1", &["east"]).unwrap();
+        let before = settings.exports.clone();
+        settings.remove(&"web.shop:80".parse().unwrap()).unwrap();
+        export(settings, "db.shop:2", &[]).unwrap();
+        settings.remove(&"db.shop:2".parse().unwrap()).unwrap();
+        assert_eq!(settings.exports, before);
+        assert!(settings.remove(&"db.shop:2".parse().unwrap()).is_err());
+    }
+
+    #[test]
+    fn conflicts_and_excess_are_refused() {
+        let settings = &mut Settings::new(Ipv4Addr::LOCALHOST);
+        export(settings, "db.shop:1", &[]).unwrap();
+        assert!(import(&mut settings.clone(), "db.shop:1", 5432).is_err());
+        assert!(export(settings, "gateway.isthmus-system:1", &[]).is_err());
+        import(settings, "web.shop:1", 1).unwrap();
+        assert!(import(settings, "other.shop:1", 1).is_err());
+        assert_eq!(
+            (1..200).take_while(|port| import(settings, &format!("web.shop:{port}"), *port).is_ok()).count(),
+            99
+        );
+    }
+}

@@ -1,0 +1,81 @@
+//! One reverse connection, at the gateway that dials it.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use api::tunnel::ReverseHello;
+use mesh::transport::Transport;
+use tokio::sync::oneshot;
+use tokio_util::sync::{CancellationToken, DropGuard};
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::flows::context::Context;
+use crate::flows::destination::{quic, tcp};
+use crate::paths::{Target, dial};
+use crate::tunnel::heartbeat;
+use crate::tunnel::stream::ConnectionFlows;
+use crate::tunnel::ticks::next_tick;
+
+/// How often a connection that is no longer needed is checked for streams.
+const RETIRED_CHECK: Duration = Duration::from_secs(1);
+
+/// Dropping it retires the connection, whose flows continue.
+pub(super) struct ReverseConnection {
+    is_down: Arc<AtomicBool>,
+    _retire: DropGuard,
+}
+
+impl ReverseConnection {
+    /// Dials, and serves the streams of the other gateway in a task.
+    pub(super) async fn dial(context: &Arc<Context>, target: &Target, transport: Transport) -> Result<Self, String> {
+        let paths = context.paths.context();
+        let (sender, first_stream) = oneshot::channel();
+        let (serving, socket) = match transport {
+            Transport::Quic => {
+                let connected = dial::quic(paths, target, 0, api::REVERSE_ALPN).await?;
+                (tokio::spawn(quic::serve(Arc::clone(context), connected, Some(sender))), None)
+            }
+            Transport::Tcp => {
+                let dialled = dial::tcp(paths, target, api::REVERSE_TCP_ALPN).connect().await?;
+                let serving = tcp::serve(Arc::clone(context), dialled.stream, dialled.peer, Some(sender));
+                // Tracked: draining waits until the last stream's end has been sent.
+                (context.shutdown.spawn(serving), Some(dialled.bytes))
+            }
+        };
+        let (serving, connected_at) = (AbortOnDropHandle::new(serving), Instant::now());
+        let mut io = first_stream.await.map_err(|_| "the gateway rejected the connection; hint: see its log")?;
+        let rtt = connected_at.elapsed();
+        let is_proxied = paths.proxy_to(target).is_some();
+        let hello = ReverseHello { gateway: context.name.clone(), is_proxied, instance: context.instance };
+        heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
+
+        let (is_down, retired) = (Arc::new(AtomicBool::new(false)), CancellationToken::new());
+        let connection = Self { is_down: Arc::clone(&is_down), _retire: retired.clone().drop_guard() };
+        let (flows, draining) = (io.flows().clone(), context.shutdown.draining());
+        tokio::spawn(async move {
+            tokio::select! {
+                biased;
+                () = draining.cancelled() => drop(serving.detach()),
+                // This ends the connection too: without heartbeats, nothing would replace it.
+                _ = heartbeat::send(io, rtt, socket.as_deref(), &is_down) => {}
+                () = until_unused(&retired, &flows) => {}
+            }
+            is_down.store(true, Ordering::Relaxed);
+        });
+        Ok(connection)
+    }
+
+    /// Whether its heartbeats are answered.
+    pub(super) fn is_up(&self) -> bool {
+        !self.is_down.load(Ordering::Relaxed)
+    }
+}
+
+/// A path that has taken a connection watches pods on it, and closes it itself. On other connections, only heartbeats are left.
+async fn until_unused(retired: &CancellationToken, flows: &ConnectionFlows) {
+    retired.cancelled().await;
+    while flows.streams() > 1 {
+        next_tick(RETIRED_CHECK).await;
+    }
+}

@@ -1,0 +1,85 @@
+//! The end of a reverse connection that was dialled, and that opens its streams (ADR 36).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use identity::PeerIdentity;
+use mesh::transport::Transport;
+use tokio::time::{sleep, timeout};
+
+use super::Paths;
+use super::arrivals::{ArrivalKey, Arrivals};
+use super::connection::{EstablishedConnection, Origin, RemoteDialler};
+use crate::tunnel::heartbeat;
+use crate::tunnel::opener::Opener;
+
+/// How long the dialler may take to send its name.
+const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a TCP connection stays in reserve while QUIC works.
+const SPARE_TIME: Duration = Duration::from_secs(10);
+
+/// Closes a reverse connection when its task ends, also if the task is dropped.
+struct Offer<'a> {
+    arrivals: &'a Arrivals,
+    key: ArrivalKey,
+    dialler: Arc<RemoteDialler>,
+    wire: &'a Opener,
+}
+
+impl Drop for Offer<'_> {
+    fn drop(&mut self) {
+        self.arrivals.withdraw(&self.key, &self.dialler);
+        self.wire.close(0, "the reverse connection has ended");
+    }
+}
+
+impl Paths {
+    /// Offers a connection to the path of its dialler, and answers heartbeats until the connection ends. Returns the reason.
+    ///
+    /// If there is no such path, the connection waits. The two clusters learn of an export or a gateway at different times.
+    pub(crate) async fn serve_reverse(&self, wire: Opener, peer: PeerIdentity) -> String {
+        let flows = self.context.flows_of(&wire);
+        let greeting = async {
+            let mut io = wire.open(&flows).await?;
+            heartbeat::read_hello(&mut io).await.map(|hello| (io, hello)).map_err(|error| error.to_string())
+        };
+        let (io, hello) = match timeout(HELLO_TIMEOUT, greeting).await {
+            Ok(Ok(greeted)) => greeted,
+            Ok(Err(error)) => return error,
+            Err(_) => return "the gateway did not send its name".to_owned(),
+        };
+        let offer = Offer {
+            arrivals: &self.context.arrivals,
+            key: (peer.id.trust_domain().clone(), hello.gateway, wire.transport()),
+            dialler: Arc::new(RemoteDialler {
+                is_proxied: hello.is_proxied,
+                instance: hello.instance,
+                is_unheard: false.into(),
+            }),
+            wire: &wire,
+        };
+        let origin = Origin::Reverse(Arc::clone(&offer.dialler));
+        let connection = EstablishedConnection { wire: wire.clone(), flows, origin, peer, renewals: None };
+        offer.arrivals.put(offer.key.clone(), connection);
+        let serve = async {
+            // A dialler that drains ends its heartbeats before its flows.
+            let _ = heartbeat::echo(io, &offer.dialler.is_unheard).await;
+            wire.closed().await
+        };
+        tokio::select! {
+            reason = serve => reason,
+            () = self.until_spare(&offer), if wire.transport() == Transport::Tcp => "QUIC works".to_owned(),
+        }
+    }
+
+    async fn until_spare(&self, offer: &Offer<'_>) {
+        let (trust_domain, gateway, _) = &offer.key;
+        loop {
+            sleep(SPARE_TIME).await;
+            let peers = self.peers.matching(|it| it.trust_domain == *trust_domain && it.gateway.name == *gateway);
+            if peers.iter().any(|peer| peer.uses_quic()) && offer.arrivals.withdraw(&offer.key, &offer.dialler) {
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,14 @@
+//! Timers for the checks of connections.
+
+use std::sync::LazyLock;
+use std::time::{Duration, Instant};
+
+/// How often connections are checked.
+pub(crate) const TICK: Duration = Duration::from_millis(100);
+
+/// Resolves at the next multiple of `period`. The checks of hundreds of connections then share one wake-up of the process.
+pub(crate) async fn next_tick(period: Duration) {
+    static EPOCH: LazyLock<Instant> = LazyLock::new(Instant::now);
+    let into_period = EPOCH.elapsed().as_nanos() % period.as_nanos();
+    tokio::time::sleep(period - Duration::from_nanos(into_period.try_into().unwrap_or(0))).await;
+}

@@ -1,0 +1,152 @@
+//! The hop from a gateway to the gateways of another cluster.
+
+use std::future::ready;
+
+use ::mesh::transport::Transport;
+use admin_api::gateway::{GetPaths, GetReverseConnections, PathRow};
+
+use super::super::mesh::standing::Standing;
+use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
+use crate::installation::{Cluster, Process};
+
+/// The probe results of one gateway for each gateway of another cluster.
+pub(super) fn check(
+    cluster: &Cluster,
+    gateway: &Process,
+    (remote, of_remote): (&str, &[Process]),
+    standing: &Standing,
+) -> Check {
+    let hop = format!("{}/{} -> {remote} (QUIC)", cluster.name, gateway.name);
+    if let Some(why) = standing.revocation_between(&cluster.name, remote) {
+        return Check::optional(hop, async move { Err(format!("not tested: {why}")) });
+    }
+    if standing.observations.get(&cluster.name).is_some_and(|it| it.lacking_relay.contains(remote)) {
+        let why = "both clusters are outbound-only, and they have no common relay; hint: name a reachable cluster in \
+                   `relays` of both, and both in its `relayFor`";
+        return Check::judged(hop, ready((Verdict::Fail, why.to_owned())));
+    }
+    let problem = standing.problem(remote).or_else(|| standing.problem(&cluster.name));
+    let reaches = |from: &str, to: &str| standing.observations.get(from)?.reachable.get(to).copied();
+    let may_call_out = reaches(remote, &cluster.name) != Some(false);
+    let (own, gateway, remote, of_remote) =
+        (cluster.name.clone(), gateway.clone(), remote.to_owned(), of_remote.to_vec());
+    Check::judged(hop, async move {
+        let mut paths = match gateway.admin.get_document(&GetPaths, PROBE_TIMEOUT).await {
+            Ok(paths) => paths,
+            Err(error) => return unanswered(&error),
+        };
+        paths.retain(|path| path.cluster == remote);
+        if let Some(problem) = problem.filter(|_| paths.is_empty()) {
+            return (Verdict::Fail, problem);
+        }
+        for path in paths.iter_mut().filter(|path| path.reverse && !path.usable) {
+            let dialler = of_remote.iter().find(|it| it.name == path.remote_gateway);
+            path.last_error = error_of_dialler(dialler, (&own, &gateway.name)).await.or(path.last_error.take());
+        }
+        let (verdict, mut detail) = judge_paths(&paths, &remote);
+        if may_call_out && accepts_nothing(&paths) {
+            detail.push_str(&format!(
+                "; hint: if {remote} can only call out, run `hubctl join-cluster` for it with --outbound-only"
+            ));
+        }
+        (verdict, detail)
+    })
+}
+
+/// Only the gateway that dials knows why it cannot.
+async fn error_of_dialler(dialler: Option<&Process>, (cluster, gateway): (&str, &str)) -> Option<String> {
+    let rows = dialler?.admin.get_document(&GetReverseConnections, PROBE_TIMEOUT).await.ok()?;
+    let error = rows.into_iter().find(|row| row.cluster == cluster && row.remote_gateway == gateway)?.last_error?;
+    Some(format!("it cannot dial {cluster}: {error}"))
+}
+
+fn accepts_nothing(paths: &[PathRow]) -> bool {
+    !paths.is_empty()
+        && paths.iter().all(|path| !path.usable && !path.reverse && !path.proxied && path.relays.is_empty())
+}
+
+/// A usable path, with its round trip and with who has dialled, unless that was the local gateway.
+fn describe(path: &PathRow) -> String {
+    let parts = [
+        Some(path.remote_gateway.clone()),
+        path.rtt_ms.map(|rtt| format!("{rtt:.1} ms")),
+        path.reverse.then(|| format!("dialled by {}", path.cluster)),
+        path.proxied.then(|| "through an HTTP proxy".to_owned()),
+        (!path.relays.is_empty()).then(|| format!("via {}", path.relays.join(" or "))),
+        path.idle.then(|| "(connects on first use)".to_owned()),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(" ")
+}
+
+/// All paths to a cluster must be usable: if one of two fails, traffic still flows, but the hop is broken.
+fn judge_paths(paths: &[PathRow], remote: &str) -> (Verdict, String) {
+    let to_remote = paths.iter().filter(|path| path.cluster == remote);
+    let mut usable = Vec::new();
+    let mut lossy = Vec::new();
+    let (mut broken, mut over_tcp) = (Vec::new(), Vec::new());
+    for path in to_remote {
+        let name = &path.remote_gateway;
+        if path.usable && !path.unreachable_services.is_empty() {
+            broken.push(format!("{name}: cannot reach the pods of {}", path.unreachable_services.join(", ")));
+        } else if path.usable && path.lossy {
+            lossy.push(name.as_str());
+        } else if path.usable {
+            let has_fallen_back = path.transport == Transport::Tcp && !path.proxied && path.relays.is_empty();
+            if has_fallen_back { &mut over_tcp } else { &mut usable }.push(describe(path));
+        } else {
+            let why = path.last_error.as_deref().unwrap_or("probes get no response");
+            broken.push(format!("{name}: {why}"));
+        }
+    }
+    if !broken.is_empty() {
+        (Verdict::Fail, broken.join("; "))
+    } else if !lossy.is_empty() {
+        (
+            Verdict::Warn,
+            format!(
+                "heavy packet loss: {}; hint: unless the link is full, check the nodes of both gateways",
+                lossy.join(", ")
+            ),
+        )
+    } else if !over_tcp.is_empty() {
+        (
+            Verdict::Warn,
+            format!("over TCP instead of QUIC: {}; hint: allow UDP between the gateways", over_tcp.join(", ")),
+        )
+    } else if usable.is_empty() {
+        let hint = "see `hubctl gateways`, and the rows about that cluster's state and facts";
+        (Verdict::Fail, format!("no gateway is known in that cluster; hint: {hint}"))
+    } else {
+        (Verdict::Ok, usable.join(", "))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+
+    #[test]
+    fn one_broken_path_of_two_is_named() {
+        let paths: Vec<PathRow> = from_value(json!([
+            {"path": "a", "cluster": "west", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 0.42},
+            {"path": "b", "cluster": "west", "remote_gateway": "gateway-2", "usable": false, "last_error": "timed out"},
+            {"path": "c", "cluster": "north", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 1.0},
+            {"path": "d", "cluster": "dark", "remote_gateway": "gateway-1", "usable": true, "transport": "tcp"},
+            {"cluster": "cut", "remote_gateway": "gateway-1", "usable": true, "unreachable_services": ["shop/store"]},
+            {"cluster": "bad", "remote_gateway": "gateway-2", "usable": true, "lossy": true},
+        ]))
+        .unwrap();
+        assert_eq!(judge_paths(&paths, "west"), (Verdict::Fail, "gateway-2: timed out".to_owned()));
+        assert_eq!(judge_paths(&paths, "dark").0, Verdict::Warn, "QUIC does not work there");
+        assert_eq!(judge_paths(&paths, "north"), (Verdict::Ok, "gateway-1 1.0 ms".to_owned()));
+        assert_eq!(
+            judge_paths(&paths, "cut"),
+            (Verdict::Fail, "gateway-1: cannot reach the pods of shop/store".to_owned())
+        );
+        assert!(judge_paths(&paths, "bad").1.starts_with("heavy packet loss: gateway-2"));
+        let (verdict, why) = judge_paths(&paths, "south");
+        assert!(verdict == Verdict::Fail && why.starts_with("no gateway is known in that cluster"), "{why}");
+    }
+}

@@ -1,0 +1,200 @@
+//! `hubctl machine`: one Linux machine as an outbound-only cluster.
+
+mod status;
+
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::path::PathBuf;
+use std::process::Command;
+
+use anyhow::{Context as _, Result};
+use hint::Hint;
+use hub_client::JoinConfig;
+use machine::{Directory, ExportedPort, ServicePort, Settings, system};
+
+use crate::cli::{CredentialArgs, JoinMachine, Leave, Machine, MachineCommand};
+use crate::context::Context;
+use crate::kubernetes::settings::explain_field;
+use crate::output::note;
+
+const PROGRAMS: [&str; 3] = ["isthmus-agent", "isthmus-gateway", "isthmus-sidecar"];
+
+pub(super) async fn run(context: &Context, Machine { dir, command }: Machine) -> Result<u8> {
+    let directory = match (&command, dir) {
+        (MachineCommand::Child { program, arguments }, _) => match system::exec_child(program, arguments)? {},
+        (MachineCommand::Join(JoinMachine { systemd: true, .. }), dir) => unit_directory(dir)?,
+        (_, Some(path)) => Directory::new(path)?,
+        (MachineCommand::Join(JoinMachine { token: Some(_), .. }), None) => system::user_directory()?,
+        (_, None) => system::joined_directory()?,
+    };
+    if let Some(as_owner) = system::as_owner(&directory, &fleet::executable::own_path()?)? {
+        return run_as_root(as_owner, &directory, &command);
+    }
+    let at_same_port = |target: &ServicePort| SocketAddr::from((Ipv4Addr::LOCALHOST, target.port));
+    match command {
+        MachineCommand::Join(options) => join(&directory, options).await,
+        MachineCommand::Run => supervise(&directory).await,
+        MachineCommand::Export { target, local, protocol, to } => {
+            let port = ExportedPort { local: local.unwrap_or(at_same_port(&target)), protocol };
+            directory.update(|settings| settings.export(&target, port, to))?;
+            note(&format!("{} is exported as {}:{}", port.local, target.service.clusterset_host(), target.port));
+            status::until_served(&directory, &target).await
+        }
+        MachineCommand::Import { target, local, identity } => {
+            let local = local.unwrap_or(at_same_port(&target));
+            directory.update(|settings| {
+                check_port_is_free(settings, local)?;
+                settings.import(target.clone(), local, identity)
+            })?;
+            note(&format!("{target} is available at {local}"));
+            status::until_served(&directory, &target).await
+        }
+        MachineCommand::Remove { target } => {
+            directory.update(|settings| settings.remove(&target))?;
+            note(&format!("{target} is removed; its connections close within a few seconds"));
+            Ok(0)
+        }
+        MachineCommand::Status => status::show(context, &directory).await,
+        MachineCommand::Leave { offline } => leave(context, &directory, offline).await,
+        MachineCommand::Child { .. } => unreachable!("it has replaced this process"),
+    }
+}
+
+fn unit_directory(given: Option<PathBuf>) -> Result<Directory> {
+    let directory = system::unit_directory()?;
+    match given.is_none_or(|path| path == directory.path()) {
+        true => Ok(directory),
+        false => Err(Hint::error("the systemd unit has its own directory", "omit --dir or --systemd")),
+    }
+}
+
+/// Repeats the command as the directory's owner, and then does what only root may do.
+fn run_as_root(mut as_owner: Command, directory: &Directory, command: &MachineCommand) -> Result<u8> {
+    as_owner.args(std::env::args_os().skip(1)).env(Machine::DIR_VARIABLE, directory.path());
+    if !as_owner.status().context("cannot run hubctl as the owner of the machine's directory")?.success() {
+        return Ok(1);
+    }
+    match command {
+        MachineCommand::Join(JoinMachine { systemd: true, .. }) => system::set_unit_enabled(directory, true)?,
+        MachineCommand::Leave { .. } => system::set_unit_enabled(directory, false)?,
+        _ => {}
+    }
+    Ok(0)
+}
+
+fn check_port_is_free(settings: &Settings, local: SocketAddr) -> Result<()> {
+    match TcpListener::bind(local) {
+        Err(error) if !(error.kind() == std::io::ErrorKind::AddrInUse && settings.imports_on(local.port())) => {
+            Err(Hint::error(format!("cannot listen on {local}: {error}"), "choose another address with --local"))
+        }
+        _ => Ok(()),
+    }
+}
+
+async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {
+    // Before the token is spent.
+    programs()?;
+    let relays: Vec<_> = options.relays.iter().map(ToString::to_string).collect();
+    settings::agent::connectivity(true, ("--relay", &relays), ("", &[])).map_err(explain_field)?;
+    let variable = |name: &str| Some((name.to_owned(), http_proxy::variable(name)?));
+    let environment: BTreeMap<_, _> = http_proxy::VARIABLES.into_iter().filter_map(variable).collect();
+    let configure = |settings: &mut Settings| {
+        // Repeating the command without them, as after a reboot, must not cut the machine off.
+        if !options.relays.is_empty() {
+            settings.relays.clone_from(&options.relays);
+        }
+        settings.environment.extend(environment);
+    };
+    match options.token.clone().zip(options.ca_hash.clone()) {
+        Some((token, ca_hash)) if !directory.has_joined() => {
+            let (hub, cluster, trust_domain) =
+                (options.hub.clone(), options.name.clone(), options.trust_domain.clone());
+            hub_client::join(JoinConfig { hub, token, ca_hash, cluster, trust_domain, data_dir: directory.agent() })
+                .await?;
+            directory.initialize(configure)?;
+        }
+        given => {
+            refuse_other_name(directory, &options)?;
+            if given.is_some() {
+                note(
+                    "the token is not used, because the machine has joined already; to join again, run `hubctl machine leave` first",
+                );
+            }
+            directory.update(|settings| {
+                configure(settings);
+                Ok(())
+            })?;
+        }
+    }
+    let (member, _) = directory.load()?;
+    note(&format!(
+        "{} is a member of mesh {}; its keys are in {}",
+        member.cluster,
+        member.mesh_id,
+        directory.path().display()
+    ));
+    if options.systemd || directory.is_running()? { Ok(0) } else { supervise(directory).await }
+}
+
+fn refuse_other_name(directory: &Directory, options: &JoinMachine) -> Result<()> {
+    match directory.load()?.0.cluster {
+        name if name == options.name => Ok(()),
+        name => Err(Hint::error(
+            format!("this machine has joined as {name}"),
+            "run `hubctl machine leave` first, or pass another --dir",
+        )),
+    }
+}
+
+/// The directory with hubctl and the programs that it starts.
+fn programs() -> Result<PathBuf> {
+    let mut directory = fleet::executable::own_path()?;
+    directory.pop();
+    match PROGRAMS.iter().find(|name| !directory.join(name).exists()) {
+        None => Ok(directory),
+        Some(name) => Err(Hint::error(
+            format!("{name} is not in {}", directory.display()),
+            "install the package `isthmus`, or put all programs of a release into one directory",
+        )),
+    }
+}
+
+async fn supervise(directory: &Directory) -> Result<u8> {
+    let (hubctl, programs) = (fleet::executable::own_path()?, programs()?);
+    let command_for = |program: &str| {
+        let mut command = Command::new(&hubctl);
+        command.args(["machine", "child"]).arg(programs.join(program)).arg("--");
+        command
+    };
+    machine::supervise(directory, &command_for, &note).await?;
+    Ok(0)
+}
+
+async fn leave(context: &Context, directory: &Directory, is_offline: bool) -> Result<u8> {
+    let (member, settings) = directory.load()?;
+    let name = member.cluster.to_string();
+    let unset: Vec<_> = settings
+        .environment
+        .iter()
+        .filter(|(key, value)| !value.is_empty() && http_proxy::variable(key).is_none())
+        .collect();
+    if !unset.is_empty() {
+        // The hub may be reachable only through the stored proxy.
+        let mut again = Command::new(fleet::executable::own_path()?);
+        return Ok(u8::from(!again.args(std::env::args_os().skip(1)).envs(unset).status()?.success()));
+    }
+    if is_offline {
+        note(&format!(
+            "the hub was not told; unless an operator has done so, run `hubctl cluster leave {name} --force`"
+        ));
+    } else {
+        let options = Leave { name, force: true, credential: CredentialArgs { data: Some(directory.agent()) } };
+        if let Err(error) = super::cluster::leave(context, options).await {
+            let hint = "to delete the machine's keys without the hub, pass --offline";
+            return Err(Hint::error(format!("the machine has not left: {}", crate::failure::of(&error).error), hint));
+        }
+    }
+    directory.delete()?;
+    note(&format!("the processes have stopped, and the keys in {} are deleted", directory.path().display()));
+    Ok(0)
+}

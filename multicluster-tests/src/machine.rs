@@ -1,0 +1,80 @@
+//! A machine member beside a fleet.
+
+use std::fs::File;
+use std::path::PathBuf;
+use std::process::{Child, Command, Stdio};
+
+use crate::application::PATIENCE;
+use crate::{Scenario, binaries, eventually, texts};
+
+/// Runs in the foreground. Dropping it kills its supervisor, whose processes then end.
+pub struct Machine {
+    /// Its directory.
+    pub directory: PathBuf,
+    supervisor: Option<Child>,
+}
+
+impl Machine {
+    /// Runs the line that `token create --machine` prints, with more arguments.
+    pub async fn join(scenario: &Scenario, name: &str, arguments: &[&str]) -> Self {
+        let line = scenario.ok(&["token", "create", "--cluster", name, "--machine"]).await;
+        let mut machine = Self { directory: scenario.test_file(name), supervisor: None };
+        machine.start(&Vec::from_iter(line.split_whitespace().skip(2).chain(arguments.iter().copied())));
+        eventually("it runs", PATIENCE, async || machine.log().find("is running").ok_or_else(|| machine.log())).await;
+        machine
+    }
+
+    /// Starts the supervisor with these arguments of `hubctl machine`.
+    pub fn start(&mut self, arguments: &[&str]) {
+        let log = File::create(self.directory.with_extension("log")).expect("a log");
+        self.supervisor = Some(self.command(arguments).stdout(Stdio::null()).stderr(log).spawn().expect("hubctl runs"));
+    }
+
+    /// Sends SIGKILL to the supervisor.
+    pub fn kill(&mut self) {
+        if let Some(mut supervisor) = self.supervisor.take() {
+            let _gone = supervisor.kill();
+            let _reaped = supervisor.wait();
+        }
+    }
+
+    /// Runs `hubctl machine`, and returns what it printed.
+    pub async fn hubctl(&self, arguments: &[&str]) -> Result<String, String> {
+        let output = tokio::process::Command::from(self.command(arguments)).output().await.expect("hubctl runs");
+        let (stdout, stderr) = texts(&output);
+        if output.status.success() { Ok(stdout + &stderr) } else { Err(stdout + &stderr + &self.log()) }
+    }
+
+    /// The supervisor, and then its children.
+    pub fn pids(&self) -> Vec<i32> {
+        let own = self.supervisor.as_ref().expect("it runs").id().cast_signed();
+        let is_child = |pid: &i32| {
+            std::fs::read_to_string(format!("/proc/{pid}/status"))
+                .is_ok_and(|it| it.contains(&format!("PPid:\t{own}\n")))
+        };
+        let all = std::fs::read_dir("/proc")
+            .expect("procfs")
+            .flatten()
+            .filter_map(|it| it.file_name().to_str()?.parse().ok());
+        std::iter::once(own).chain(all.filter(is_child)).collect()
+    }
+
+    fn log(&self) -> String {
+        std::fs::read_to_string(self.directory.with_extension("log")).unwrap_or_default()
+    }
+
+    fn command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(binaries().join("hubctl"));
+        command.arg("machine").args(arguments).arg("--dir").arg(&self.directory).stdin(Stdio::null());
+        for variable in fleet::process::PROXY_VARIABLES {
+            command.env_remove(variable);
+        }
+        command
+    }
+}
+
+impl Drop for Machine {
+    fn drop(&mut self) {
+        self.kill();
+    }
+}
