@@ -139,7 +139,9 @@ impl Peer {
     }
 
     pub(super) fn row(&self, unreachable_services: Vec<String>, now: Instant) -> PathRow {
-        let preferred = if self.quic.is_empty() { Transport::Tcp } else { self.choice().preferred() };
+        // The choice follows the connections only at the next tick.
+        let has_only_tcp = self.is_connected_over(Transport::Tcp) && !self.is_connected_over(Transport::Quic);
+        let preferred = if self.quic.is_empty() || has_only_tcp { Transport::Tcp } else { self.choice().preferred() };
         let main_slots = if self.is_tcp_only() { &self.tcp } else { &self.quic };
         let rows: Vec<_> = self.slots().map(|slot| slot.row(now)).collect();
         let usable = rows.iter().any(|row| row.usable);
