@@ -2,15 +2,20 @@
 //!
 //! **Invariant:** no message contains the proxy's password, or any text that the proxy has sent.
 
+mod rejections;
+
 use std::io;
 use std::net::IpAddr;
-use std::sync::LazyLock;
+use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 
 use http::{StatusCode, Uri};
 use hyper_util::client::proxy::matcher::{Intercept, Matcher};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
+
+use rejections::Rejections;
 
 /// The most bytes in the head of the proxy's response.
 const HEAD_MAX: usize = 16 * 1024;
@@ -71,13 +76,19 @@ impl ProxyRoute {
         let Some(proxy) = self.proxy.as_ref().filter(|proxy| proxy.uri().scheme_str() == Some("http")) else {
             return Err(io::Error::other("HTTPS_PROXY is invalid; hint: use the form http://user:password@host:port"));
         };
-        let server = &self.server;
-        let what = match self.request(proxy).await {
-            Ok((stream, status)) if status.is_success() => return Ok(stream),
-            Ok((_, status)) => format!("answered {status} for {server}; hint: {}", hint(status)),
-            Err(error) => format!("failed: {error}"),
+        let (server, address) = (&self.server, self.proxy_address());
+        let refusal = |status| {
+            io::Error::other(format!("the proxy {address} answered {status} for {server}; hint: {}", hint(status)))
         };
-        Err(io::Error::other(format!("the proxy {} {what}", self.proxy_address())))
+        let route = format!("{address} {server}");
+        if rejections().is_paused(&route, Instant::now()) {
+            return Err(refusal(StatusCode::PROXY_AUTHENTICATION_REQUIRED));
+        }
+        let answer = self.request(proxy).await;
+        let (stream, status) =
+            answer.map_err(|error| io::Error::other(format!("the proxy {address} failed: {error}")))?;
+        rejections().record(&route, status == StatusCode::PROXY_AUTHENTICATION_REQUIRED, Instant::now());
+        if status.is_success() { Ok(stream) } else { Err(refusal(status)) }
     }
 
     /// What to add to the error of a handshake with something other than the server.
@@ -113,6 +124,11 @@ impl ProxyRoute {
     }
 }
 
+fn rejections() -> MutexGuard<'static, Rejections> {
+    static ALL: Mutex<Rejections> = Mutex::new(Rejections::new());
+    ALL.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
 /// A password with `/`, `#` or `@` would otherwise be read as the host, and so appear in messages and DNS queries.
 fn escape_user_info(url: &str) -> String {
     let Some((before, host)) = url.rsplit_once('@') else { return url.to_owned() };
@@ -120,17 +136,27 @@ fn escape_user_info(url: &str) -> String {
     format!("{scheme}://{}@{host}", utf8_percent_encode(user_info, USER_INFO))
 }
 
-/// `None` until the head is complete.
-fn status_of(head: &[u8]) -> io::Result<Option<StatusCode>> {
-    let mut headers = [httparse::EMPTY_HEADER; 128];
-    let mut response = httparse::Response::new(&mut headers);
-    let parsed = response.parse(head).map_err(io::Error::other)?;
-    response.code.filter(|_| parsed.is_complete()).map(StatusCode::from_u16).transpose().map_err(io::Error::other)
+/// `None` until the head of the final response is complete.
+fn status_of(mut heads: &[u8]) -> io::Result<Option<StatusCode>> {
+    loop {
+        let mut headers = [httparse::EMPTY_HEADER; 128];
+        let mut response = httparse::Response::new(&mut headers);
+        let httparse::Status::Complete(length) = response.parse(heads).map_err(io::Error::other)? else {
+            return Ok(None);
+        };
+        let status = StatusCode::from_u16(response.code.unwrap_or_default()).map_err(io::Error::other)?;
+        if !status.is_informational() {
+            return Ok(Some(status));
+        }
+        heads = &heads[length..];
+    }
 }
 
 fn hint(status: StatusCode) -> &'static str {
     match status {
-        StatusCode::PROXY_AUTHENTICATION_REQUIRED => "check the user name and password in HTTPS_PROXY",
+        StatusCode::PROXY_AUTHENTICATION_REQUIRED => {
+            "check the user name and password in HTTPS_PROXY, and that the proxy offers Basic authentication"
+        }
         StatusCode::FORBIDDEN => "allow CONNECT to this host and port, or list the host in NO_PROXY",
         _ => "check that the proxy can resolve and reach this address",
     }
@@ -178,7 +204,7 @@ mod tests {
     #[tokio::test]
     async fn a_password_works_with_and_without_escapes() {
         for password in ["a/b@c#d:e", "a%2Fb%40c%23d%3Ae"] {
-            let (request, error) = exchange(password, "HTTP/1.0 200 OK\r\n\r\n").await;
+            let (request, error) = exchange(password, "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.0 200 OK\r\n\r\n").await;
             assert!(
                 request.starts_with("CONNECT hub.example:443 ") && request.contains("dXNlcjphL2JAYyNkOmU="),
                 "{request}"

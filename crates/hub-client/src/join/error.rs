@@ -57,7 +57,7 @@ pub enum JoinError {
         why: String,
     },
     /// No join listener answered.
-    #[error("no hub node answered within {} s (last tried {address}): {why}\nhint: check the addresses after --hub", within.as_secs())]
+    #[error("no hub node answered within {} s (last tried {address}): {}", within.as_secs(), with_hint(.why))]
     Unreachable {
         /// The one tried last.
         address: String,
@@ -101,4 +101,10 @@ fn default_hint(message: &str) -> &'static str {
              only once"
         }
     }
+}
+
+/// The hint of an HTTP proxy's refusal is closer to the cause.
+fn with_hint(why: &str) -> String {
+    let (cause, hint) = why.rsplit_once("; hint: ").unwrap_or((why, "check the addresses after --hub"));
+    format!("{cause}\nhint: {hint}")
 }
