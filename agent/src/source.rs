@@ -145,6 +145,7 @@ pub fn scan(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
         if name.starts_with('.') || !(name.ends_with(".yaml") || name.ends_with(".yml")) {
             continue;
         }
+        let failed = |error: std::io::Error| format!("{} cannot be read: {error}", entry.path().display());
         let metadata = match std::fs::metadata(entry.path()) {
             Ok(metadata) if metadata.is_file() => metadata,
             Ok(_) => continue,

@@ -7,6 +7,7 @@
 //! **Invariant:** every listener is on loopback, unless the user gives an import another address.
 
 mod directory;
+pub mod manifests;
 pub mod plan;
 mod settings;
 mod supervisor;

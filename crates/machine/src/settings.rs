@@ -94,21 +94,44 @@ impl Settings {
     }
 
     /// Adds or changes a port. Without `to`, a service keeps its clusters, so that adding a port never widens access.
-    pub fn export(&mut self, target: &ServicePort, port: ExportedPort, to: Vec<ClusterName>) -> Result<()> {
+    pub fn export(&mut self, target: &ServicePort, port: ExportedPort, to: Option<Vec<ClusterName>>) -> Result<()> {
         refuse_system_namespace(&target.service)?;
         match self.exports.iter_mut().find(|export| export.service == target.service) {
             Some(export) => {
                 export.ports.insert(target.port, port);
-                if !to.is_empty() {
+                if let Some(to) = to {
                     export.to = to;
                 }
             }
             None => {
                 let (service, host) = (target.service.clone(), self.free_host()?);
-                self.exports.push(Export { service, ports: [(target.port, port)].into(), to, host });
+                self.exports.push(Export {
+                    service,
+                    ports: [(target.port, port)].into(),
+                    to: to.unwrap_or_default(),
+                    host,
+                });
             }
         }
         self.refuse_loop()
+    }
+
+    /// The settings of a port, if it is exported.
+    pub fn exported(&self, target: &ServicePort) -> Option<ExportedPort> {
+        self.exports.iter().find(|export| export.service == target.service)?.ports.get(&target.port).copied()
+    }
+
+    /// The clusters that may call an exported service; empty for all.
+    pub fn callers(&self, service: &ServiceName) -> &[ClusterName] {
+        self.exports.iter().find(|export| export.service == *service).map_or(&[], |export| &export.to)
+    }
+
+    /// The address and the identity of a port, if it is imported.
+    pub fn imported(&self, target: &ServicePort) -> Option<(SocketAddr, ServiceName)> {
+        self.imports
+            .iter()
+            .find(|import| import.target == *target)
+            .map(|import| (import.local, import.identity.clone()))
     }
 
     /// Adds or changes an import.
@@ -153,12 +176,8 @@ impl Settings {
     }
 
     fn refuse_loop(&self) -> Result<()> {
-        let leads_to_itself = |import: &&Import| {
-            let export = self.exports.iter().find(|export| export.service == import.target.service);
-            export
-                .and_then(|export| export.ports.get(&import.target.port))
-                .is_some_and(|port| port.local == import.local)
-        };
+        let leads_to_itself =
+            |import: &&Import| self.exported(&import.target).is_some_and(|port| port.local == import.local);
         match self.imports.iter().find(leads_to_itself) {
             Some(import) => Err(Hint::error(
                 format!("{} would lead to itself", import.target),
@@ -184,7 +203,11 @@ mod tests {
 
     fn export(settings: &mut Settings, target: &str, to: &[&str]) -> Result<()> {
         let port = ExportedPort { local: ([127, 0, 0, 1], 5432).into(), protocol: Protocol::Tcp };
-        settings.export(&target.parse().unwrap(), port, to.iter().map(|name| name.parse().unwrap()).collect())
+        settings.export(
+            &target.parse().unwrap(),
+            port,
+            (!to.is_empty()).then(|| to.iter().map(|name| name.parse().unwrap()).collect()),
+        )
     }
 
     fn import(settings: &mut Settings, target: &str, port: u16) -> Result<()> {

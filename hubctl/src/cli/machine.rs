@@ -29,7 +29,7 @@ pub(crate) enum MachineCommand {
     Join(JoinMachine),
     /// Run a machine that has joined, in the foreground
     Run,
-    /// Let other clusters call a server on this machine
+    /// Let other clusters call a server on this machine. For a port that is exported already, omitted options keep their values
     Export {
         /// Name and port of the service in the mesh
         #[arg(value_name = TARGET)]
@@ -37,14 +37,17 @@ pub(crate) enum MachineCommand {
         /// Where the server listens [default: the same port at 127.0.0.1]
         #[arg(long, value_name = "[IP:]PORT", value_parser = parse_local)]
         local: Option<SocketAddr>,
-        /// tcp, tcp-server-first, http, http2, grpc or udp
-        #[arg(long, default_value = "tcp", value_parser = parse_protocol)]
-        protocol: Protocol,
+        /// tcp, tcp-server-first, http, http2, grpc or udp [default: tcp]
+        #[arg(long, value_parser = parse_protocol)]
+        protocol: Option<Protocol>,
         /// Clusters that may call the service [default: those that may already, otherwise all]
         #[arg(long, value_name = "CLUSTER", value_delimiter = ',')]
-        to: Vec<ClusterName>,
+        to: Option<Vec<ClusterName>>,
+        /// Let all clusters call the service again
+        #[arg(long, conflicts_with = "to")]
+        to_all: bool,
     },
-    /// Make a service of the mesh available on a TCP port of this machine
+    /// Make a service of the mesh available on a TCP port of this machine. For a port that is imported already, omitted options keep their values
     Import {
         /// Name and port of the service in the mesh
         #[arg(value_name = TARGET)]
@@ -52,9 +55,9 @@ pub(crate) enum MachineCommand {
         /// Where to listen. Everyone who can connect there gets the identity of --as [default: the same port at 127.0.0.1]
         #[arg(long, value_name = "[IP:]PORT", value_parser = parse_local)]
         local: Option<SocketAddr>,
-        /// Identity with which the service is called
-        #[arg(long = "as", value_name = "NAMESPACE/SERVICE-ACCOUNT", default_value = "default/machine")]
-        identity: ServiceName,
+        /// Identity with which the service is called [default: default/machine]
+        #[arg(long = "as", value_name = "NAMESPACE/SERVICE-ACCOUNT")]
+        identity: Option<ServiceName>,
     },
     /// Remove an export or an import
     Remove {

@@ -1,16 +1,16 @@
 //! `hubctl machine`: one Linux machine as an outbound-only cluster.
 
+mod ports;
 mod status;
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use hub_client::JoinConfig;
-use machine::{Directory, ExportedPort, ServicePort, Settings, system};
+use machine::{Directory, Settings, system};
 
 use crate::cli::{CredentialArgs, JoinMachine, Leave, Machine, MachineCommand};
 use crate::context::Context;
@@ -30,25 +30,13 @@ pub(super) async fn run(context: &Context, Machine { dir, command }: Machine) ->
     if let Some(as_owner) = system::as_owner(&directory, &fleet::executable::own_path()?)? {
         return run_as_root(as_owner, &directory, &command);
     }
-    let at_same_port = |target: &ServicePort| SocketAddr::from((Ipv4Addr::LOCALHOST, target.port));
     match command {
         MachineCommand::Join(options) => join(&directory, options).await,
         MachineCommand::Run => supervise(&directory).await,
-        MachineCommand::Export { target, local, protocol, to } => {
-            let port = ExportedPort { local: local.unwrap_or(at_same_port(&target)), protocol };
-            directory.update(|settings| settings.export(&target, port, to))?;
-            note(&format!("{} is exported as {}:{}", port.local, target.service.clusterset_host(), target.port));
-            status::until_served(&directory, &target).await
+        MachineCommand::Export { target, local, protocol, to, to_all } => {
+            ports::export(&directory, &target, (local, protocol), to.or(to_all.then(Vec::new))).await
         }
-        MachineCommand::Import { target, local, identity } => {
-            let local = local.unwrap_or(at_same_port(&target));
-            directory.update(|settings| {
-                check_port_is_free(settings, local)?;
-                settings.import(target.clone(), local, identity)
-            })?;
-            note(&format!("{target} is available at {local}"));
-            status::until_served(&directory, &target).await
-        }
+        MachineCommand::Import { target, local, identity } => ports::import(&directory, &target, local, identity).await,
         MachineCommand::Remove { target } => {
             directory.update(|settings| settings.remove(&target))?;
             note(&format!("{target} is removed; its connections close within a few seconds"));
@@ -80,15 +68,6 @@ fn run_as_root(mut as_owner: Command, directory: &Directory, command: &MachineCo
         _ => {}
     }
     Ok(0)
-}
-
-fn check_port_is_free(settings: &Settings, local: SocketAddr) -> Result<()> {
-    match TcpListener::bind(local) {
-        Err(error) if !(error.kind() == std::io::ErrorKind::AddrInUse && settings.imports_on(local.port())) => {
-            Err(Hint::error(format!("cannot listen on {local}: {error}"), "choose another address with --local"))
-        }
-        _ => Ok(()),
-    }
 }
 
 async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {

@@ -72,6 +72,11 @@ async fn create(
     }
     note(&format!("single use, valid for {}; run this {}:", lifetime(ttl), target.description));
     output::text(&format!("{line}\n"))?;
+    if reuse_name {
+        note(&format!(
+            "if {cluster} has a new CA, run `hubctl trust accept {cluster}` in each cluster that knew the old one"
+        ));
+    }
     if !is_machine {
         note("for a single Linux machine, create the token with --machine");
     }

@@ -5,6 +5,8 @@ mod rotate;
 mod select;
 mod status;
 
+use std::os::unix::fs::{MetadataExt as _, lchown};
+
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use identity::bootstrap::CredentialFile;
@@ -108,6 +110,12 @@ async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result
             let accepted = directory.join("accepted");
             files::create_private_dir(&accepted)?;
             files::write_private(&accepted.join(cluster.as_str()), fingerprint.as_bytes())?;
+            // The agent could not read what root has written.
+            let owner = directory.metadata()?.uid();
+            for path in [accepted.join(cluster.as_str()), accepted] {
+                lchown(&path, Some(owner), None)
+                    .with_context(|| format!("cannot give {} to the agent's user", path.display()))?;
+            }
         }
         StateLocation::Kubernetes(client) => {
             let secret = json!({

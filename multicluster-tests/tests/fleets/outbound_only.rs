@@ -111,9 +111,29 @@ async fn a_machine_changes_one_service_at_a_time_and_outlives_crashes() {
     let policy = machine.directory.join("manifests/policy.yaml");
     std::fs::write(&policy, ONLY_EAST.replace("rules", "ruls")).unwrap();
     eventually("the typo shows", PATIENCE, async || {
-        machine.hubctl(&["status"]).await.err().filter(|it| it.contains("policy.yaml: ")).ok_or_else(String::new)
+        machine.hubctl(&["status"]).await.err().filter(|it| it.contains("policy.yaml")).ok_or_else(String::new)
     })
     .await;
+    let export = async |to| machine.hubctl(&["export", "app.default:80", to]).await;
+    assert!(export("--to-all").await.unwrap_err().contains("nothing was changed"));
+    let until_status_shows = async |text: &str| {
+        eventually(text, PATIENCE, async || {
+            let status = machine.hubctl(&["status"]).await;
+            status.as_ref().is_err_and(|it| it.contains(text)).then_some(()).ok_or(format!("{status:?}"))
+        })
+        .await;
+    };
+    std::fs::write(&policy, ONLY_EAST.replace("namespace: default", "namespace: defualt")).unwrap();
+    until_status_shows("applies to no export").await;
+    std::fs::write(&policy, ONLY_EAST.replace("{rules", "{selector: {matchLabels: {app: ap}}, rules")).unwrap();
+    until_status_shows("default/only-east applies to no export").await;
+    export("--to=eats").await.unwrap();
+    until_status_shows("eats is not known").await;
+    export("--to=east").await.unwrap();
+    until_status_shows(&format!("at {server} (http, to east)")).await;
+    std::fs::rename(&policy, policy.with_extension("YAML")).unwrap();
+    until_status_shows("policy.YAML is ignored").await;
+    std::fs::remove_file(policy.with_extension("YAML")).unwrap();
     std::fs::write(&policy, ONLY_EAST.replace("sa/web", "sa/other")).unwrap();
     until_status(&scenario, "east/web", url, 403).await;
     std::fs::write(&policy, ONLY_EAST).unwrap();

@@ -3,13 +3,13 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use admin_api::agent::{GetImports, GetSource, ImportedExport, Imports};
+use admin_api::agent::{GetImports, GetSource, ImportedExport, Imports, Source};
 use admin_api::gateway::{GetPaths, GetReverseConnections, PathRow, ReverseRow};
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use fleet::http::{get, get_document};
 use hint::Hint;
 use machine::plan::{self, Process, ServedPort};
-use machine::{Directory, ServicePort};
+use machine::{Directory, ServicePort, Settings};
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -19,6 +19,8 @@ use crate::output::{self, Table, note};
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(2);
 /// An earlier sidecar may have to drain first.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long the hub may take to tell the agent about other clusters.
+const NEWS_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const SEE_LOG: &str = "see the output of `hubctl machine run`, or `journalctl -u isthmus-machine`";
 const START: &str = "run `hubctl machine run`, or `systemctl start isthmus-machine`";
@@ -36,28 +38,51 @@ impl Row {
     }
 }
 
-/// Waits until the sidecars of a port are ready, and warns if it does not work yet.
+/// Waits until the settings of a port are in effect, and warns if it does not work or lacks a policy.
 pub(super) async fn until_served(directory: &Directory, target: &ServicePort) -> Result<u8> {
     if !directory.is_running()? {
-        note(&format!("warning: the machine is not running\nhint: {START}"));
+        note(&format!("warning: the setting is saved, but the machine is not running\nhint: {START}"));
         return Ok(0);
     }
     let (member, settings) = directory.load()?;
     let processes = plan::processes(directory, &member, &settings);
-    let deadline = Instant::now() + START_TIMEOUT;
+    let agent = processes.iter().find(|process| process.name == plan::AGENT).context("the machine has no agent")?.admin;
     for process in &processes {
         let Some(port) = process.ports.iter().find(|port| port.target == *target) else { continue };
-        while let Err(why) = ready(directory, process).await {
-            if Instant::now() >= deadline {
-                return Err(Hint::error(format!("the setting is saved, but {why}"), SEE_LOG));
-            }
-            sleep(POLL_INTERVAL).await;
-        }
-        if let Err(why) = Reports::read(&processes).await.judge(port).await {
+        let is_in_effect = async || ready(directory, process).await.and(applied_source(directory, agent).await);
+        let waited = retry(START_TIMEOUT, is_in_effect).await;
+        waited.map_err(|why| Hint::error(format!("the setting is saved, but {why}"), SEE_LOG))?;
+        let (local, options) = (port.local, options(&settings, port));
+        note(&match port.is_export {
+            true => format!("{local} is exported as {}:{} ({options})", target.service.clusterset_host(), target.port),
+            false => format!("{target} is available at {local} ({options})"),
+        });
+        let works = retry(NEWS_TIMEOUT, async || Reports::read(&processes).await.judge(&settings, port).await).await;
+        for why in [works, manifests(directory, &settings, agent).await].into_iter().filter_map(Result::err) {
             note(&format!("warning: {why}"));
         }
     }
     Ok(0)
+}
+
+async fn retry<T>(limit: Duration, attempt: impl AsyncFn() -> Result<T, String>) -> Result<T, String> {
+    let deadline = Instant::now() + limit;
+    loop {
+        match attempt().await {
+            Err(_) if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
+            outcome => return outcome,
+        }
+    }
+}
+
+/// The protocol and the callers of an export, or the identity of an import.
+fn options(settings: &Settings, port: &ServedPort) -> String {
+    let Some(exported) = settings.exported(&port.target).filter(|_| port.is_export) else {
+        return settings.imported(&port.target).map(|(_, identity)| format!("as {identity}")).unwrap_or_default();
+    };
+    let callers: Vec<_> = settings.callers(&port.target.service).iter().map(ToString::to_string).collect();
+    let callers = if callers.is_empty() { "all clusters".to_owned() } else { callers.join(", ") };
+    format!("{}, to {callers}", exported.protocol.as_str())
 }
 
 pub(super) async fn show(context: &Context, directory: &Directory) -> Result<u8> {
@@ -79,15 +104,20 @@ pub(super) async fn show(context: &Context, directory: &Directory) -> Result<u8>
         if process.name == plan::AGENT && state.is_ok() {
             rows.extend([
                 Row::new("hub", hub(process.admin).await),
-                Row::new("manifests", manifests(process.admin).await),
+                Row::new("manifests", manifests(directory, &settings, process.admin).await),
             ]);
         }
         for port in &process.ports {
             let kind = if port.is_export { "export" } else { "import" };
-            rows.push(Row::new(format!("{kind} {}", port.target), state.clone().and(reports.judge(port).await)));
+            let seen =
+                reports.judge(&settings, port).await.map(|seen| format!("{seen} ({})", options(&settings, port)));
+            rows.push(Row::new(format!("{kind} {}", port.target), state.clone().and(seen)));
         }
     }
     rows.extend(reports.connections());
+    for fact in &reports.imports.refused {
+        rows.push(Row::new(format!("{} of {}", fact.kind, fact.cluster), Err(fact.message.clone())));
+    }
     let is_used = |relay: &str| reports.reverse.iter().any(|row| row.cluster == relay);
     for relay in settings.relays.iter().filter(|relay| !is_used(relay.as_str())) {
         let why = format!("not in use; hint: check the name, and list {} in that cluster's `relayFor`", member.cluster);
@@ -113,11 +143,26 @@ async fn hub(agent: SocketAddr) -> Result<String, String> {
     is_connected.then(|| "connected".to_owned()).ok_or_else(|| format!("not connected; hint: {SEE_LOG}"))
 }
 
+/// What the agent has read, if that includes the current exports.
+async fn applied_source(directory: &Directory, agent: SocketAddr) -> Result<Source, String> {
+    let source = get_document(agent, &GetSource, ADMIN_TIMEOUT).await;
+    let source = source.map_err(|error| format!("the agent does not answer: {error}"))?;
+    // Another command may have changed them meanwhile.
+    let (_, settings) = directory.load().map_err(|error| error.to_string())?;
+    let expected = identity::root_hash(plan::manifests(&settings).as_bytes());
+    let is_applied = source.in_force.values().any(|digest| *digest == expected);
+    is_applied.then_some(source).ok_or_else(|| "the agent has not applied the exports".to_owned())
+}
+
 /// A policy with a typo protects nothing.
-async fn manifests(agent: SocketAddr) -> Result<String, String> {
-    let source = get_document(agent, &GetSource, ADMIN_TIMEOUT).await.map_err(|error| error.to_string())?;
-    let rejected = source.files.into_iter().find_map(|file| Some(format!("{}: {}", file.file, file.error?)));
-    rejected.map_or_else(|| Ok("none rejected".to_owned()), Err)
+async fn manifests(directory: &Directory, settings: &Settings, agent: SocketAddr) -> Result<String, String> {
+    let objects = machine::manifests::read(directory).map_err(|error| format!("{error:#}"))?;
+    let mut problems = machine::manifests::unused_policies(&objects, settings);
+    let source = applied_source(directory, agent).await?;
+    let findings = source.findings.iter().filter(|it| it.severity != "info");
+    problems.extend(findings.map(|it| format!("{}: {}; hint: {}", it.object, it.message, it.hint)));
+    problems.extend(source.duplicates);
+    problems.is_empty().then(|| "no problems".to_owned()).ok_or_else(|| problems.join("; "))
 }
 
 /// What the agent and the gateway know of other clusters. A process that does not answer has its own row.
@@ -139,9 +184,13 @@ impl Reports {
         }
     }
 
-    async fn judge(&self, port: &ServedPort) -> Result<String, String> {
+    async fn judge(&self, settings: &Settings, port: &ServedPort) -> Result<String, String> {
         let ServedPort { target, local, is_export, is_udp } = port;
         if *is_export {
+            let is_known = |name: &str| self.imports.clusters.iter().any(|it| it.cluster == name && it.bundle.present);
+            if let Some(name) = settings.callers(&target.service).iter().find(|name| !is_known(name.as_str())) {
+                return Err(format!("the cluster {name} is not known here; hint: check the names after --to"));
+            }
             let listens =
                 *is_udp || matches!(timeout(ADMIN_TIMEOUT, tokio::net::TcpStream::connect(local)).await, Ok(Ok(_)));
             return listens.then(|| format!("at {local}")).ok_or_else(|| format!("nothing listens at {local}"));

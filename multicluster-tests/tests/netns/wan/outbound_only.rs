@@ -91,6 +91,11 @@ fn an_idle_path_returns_with_the_network_although_the_nat_has_forgotten_it() {
         }
 
         step("TCP through a rollout");
+        // The flows that are stranded on the blocked QUIC connections could not move.
+        let gateways = ["east/gateway-1", "east/gateway-2"].map(str::to_owned);
+        scenario.fleet.terminate(&gateways).await.unwrap();
+        scenario.fleet.start_again(&gateways).await.unwrap();
+        until_paths(scenario, Some("tcp")).await;
         let traffic = Traffic::start(scenario, BackgroundTraffic::FlowsAndBulk).await;
         scenario.roll_gateways().await;
         traffic.assert_alive();

@@ -44,7 +44,7 @@ impl ReverseConnection {
             }
         };
         let (serving, connected_at) = (AbortOnDropHandle::new(serving), Instant::now());
-        let mut io = first_stream.await.map_err(|_| "the gateway rejected the connection; hint: see its log")?;
+        let mut io = first_stream.await.map_err(|_| "the gateway rejected the connection; hint: see its log, and if this cluster has a new CA, run `hubctl trust accept` there")?;
         let rtt = connected_at.elapsed();
         let is_proxied = paths.proxy_to(target).is_some();
         let hello = ReverseHello { gateway: context.name.clone(), is_proxied, instance: context.instance };

@@ -1,0 +1,56 @@
+//! `hubctl machine export` and `import`.
+
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+
+use anyhow::{Context as _, Result};
+use hint::Hint;
+use machine::{Directory, ExportedPort, ServicePort, Settings};
+use mesh::model::{ClusterName, Protocol, ServiceName};
+
+use super::status;
+
+pub(super) async fn export(
+    directory: &Directory,
+    target: &ServicePort,
+    (local, protocol): (Option<SocketAddr>, Option<Protocol>),
+    to: Option<Vec<ClusterName>>,
+) -> Result<u8> {
+    directory.update(|settings| {
+        machine::manifests::read(directory).context("nothing was changed, because a policy may not be in effect")?;
+        let known =
+            settings.exported(target).unwrap_or(ExportedPort { local: at_same_port(target), protocol: Protocol::Tcp });
+        let port = ExportedPort { local: local.unwrap_or(known.local), protocol: protocol.unwrap_or(known.protocol) };
+        settings.export(target, port, to)
+    })?;
+    status::until_served(directory, target).await
+}
+
+pub(super) async fn import(
+    directory: &Directory,
+    target: &ServicePort,
+    local: Option<SocketAddr>,
+    identity: Option<ServiceName>,
+) -> Result<u8> {
+    directory.update(|settings| {
+        let defaults = (at_same_port(target), "default/machine".parse()?);
+        let (known_local, known_identity) = settings.imported(target).unwrap_or(defaults);
+        let local = local.unwrap_or(known_local);
+        check_port_is_free(settings, local)?;
+        settings.import(target.clone(), local, identity.unwrap_or(known_identity))
+    })?;
+    status::until_served(directory, target).await
+}
+
+fn at_same_port(target: &ServicePort) -> SocketAddr {
+    (Ipv4Addr::LOCALHOST, target.port).into()
+}
+
+fn check_port_is_free(settings: &Settings, local: SocketAddr) -> Result<()> {
+    match TcpListener::bind(local) {
+        Err(error) if !(error.kind() == ErrorKind::AddrInUse && settings.imports_on(local.port())) => {
+            Err(Hint::error(format!("cannot listen on {local}: {error}"), "choose another address with --local"))
+        }
+        _ => Ok(()),
+    }
+}
