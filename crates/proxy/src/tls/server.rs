@@ -10,6 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Secret, ServerTls, ServerTlsMode, TlsMaterial, TlsVersion, View};
+use rustls::crypto::aws_lc_rs::Ticketer;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoClientAuth, NoServerSessionStorage};
@@ -35,7 +36,7 @@ struct ServerConfigCache {
     configs: Mutex<HashMap<ServerTls, Vec<CachedConfig>>>,
 }
 
-/// A configuration and its inputs. It has its own session cache, so that no session is resumed under another one.
+/// A configuration and its inputs. It has its own session cache and ticket keys, so that no session is resumed under another one.
 struct CachedConfig {
     alpn: Vec<Vec<u8>>,
     material: ServerMaterial,
@@ -157,6 +158,9 @@ impl ServerConfigs {
             // A resumed session would not authenticate the client again.
             config.session_storage = Arc::new(NoServerSessionStorage {});
             config.send_tls13_tickets = 0;
+        } else {
+            // Visitors keep their own sessions, so other visitors cannot displace them.
+            config.ticketer = Ticketer::new().map_err(|error| refused(error.to_string()))?;
         }
         config.alpn_protocols = alpn.iter().map(|name| name.to_vec()).collect();
         Ok(Arc::new(config))

@@ -13,6 +13,7 @@ mod gateway_failures;
 pub mod gateways;
 pub mod http;
 pub mod http1;
+mod idle_budget;
 mod mover;
 pub mod origin;
 pub mod plain;

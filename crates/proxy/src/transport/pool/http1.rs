@@ -9,24 +9,33 @@ use foldhash::fast::RandomState;
 use http::{Request, Response};
 use mesh::model::ConnectionPool;
 use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::sync::SemaphorePermit;
 
+use super::idle_budget;
 use super::policy::idle_of;
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body, chain};
 use crate::http::framing;
 use crate::http::http1_client::{Http1Client, ReadsFirst};
 use crate::io::workers;
+use crate::overload::is_memory_tight;
 
 /// Unused connections are closed sooner than common servers do (Node: 5 s), which avoids the race between a request and the
 /// server's close. A policy may set another time.
 const IDLE: Duration = Duration::from_secs(4);
-/// Unused connections of one worker to one server.
-const IDLE_MAX: usize = 128;
+/// Unused connections of one worker to one server that need no room in the budget, which other servers may have used up.
+const IDLE_ASSURED: usize = 128;
 /// How long a connection may take to be ready for the next request after a body has ended.
 const SETTLE: Duration = Duration::from_millis(5);
 
-/// The unused connections of one worker to one server, the last used one last, each with the time at which it is closed.
-type Unused = Mutex<Vec<(Connection, Instant)>>;
+/// The unused connections of one worker to one server, the last used one last.
+type Unused = Mutex<Vec<Idle>>;
+
+struct Idle {
+    connection: Connection,
+    closes_at: Instant,
+    budget: Option<SemaphorePermit<'static>>,
+}
 
 /// Connections by worker and by a key of those that are interchangeable.
 pub(super) struct Http1Pool<K>(Mutex<HashMap<(usize, K), Arc<Unused>, RandomState>>);
@@ -55,8 +64,10 @@ impl Drop for Http1Lease {
             return;
         };
         let mut unused = lock(&self.unused);
-        if unused.len() < IDLE_MAX {
-            unused.push((connection, Instant::now() + self.idle));
+        let is_assured = unused.len() < IDLE_ASSURED;
+        let budget = if is_assured { None } else { idle_budget::reserve() };
+        if is_assured || budget.is_some() {
+            unused.push(Idle { connection, closes_at: Instant::now() + self.idle, budget });
         }
     }
 }
@@ -121,7 +132,10 @@ impl<K: Eq + Hash> Http1Pool<K> {
         let now = Instant::now();
         lock(&self.0).retain(|_, unused| {
             let mut connections = lock(unused);
-            connections.retain(|(connection, until)| now < *until && !connection.requests.is_closed());
+            connections.retain(|idle| now < idle.closes_at && !idle.connection.requests.is_closed());
+            if is_memory_tight() {
+                connections.retain(|idle| idle.budget.is_none());
+            }
             !connections.is_empty() || Arc::strong_count(unused) > 1
         });
     }
@@ -130,9 +144,9 @@ impl<K: Eq + Hash> Http1Pool<K> {
 /// An unused connection that can take a request, if there is one.
 async fn take(unused: &Unused, limits: &ConnectionPool) -> Option<Connection> {
     loop {
-        let (mut connection, until) = lock(unused).pop()?;
+        let Idle { mut connection, closes_at, .. } = lock(unused).pop()?;
         let old = limits.max_connection_duration.is_some_and(|most| connection.opened_at.elapsed() >= most);
-        if until <= Instant::now() || old {
+        if closes_at <= Instant::now() || old {
             continue;
         }
         if connection.requests.is_ready()
