@@ -7,6 +7,7 @@ use std::time::Duration;
 use discovery::{Client, ClientConfig, Role};
 use identity::bootstrap::Credential;
 use proxy::io::listen::Lifecycle;
+use proxy::io::workers::Workers;
 use proxy::overload::shares_of_process;
 use proxy::records::access::{AccessLogs, Recorder};
 use proxy::records::metrics::Metrics;
@@ -52,7 +53,8 @@ pub(super) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let tracer = Tracer::new(ProxyRole::EdgeGateway, listen_config.bind, &registry);
     let spans = tracer.exporter.clone();
     let shares = shares_of_process(&registry).map_err(RunError::MemoryGuard)?;
-    let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_shares(shares);
+    let workers = Workers::start(telemetry::worker_threads(telemetry::cpu_limit())).map_err(RunError::Workers)?;
+    let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers).with_shares(shares);
     let edge = Edge::start(EdgeComponents {
         directory: Arc::new(DiscoveryDirectory(client.clone())),
         views: client.view(),
@@ -86,6 +88,7 @@ pub(super) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         life.drain(drain).await;
     });
     shutdown.finish(drain + FLUSH).await;
+    workers.stop(FLUSH).await;
     tokio::join!(spans.flush(FLUSH), log_records.flush(FLUSH));
     reporter.finish().await;
     access.flush(FLUSH).await;

@@ -13,6 +13,9 @@ pub enum RunError {
     /// The system has no thread left.
     #[error("the thread that watches the memory limit cannot start")]
     MemoryGuard(#[source] std::io::Error),
+    /// The system has no thread or descriptor left.
+    #[error("the worker threads cannot start")]
+    Workers(#[source] std::io::Error),
     /// The credential file.
     #[error("cannot load the credential")]
     Credential(#[from] identity::bootstrap::BootstrapError),
