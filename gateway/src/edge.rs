@@ -12,6 +12,7 @@ mod datagrams;
 mod debug;
 mod directory;
 mod forwarded;
+mod http_connection;
 mod listener_state;
 mod listeners;
 mod misdirected;

@@ -64,7 +64,7 @@ pub use forwarded::{FORWARDED_FOR, FORWARDED_PROTO, client_scheme, remote_ip};
 pub use hash::{HashMember, HashRing};
 pub use head::{
     AdmittedRequest, HEAD_MAX, HEADERS_MAX, HeadRefusal, HeadRules, MESH_HEAD_MAX, MESH_HEADERS_MAX, RequestHead,
-    TARGET_MAX, admit_request, checked_authority, is_tunnel_response, needs_default_host,
+    TARGET_MAX, admit_request, authority_host, checked_authority, is_tunnel_response, needs_default_host,
 };
 pub use header_values::{cookie_values, list_contains, list_elements, parse_value};
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};

@@ -33,4 +33,4 @@ pub mod tls;
 pub mod transport;
 pub mod udp;
 
-mod per_view;
+pub mod per_view;

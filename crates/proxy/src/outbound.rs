@@ -25,6 +25,7 @@ mod mirror;
 mod outcome;
 mod path_events;
 mod paths;
+mod pipeline;
 mod probe;
 mod proxy_requests;
 mod refusing_pods;

@@ -6,7 +6,7 @@ use mesh::model::View;
 
 /// The last value that was made from a view and a key. It does not keep the view alive.
 #[derive(Debug)]
-pub(crate) struct PerView<K, V>(Mutex<Option<(Weak<View>, K, V)>>);
+pub struct PerView<K, V>(Mutex<Option<(Weak<View>, K, V)>>);
 
 impl<K, V> Default for PerView<K, V> {
     fn default() -> Self {
@@ -16,7 +16,7 @@ impl<K, V> Default for PerView<K, V> {
 
 impl<K: PartialEq + Clone, V: Clone> PerView<K, V> {
     /// The value for this view and key; `make` must depend on nothing else that changes.
-    pub(crate) fn get(&self, view: &Arc<View>, key: &K, make: impl FnOnce() -> V) -> V {
+    pub fn get(&self, view: &Arc<View>, key: &K, make: impl FnOnce() -> V) -> V {
         let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // The weak reference keeps the address from being used for another view.
         last.take_if(|(of, known, _)| of.as_ptr() != Arc::as_ptr(view) || known != key);

@@ -5,7 +5,7 @@
 
 use http::uri::Authority;
 use http::{Request, Response};
-use mesh::request::HeadRules;
+use mesh::request::{HeadRefusal, HeadRules};
 
 use crate::http::body::Body;
 use crate::http::{headers, reply};
@@ -42,6 +42,19 @@ pub struct StartedRequest {
     pub authority: Authority,
     /// The request's access-log record.
     pub record: OpenRecord,
+}
+
+impl StartedRequest {
+    /// Checks a head that policies have edited, which may include its host.
+    pub(crate) fn admit_again(&mut self, rules: HeadRules) -> Result<(), HeadRefusal> {
+        self.authority = headers::admit(&mut self.request, rules)?;
+        headers::strip_internal(self.request.headers_mut());
+        self.record.update(|record| {
+            self.authority.as_str().clone_into(&mut record.authority);
+            headers::ensure_request_id(self.request.headers_mut()).clone_into(&mut record.request_id);
+        });
+        Ok(())
+    }
 }
 
 /// Starts a request, or returns the response that rejects it, which is logged.

@@ -2,36 +2,51 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use http::header::{HeaderMap, HeaderName, HeaderValue};
+use http::header::{Entry, HeaderMap, HeaderName, HeaderValue};
 use mesh::request::{FORWARDED_FOR, FORWARDED_PROTO, remote_ip};
+use proxy::http::headers::address_value;
 
 const EXTERNAL_ADDRESS: HeaderName = HeaderName::from_static("x-envoy-external-address");
 const INTERNAL: HeaderName = HeaderName::from_static("x-envoy-internal");
+
+/// The address of a connection's peer.
+pub(super) struct PeerAddress {
+    ip: IpAddr,
+    text: HeaderValue,
+}
+
+impl PeerAddress {
+    pub(super) fn new(source: SocketAddr) -> Self {
+        let ip = source.ip().to_canonical();
+        Self { ip, text: address_value(ip) }
+    }
+}
 
 /// Appends the peer to `x-forwarded-for` and sets `x-forwarded-proto`; returns the client behind the trusted hops.
 /// `scheme` is the result of `client_scheme`. `x-envoy-external-address` and `x-envoy-internal` of clients are always dropped.
 pub(super) fn set_forwarded_headers(
     headers: &mut HeaderMap,
-    source: SocketAddr,
+    peer: &PeerAddress,
     scheme: &'static str,
     hops: u32,
 ) -> IpAddr {
-    let peer = source.ip().to_canonical();
-    let client = remote_ip(headers, peer, hops);
-    let own_entry = peer.to_string();
-    let reported = headers.get_all(FORWARDED_FOR).iter().map(HeaderValue::as_bytes).filter(|value| !value.is_empty());
-    let chain: Vec<&[u8]> = reported.chain([own_entry.as_bytes()]).collect();
-    if let Ok(chain) = HeaderValue::from_bytes(&chain.join(&b',')) {
-        headers.insert(FORWARDED_FOR, chain);
+    let client = remote_ip(headers, peer.ip, hops);
+    if headers.keys().any(|name| *name == EXTERNAL_ADDRESS || *name == INTERNAL) {
+        headers.remove(EXTERNAL_ADDRESS);
+        headers.remove(INTERNAL);
+    }
+    match headers.entry(FORWARDED_FOR) {
+        Entry::Vacant(none) => drop(none.insert(peer.text.clone())),
+        Entry::Occupied(mut reported) => {
+            let entries = reported.iter().chain([&peer.text]).map(HeaderValue::as_bytes);
+            let chain = entries.filter(|entry| !entry.is_empty()).collect::<Vec<_>>().join(&b',');
+            reported.insert(HeaderValue::try_from(chain).unwrap_or_else(|_| peer.text.clone()));
+        }
     }
     // One plain value, so that no application reads another scheme from it than the routes did.
     headers.insert(FORWARDED_PROTO, HeaderValue::from_static(scheme));
-    headers.remove(EXTERNAL_ADDRESS);
-    headers.remove(INTERNAL);
-    if !is_internal(client)
-        && let Ok(address) = HeaderValue::from_str(&client.to_string())
-    {
-        headers.insert(EXTERNAL_ADDRESS, address);
+    if !is_internal(client) {
+        headers.insert(EXTERNAL_ADDRESS, if client == peer.ip { peer.text.clone() } else { address_value(client) });
     }
     client
 }
@@ -55,7 +70,7 @@ mod tests {
         };
         let mut headers: HeaderMap = given.iter().map(pair).collect();
         let scheme = mesh::request::client_scheme(&headers, "https", hops);
-        let client = set_forwarded_headers(&mut headers, source.parse().unwrap(), scheme, hops);
+        let client = set_forwarded_headers(&mut headers, &PeerAddress::new(source.parse().unwrap()), scheme, hops);
         let get =
             |name: HeaderName| headers.get(name).map(|value| str::from_utf8(value.as_bytes()).unwrap().to_owned());
         [

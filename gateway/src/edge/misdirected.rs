@@ -12,6 +12,7 @@ use super::client_auth::satisfies_client_auth;
 use super::connection_info::ConnectionInfo;
 use super::servers::is_misdirected;
 
+#[derive(Clone, Copy)]
 pub(super) enum Misdirected {
     LacksClientAuthentication,
     OtherListener,

@@ -6,9 +6,7 @@ use std::sync::Arc;
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use identity::PeerIdentity;
 use mesh::model::{Denial, Reason, ServerProtocol, ServerTlsMode, View};
-use mesh::request::{
-    Claims, HeadRules, HttpRequest, InboundPeer, PortScope, client_scheme, edit_response_headers, parse_value,
-};
+use mesh::request::{Claims, HeadRules, InboundPeer, PortScope, client_scheme, edit_response_headers, parse_value};
 use proxy::error::flag;
 use proxy::http::body::Body;
 use proxy::http::grpc_web::GrpcWeb;
@@ -29,7 +27,7 @@ use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;
 
 use super::connection_info::ConnectionInfo;
-use super::misdirected::Misdirected;
+use super::http_connection::HttpConnection;
 use super::responses::{self, ResponsePlan};
 use super::servers::listener;
 use super::{Edge, client_auth, forwarded};
@@ -38,17 +36,18 @@ impl Edge {
     /// Serves HTTP/1.1 and HTTP/2 until the client ends it or the listener drains.
     pub(super) async fn serve_http(self: &Arc<Self>, io: BoxedStream, connection: ConnectionInfo, life: &Lifecycle) {
         let edge = self.clone();
-        let connection = Arc::new(connection);
+        let connection = Arc::new(HttpConnection::new(connection));
         let of_connection = connection.clone();
         let handle: serve::Handler = Box::new(move |request, share| {
             let edge = edge.clone();
             let connection = connection.clone();
             Box::pin(async move {
                 let view = edge.view();
-                let plan = ResponsePlan::of(&view, &request, connection.source.ip(), connection.trusted_hops(&view));
+                let plan =
+                    ResponsePlan::of(&view, &request, connection.info.source.ip(), connection.info.trusted_hops(&view));
                 let mut response = edge.handle_request(request, share, view, &connection).await;
                 edge.responses.apply(plan, &mut response);
-                if connection.peer.is_none() {
+                if connection.info.peer.is_none() {
                     // Clients outside the mesh do not get internal headers.
                     headers::strip_internal(response.headers_mut());
                 }
@@ -62,12 +61,12 @@ impl Edge {
             }
         });
         if let Some(why) = serve::serve_with_error_headers(io, &self.limits, life, handle, error_headers).await {
-            let mut record = self.begin("http", String::new(), &self.view(), &of_connection);
+            let mut record = self.begin("http", String::new(), &self.view(), &of_connection.info);
             record.error = (why == serve::Http1ParseError::Malformed).then(|| {
                 format!(
                     "port {} of the Gateway expects HTTP, but the client did not send a valid HTTP request; \
                      hint: check port.protocol and tls of its server",
-                    of_connection.port
+                    of_connection.info.port
                 )
             });
             self.recorder.http1_parse_error(record, why);
@@ -96,8 +95,9 @@ impl Edge {
         request: Request<Body>,
         share: Share,
         view: Arc<View>,
-        connection: &ConnectionInfo,
+        http: &HttpConnection,
     ) -> Response<Body> {
+        let connection = &http.info;
         let StartedRequest { mut request, authority, mut record } = match self.start_request(request, &view, connection)
         {
             Ok(started) => started,
@@ -112,29 +112,29 @@ impl Edge {
                 "the gateway has not received its configuration yet",
             ));
         };
-        let client = forwarded::set_forwarded_headers(request.headers_mut(), connection.source, scheme, hops);
+        let client = forwarded::set_forwarded_headers(request.headers_mut(), &http.address, scheme, hops);
         if let Err(error) = self.charge_client(&mut record, &request, share, connection, client) {
             return record.refuse_overload(&error, reply::is_grpc(request.headers()));
         }
         self.forward_client_certificate(request.headers_mut(), connection);
-        let host = host(authority.as_str());
-        let listener = listener(&view, connection.port);
-        if let Some(misdirected) = listener.and_then(|listener| Misdirected::check(listener, connection, &host)) {
+        let rules = http.rules_for(&view, &authority);
+        if let Some(misdirected) = rules.misdirected {
             return misdirected.respond(record, reply::is_grpc(request.headers()));
         }
-        let grpc_web =
-            GrpcWeb::of(request.headers()).filter(|_| listener.is_some_and(|it| it.translates_grpc_web(&host)));
+        let grpc_web = if rules.translates_grpc_web { GrpcWeb::of(request.headers()) } else { None };
         if let Some(grpc_web) = &grpc_web {
             request = grpc_web.request(request);
         }
         let downstream = DownstreamInfo { scheme, ..connection.facts(Some(client)) };
         let response = match self.guard.admit(&workload.config.inbound, &downstream, &mut request).await {
-            Ok(Admission { response_headers, claims, reasons, audit }) => {
+            Ok(Admission { is_edited, response_headers, claims, reasons, audit }) => {
                 self.reauthorize_upgrade(&mut request, &view, &downstream, claims.as_ref());
                 let verdict = PolicyVerdict { reasons, audit };
                 let context = RequestContext { claims, scheme, ..connection.request_context(Some(client), verdict) };
-                let mut response =
-                    self.outbound.gateway_request(StartedRequest { request, authority, record }, context).await;
+                let mut response = self
+                    .outbound
+                    .gateway_request(StartedRequest { request, authority, record }, context, is_edited)
+                    .await;
                 response_headers.apply(response.headers_mut());
                 response
             }
@@ -156,7 +156,7 @@ impl Edge {
         client: IpAddr,
     ) -> Result<(), OverShare> {
         record.update(|record| {
-            record.set_request(request);
+            record.set_forwarded_for(request);
             record.set_downstream_address(Some(connection.source), Some(client));
         });
         record.admit(&self.life.shares, share, gateway_source(connection.peer.as_deref(), client))
@@ -256,12 +256,6 @@ fn unknown_port(grpc: bool) -> Refusal {
     Refusal { response, denial, flag: flag::NO_ROUTE, details, reasons, audit: false }
 }
 
-/// The host of an authority, as routes match it.
-fn host(authority: &str) -> String {
-    let headers = HeaderMap::new();
-    HttpRequest { method: "", scheme: "", authority, path_and_query: "/", headers: &headers }.host()
-}
-
 /// One mesh mTLS connection.
 struct MeshConnection {
     edge: Arc<Edge>,
@@ -323,7 +317,7 @@ impl PeerHandler for MeshConnection {
             let view = self.edge.view();
             let plan = ResponsePlan::of(&view, &request, self.source.ip(), 0);
             let mut response = match port.and_then(|port| self.connection_info(&view, port, peer.clone())) {
-                Some(connection) => self.edge.handle_request(request, share, view, &connection).await,
+                Some(info) => self.edge.handle_request(request, share, view, &HttpConnection::new(info)).await,
                 None => match self.edge.start_request(request, &view, &self.at_port(port.unwrap_or_default(), peer)) {
                     Ok(started) => unknown_port(reply::is_grpc(started.request.headers())).respond(started.record),
                     Err(rejection) => *rejection,

@@ -49,11 +49,12 @@ fn binaries_never_depend_on_each_other() {
 
 #[test]
 fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
-    const OF_MODEL: [&str; 13] = [
+    const OF_MODEL: [&str; 14] = [
         "http",
         "imbl",
         "ipnet",
         "isthmus-mesh",
+        "memchr",
         "percent-encoding",
         "postcard",
         "regex",

@@ -60,6 +60,16 @@ pub enum Host {
 }
 
 impl Host {
+    /// The host of a request at a gateway. There, only routes lead to services, so no name is that of a service.
+    pub fn at_gateway(host: &str) -> Self {
+        let host = host.trim_end_matches('.');
+        Self::parse_address(host).unwrap_or_else(|| Self::External(host.to_ascii_lowercase()))
+    }
+
+    fn parse_address(host: &str) -> Option<Self> {
+        host.trim_start_matches('[').trim_end_matches(']').parse().ok().map(Self::Address)
+    }
+
     /// Parses a host as a workload in `namespace` uses it: `reviews`, `reviews.ns`, `reviews.ns.svc`,
     /// `reviews.ns.svc.cluster.local` and `reviews.ns.svc.clusterset.local`; a trailing dot and upper case are fine.
     pub fn parse(host: &str, namespace: &Namespace) -> Self {
@@ -67,12 +77,12 @@ impl Host {
         if host.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return Self::parse(&host.to_ascii_lowercase(), namespace);
         }
-        if let Ok(address) = host.trim_start_matches('[').trim_end_matches(']').parse() {
-            return Self::Address(address);
+        if let Some(address) = Self::parse_address(host) {
+            return address;
         }
         // The last labels, one more than any name of the mesh has.
         let mut last = [""; 8];
-        let count = last.iter_mut().rev().zip(host.rsplit('.')).map(|(slot, label)| *slot = label).count();
+        let count = last.iter_mut().rev().zip(host.rsplit(['.'])).map(|(slot, label)| *slot = label).count();
         let labels = &last[last.len() - count..];
         let service = |name: &str, of: &str| {
             let of = if of == namespace.as_str() { namespace.clone() } else { Namespace::new(of).ok()? };

@@ -5,7 +5,7 @@
 //! meaning: an absolute target wins over `host` (RFC 9112 §3.2.2), a field that `connection` names is not forwarded
 //! (RFC 9110 §7.6.1), and paths are normalized (RFC 3986 §6.2.2).
 
-use http::header::{self, HeaderMap, HeaderName};
+use http::header::{self, HeaderMap, HeaderName, HeaderValue};
 use http::uri::Authority;
 use http::{Method, StatusCode, Uri, Version};
 
@@ -143,6 +143,36 @@ impl std::fmt::Display for HeadRefusal {
 
 impl std::error::Error for HeadRefusal {}
 
+/// What one pass over the header fields finds.
+#[derive(Default)]
+struct Fields<'a> {
+    bytes: usize,
+    host: Option<&'a HeaderValue>,
+    has_several_hosts: bool,
+    has_framing: bool,
+    has_connection: bool,
+    has_unknown_expectation: bool,
+}
+
+impl<'a> Fields<'a> {
+    fn of(headers: &'a HeaderMap) -> Self {
+        let mut fields = Self::default();
+        for (name, value) in headers {
+            fields.bytes += name.as_str().len() + value.len();
+            match *name {
+                header::HOST => fields.has_several_hosts = fields.host.replace(value).is_some(),
+                header::CONTENT_LENGTH | header::TRANSFER_ENCODING => fields.has_framing = true,
+                header::CONNECTION => fields.has_connection = true,
+                header::EXPECT => {
+                    fields.has_unknown_expectation |= !value.as_bytes().eq_ignore_ascii_case(b"100-continue")
+                }
+                _ => {}
+            }
+        }
+        fields
+    }
+}
+
 /// Whether a request may be forwarded, to which host, and without which fields.
 pub fn admit_request(head: &RequestHead<'_>) -> Result<AdmittedRequest, HeadRefusal> {
     match *head.method {
@@ -154,20 +184,21 @@ pub fn admit_request(head: &RequestHead<'_>) -> Result<AdmittedRequest, HeadRefu
         return Err(HeadRefusal::TooManyHeaders);
     }
     check_target(head)?;
-    let fields = head.headers.iter().map(|(name, value)| name.as_str().len() + value.len());
-    if fields.sum::<usize>() > head.rules.max_bytes {
+    let fields = Fields::of(head.headers);
+    if fields.bytes > head.rules.max_bytes {
         return Err(HeadRefusal::TooLarge);
     }
-    let authority = authority(head)?;
-    check_framing(head.headers)?;
-    if head.headers.get_all(header::EXPECT).iter().any(|value| !value.as_bytes().eq_ignore_ascii_case(b"100-continue"))
-    {
+    let authority = authority(head, &fields)?;
+    if fields.has_framing {
+        check_framing(head.headers)?;
+    }
+    if fields.has_unknown_expectation {
         return Err(HeadRefusal::Expectation);
     }
     Ok(AdmittedRequest {
         authority,
         path: if *head.method == Method::CONNECT { None } else { normalized_path(head)? },
-        hop_by_hop_headers: hop_by_hop_headers(head.headers)?,
+        hop_by_hop_headers: if fields.has_connection { hop_by_hop_headers(head.headers)? } else { Vec::new() },
     })
 }
 
@@ -254,13 +285,11 @@ pub fn needs_default_host(version: Version, target: &Uri, headers: &HeaderMap) -
         && headers.get_all(header::HOST).iter().all(|host| host.is_empty())
 }
 
-fn authority(head: &RequestHead<'_>) -> Result<Authority, HeadRefusal> {
-    let mut hosts = head.headers.get_all(header::HOST).iter();
-    let host = hosts.next();
-    if hosts.next().is_some() {
+fn authority(head: &RequestHead<'_>, fields: &Fields<'_>) -> Result<Authority, HeadRefusal> {
+    if fields.has_several_hosts {
         return Err(HeadRefusal::DuplicateHost);
     }
-    let host = host.map(|host| Authority::try_from(host.as_bytes()).map_err(|_| HeadRefusal::InvalidHost));
+    let host = fields.host.map(|host| Authority::try_from(host.as_bytes()).map_err(|_| HeadRefusal::InvalidHost));
     let Some(target) = head.target.authority() else {
         return checked_authority(host.ok_or(HeadRefusal::NoHost)??);
     };
@@ -283,12 +312,21 @@ fn same(one: &Authority, other: &Authority, default: u16) -> bool {
     one.host().eq_ignore_ascii_case(other.host()) && port(one) == port(other)
 }
 
+/// [`Authority::host`] for an authority without a user. It saves the search for one.
+pub fn authority_host(authority: &Authority) -> &str {
+    let text = authority.as_str();
+    if text.starts_with('[') {
+        return authority.host();
+    }
+    memchr::memchr(b':', text.as_bytes()).map_or(text, |colon| &text[..colon])
+}
+
 /// Accepts a host with an optional port: the form of `host`, `:authority` and CONNECT.
 pub fn checked_authority(authority: Authority) -> Result<Authority, HeadRefusal> {
     if authority.as_str().contains('@') {
         return Err(HeadRefusal::UserInfo);
     }
-    let host = authority.host();
+    let host = authority_host(&authority);
     let named = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
     let literal = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
     let valid = match literal {

@@ -115,7 +115,7 @@ impl Http1Scanner {
             }
             State::Method | State::Version | State::Fields | State::ChunkSize | State::Trailers => {
                 let delimiter = if self.state == State::Method { b' ' } else { b'\n' };
-                let end = input.iter().position(|byte| *byte == delimiter);
+                let end = memchr::memchr(delimiter, input);
                 let kept = end.unwrap_or(input.len()).min(LINE_MAX - self.line.len());
                 self.line.extend_from_slice(&input[..kept]);
                 if end.is_some() {

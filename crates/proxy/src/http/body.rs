@@ -225,10 +225,11 @@ impl<F: FnOnce(BodyEnd)> Drop for TrackedBody<F> {
     }
 }
 
+pub(crate) static GRPC_STATUS: http::HeaderName = http::HeaderName::from_static("grpc-status");
+
 /// The `grpc-status` among headers or trailers.
 pub fn grpc_status(headers: &http::HeaderMap) -> Option<String> {
-    static NAME: http::HeaderName = http::HeaderName::from_static("grpc-status");
-    let value = String::from_utf8_lossy(headers.get(&NAME)?.as_bytes());
+    let value = String::from_utf8_lossy(headers.get(&GRPC_STATUS)?.as_bytes());
     // Statuses are small numbers; anything else must not become a metric label.
     (value.len() <= 2 && value.bytes().all(|b| b.is_ascii_digit())).then(|| value.into_owned())
 }

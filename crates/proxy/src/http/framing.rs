@@ -28,7 +28,9 @@ pub(crate) fn reframe_http1_response<B>(
     let codings = || headers.get_all(TRANSFER_ENCODING).iter().flat_map(elements);
     // The parser removes chunks only if they are the last coding.
     let is_chunked = |coding: &[u8]| coding.eq_ignore_ascii_case(b"chunked");
-    if !codings().all(is_decoded) || codings().any(is_chunked) != codings().last().is_some_and(is_chunked) {
+    let is_coded = headers.contains_key(TRANSFER_ENCODING);
+    if is_coded && (!codings().all(is_decoded) || codings().any(is_chunked) != codings().last().is_some_and(is_chunked))
+    {
         let message = format!("{upstream} responded with a transfer coding other than chunked");
         return Err(UpstreamError {
             failure: Failure::Broken,
@@ -37,7 +39,7 @@ pub(crate) fn reframe_http1_response<B>(
             denial: None,
         });
     }
-    if no_content || headers.contains_key(TRANSFER_ENCODING) {
+    if no_content || is_coded {
         headers.remove(CONTENT_LENGTH);
     }
     // The parser has rejected lengths that differ. HTTP/2 does not allow equal ones either.

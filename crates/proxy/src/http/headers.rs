@@ -1,5 +1,7 @@
 //! Header handling: hop-by-hop headers, headers that the mesh adds, and headers that it never trusts.
 
+use std::net::IpAddr;
+
 use http::header::{CONNECTION, Entry, HOST, HeaderMap, HeaderName, HeaderValue, TE};
 use http::uri::{Authority, Scheme};
 use http::{Request, Uri};
@@ -171,17 +173,32 @@ pub fn ensure_request_id(headers: &mut HeaderMap) -> &str {
 }
 
 /// A random UUID (RFC 9562 §5.4).
-fn uuid(mut bits: u128) -> [u8; 36] {
-    let mut text = *b"xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx";
-    for place in &mut text {
-        let digit = match *place {
-            b'x' => bits & 0xf,
-            b'y' => bits & 0x3 | 0x8,
-            _ => continue,
-        };
-        (*place, bits) = (b"0123456789abcdef"[digit as usize], bits >> 4);
+fn uuid(bits: u128) -> [u8; 36] {
+    const PLACES: [usize; 16] = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34];
+    let mut bytes = bits.to_le_bytes();
+    // The version and the variant.
+    bytes[6] = bytes[6] & 0x0f | 0x40;
+    bytes[8] = bytes[8] & 0x3f | 0x80;
+    let mut text = [b'-'; 36];
+    for (place, byte) in PLACES.into_iter().zip(bytes) {
+        [text[place], text[place + 1]] = [byte >> 4, byte & 0xf].map(|digit| b"0123456789abcdef"[usize::from(digit)]);
     }
     text
+}
+
+/// An IP address as the value of a header.
+pub fn address_value(address: IpAddr) -> HeaderValue {
+    let mut text = String::with_capacity("255.255.255.255".len());
+    match address {
+        // `Display` takes over a thousand instructions for it.
+        IpAddr::V4(address) => {
+            for (separator, octet) in ["", ".", ".", "."].into_iter().zip(address.octets()) {
+                text.extend([separator, itoa::Buffer::new().format(octet)]);
+            }
+        }
+        IpAddr::V6(address) => text = address.to_string(),
+    }
+    HeaderValue::try_from(text).unwrap_or(HeaderValue::from_static(""))
 }
 
 /// Sets the client's scheme, unless a proxy before us did.
@@ -209,6 +226,23 @@ pub fn to_http2<B>(request: &mut Request<B>, scheme: Scheme, authority: &Authori
 
 /// Rewrites the URI to its path, or to the form for a forward proxy, and sets `host`, which an HTTP/1.1 server needs.
 pub fn to_http1<B>(request: &mut Request<B>, authority: &Authority) {
+    // A target without a host is a path already, unless a sidecar has passed on its form separately.
+    if request.uri().authority().is_some()
+        || request.extensions().get::<AbsoluteForm>().is_some()
+        || request.method() == http::Method::CONNECT
+    {
+        *request.uri_mut() = http1_target(request, authority);
+    }
+    *request.version_mut() = http::Version::HTTP_11;
+    join_cookies(request.headers_mut());
+    if !request.headers().get_all(HOST).iter().eq([authority.as_str()].iter())
+        && let Ok(host) = HeaderValue::from_str(authority.as_str())
+    {
+        request.headers_mut().insert(HOST, host);
+    }
+}
+
+fn http1_target<B>(request: &Request<B>, authority: &Authority) -> Uri {
     let path = request.uri().path_and_query().cloned();
     let mut parts = http::uri::Parts::default();
     if request.method() == http::Method::CONNECT {
@@ -218,12 +252,7 @@ pub fn to_http1<B>(request: &mut Request<B>, authority: &Authority) {
         parts.authority = parts.scheme.is_some().then(|| authority.clone());
         parts.path_and_query = path.or_else(|| "/".parse().ok());
     }
-    *request.uri_mut() = Uri::from_parts(parts).unwrap_or_default();
-    *request.version_mut() = http::Version::HTTP_11;
-    join_cookies(request.headers_mut());
-    if let Ok(host) = HeaderValue::from_str(authority.as_str()) {
-        request.headers_mut().insert(HOST, host);
-    }
+    Uri::from_parts(parts).unwrap_or_default()
 }
 
 /// `<scheme>://<authority><path of uri>`.
@@ -237,7 +266,7 @@ pub fn absolute_uri(scheme: Scheme, authority: &Authority, uri: &Uri) -> Uri {
 
 /// HTTP/2 may split cookies over several headers; HTTP/1.1 and everything that reads them needs one (RFC 9113 §8.2.3).
 fn join_cookies(headers: &mut HeaderMap) {
-    if headers.get_all(http::header::COOKIE).iter().count() < 2 {
+    if headers.len() == headers.keys_len() || headers.get_all(http::header::COOKIE).iter().count() < 2 {
         return;
     }
     let parts: Vec<&[u8]> = headers.get_all(http::header::COOKIE).iter().map(HeaderValue::as_bytes).collect();

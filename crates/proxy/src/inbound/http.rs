@@ -130,7 +130,7 @@ impl Engine {
             mut record,
         } = context;
         let (response_headers, permit) = match self.authorize_request(view, downstream, &mut request, protocol).await {
-            Ok((Admission { response_headers, reasons, audit, claims }, permit)) => {
+            Ok((Admission { response_headers, reasons, audit, claims, .. }, permit)) => {
                 if switch.is_some() {
                     let flow = admitted.open_flow(downstream.clone(), FlowContent::tunnel(&request, claims));
                     TunnelWatch::attach(&mut request, self.reauthorizer.until_denied(view, flow));
@@ -152,10 +152,13 @@ impl Engine {
             response_headers.apply(response.headers_mut());
             return response;
         }
+        let oversize = Oversize::of(request.extensions());
+        // `select!` would copy it.
+        let sending = std::pin::pin!(self.plain.send(request, admitted.app, authority, protocol));
         let answered = tokio::select! {
             biased;
-            () = Oversize::of(request.extensions()) => Err(UpstreamError::too_large()),
-            answered = self.plain.send(request, admitted.app, authority, protocol) => answered,
+            () = oversize => Err(UpstreamError::too_large()),
+            answered = sending => answered,
             never = test_when_slow(self.remote_pod.get(), admitted.app.address) => never,
         };
         match answered {

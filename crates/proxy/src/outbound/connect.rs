@@ -142,7 +142,7 @@ impl Engine {
                     .admit_connection(&decision.policy.pool)
                     .map_err(UpstreamError::overflow)?;
                 let addresses = self.passthrough_addresses(decision, host, ingress).await?;
-                let origin = Origin { host, addresses, party: Party::default() };
+                let origin = Origin { host, addresses: &addresses, server: &|at| Server::at(at, Party::default()) };
                 let connected = self.connect_origin((view, decision), origin, ingress).await?;
                 Ok(Established { connected, chosen: None, permit: Some(permit), attempts: 1 })
             }
@@ -171,9 +171,9 @@ impl Engine {
         if ingress.facts().udp {
             return self.connect_udp_origin(decision, origin).await;
         }
-        let Origin { host, addresses, party } = origin;
+        let Origin { host, addresses, server } = origin;
         let mut failed = None;
-        for address in addresses {
+        for &address in addresses {
             let target = DialTarget {
                 address,
                 host,
@@ -189,7 +189,7 @@ impl Engine {
                         Some(settings) => origin::tunnel(io, settings, decision.connect_timeout).await?,
                         None => io,
                     };
-                    let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
+                    let server = Arc::unwrap_or_clone(server(address));
                     return Ok(Connected {
                         upstream: Box::new(io),
                         datagrams: None,
@@ -269,13 +269,14 @@ impl Engine {
                 })
             }
             Target::Local { endpoint, address, expected: None, .. } => {
-                let party = server_party(view, decision, target, endpoint, None);
-                let origin = Origin { host: named, addresses: vec![*address], party };
+                let server = &|at| Server::at(at, server_party(view, decision, target, endpoint, None));
+                let origin = Origin { host: named, addresses: &[*address], server };
                 self.connect_origin((view, decision), origin, ingress).await
             }
             Target::Hostname { host, port, one_address, .. } => {
                 let addresses = self.addresses_of(decision, host, *port, *one_address).await?;
-                let origin = Origin { host, addresses, party: server_party(view, decision, target, host, None) };
+                let server = &|at| Server::at(at, server_party(view, decision, target, host, None));
+                let origin = Origin { host, addresses: &addresses, server };
                 self.connect_origin((view, decision), origin, ingress).await
             }
             Target::Remote { expected, pods, .. } => {

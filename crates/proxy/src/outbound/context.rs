@@ -7,7 +7,9 @@ use http::uri::Authority;
 use http::{HeaderMap, HeaderValue};
 use identity::PeerIdentity;
 use mesh::model::{Reason, View};
-use mesh::request::{Claims, ClientCertificate, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision};
+use mesh::request::{
+    Claims, ClientCertificate, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision, authority_host,
+};
 
 use crate::overload::Source;
 use crate::records::access::{Downstream, Record};
@@ -167,12 +169,12 @@ impl IngressKind {
     /// The host and the port that a request with this authority is for.
     pub(super) fn host_and_port<'a>(&'a self, authority: &'a Authority) -> (&'a str, u16) {
         match self {
-            Self::ExplicitHost(_) => (authority.host(), authority.port_u16().unwrap_or(80)),
-            Self::CapturedByHost(original_dst) => (authority.host(), original_dst.port),
+            Self::ExplicitHost(_) => (authority_host(authority), authority.port_u16().unwrap_or(80)),
+            Self::CapturedByHost(original_dst) => (authority_host(authority), original_dst.port),
             Self::Captured(original_dst) | Self::CapturedWithSni(original_dst, _) => {
                 (&original_dst.host, original_dst.port)
             }
-            Self::Gateway(context) => (authority.host(), context.port),
+            Self::Gateway(context) => (authority_host(authority), context.port),
         }
     }
 
@@ -227,7 +229,7 @@ impl IngressKind {
     /// The value of [`CLIENT`](crate::http::headers::CLIENT), at a gateway whose client is outside the mesh.
     pub(super) fn outside_client(&self) -> Option<HeaderValue> {
         let Self::Gateway(context) = self else { return None };
-        context.peer.is_none().then(|| context.client().to_string().try_into().ok())?
+        context.peer.is_none().then(|| crate::http::headers::address_value(context.client()))
     }
 
     /// The claims of the request's verified token; sidecars route before tokens are verified.
@@ -245,7 +247,7 @@ impl IngressKind {
             record.audit = context.policy_verdict.audit;
             let of_policies =
                 context.policy_verdict.reasons.iter().filter(|reason| **reason != Reason::AllowedByDefault);
-            record.reasons = of_policies.chain(&decision.reasons).cloned().collect();
+            record.reasons.splice(..0, of_policies.cloned());
         }
     }
 

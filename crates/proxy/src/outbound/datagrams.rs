@@ -27,7 +27,7 @@ use crate::io::stream::BoxFuture;
 use crate::io::when_woken::when_woken;
 use crate::overload::{Cost, SHED, Share};
 use crate::policy::open_flow::{UntilDenied, never_denied};
-use crate::records::access::{ClosedBy, Record, Reporter, Server};
+use crate::records::access::{ClosedBy, Record, Reporter};
 use crate::udp::flow::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
 use crate::udp::flow_table::FlowTable;
 use route::FlowRoute;
@@ -181,7 +181,7 @@ impl Engine {
         decision: &RouteDecision,
         origin: Origin<'_>,
     ) -> Result<Connected, UpstreamError> {
-        let Origin { host, addresses, party } = origin;
+        let Origin { host, addresses, server } = origin;
         let address = addresses.first().ok_or_else(|| UpstreamError::connect(format!("{host} has no address")))?;
         let socket = self
             .config
@@ -201,7 +201,7 @@ impl Engine {
         });
         let hold = tokio_util::task::AbortOnDropHandle::new(relaying);
         tracing::debug!(revision = decision.revision, %address, "datagrams go to a server without a sidecar");
-        let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
+        let server = Arc::unwrap_or_clone(server(*address));
         Ok(Connected { upstream: Box::new(local), datagrams: None, server, cost: Cost::FLOW, hold: Box::new(hold) })
     }
 }

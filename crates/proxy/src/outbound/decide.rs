@@ -118,7 +118,11 @@ impl Engine {
             None => ingress.host_and_port(authority),
         };
         let query = RouteQuery {
-            host: self.host(view, host),
+            host: if matches!(ingress, IngressKind::Gateway(_)) {
+                Host::at_gateway(host)
+            } else {
+                self.host(view, host)
+            },
             port,
             http: Some(facts(head, authority, ingress)),
             connection: ingress.facts(),

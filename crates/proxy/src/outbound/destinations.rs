@@ -3,6 +3,7 @@
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
@@ -16,7 +17,7 @@ use super::TargetKey;
 use super::spillover::Spillover;
 use crate::per_view::PerView;
 use crate::policy::circuit_breaker::CircuitBreaker;
-use crate::records::access::Party;
+use crate::records::access::{Party, Server};
 use crate::records::metrics::{MetricEvent, Metrics};
 
 /// Maximum number of destinations; beyond it, unused ones are dropped first.
@@ -58,7 +59,8 @@ impl std::fmt::Display for DestinationKey {
     }
 }
 
-type Parties = Mutex<HashMap<String, Party, RandomState>>;
+/// The latest address of each pod or host, and the server there.
+type Servers = Mutex<HashMap<String, (SocketAddr, Arc<Server>), RandomState>>;
 
 /// One destination.
 #[derive(Debug)]
@@ -73,7 +75,7 @@ pub(super) struct Destination {
     hash_rings: Mutex<Vec<(u64, Arc<HashRing>)>>,
     ages: Mutex<Ages>,
     /// What records say about its servers without a sidecar.
-    unmeshed: PerView<(), Arc<Parties>>,
+    unmeshed: PerView<(), Arc<Servers>>,
     used: Mutex<Instant>,
 }
 
@@ -158,18 +160,27 @@ impl Destination {
         }
     }
 
-    /// The party of a server without a sidecar, by its pod or host; made once for each view.
-    pub(super) fn unmeshed_party(&self, view: &Arc<View>, name: &str, make: impl FnOnce() -> Party) -> Party {
-        let parties = self.unmeshed.get(view, &(), Arc::default);
-        let mut parties = lock(&parties);
-        if let Some(known) = parties.get(name) {
-            return known.clone();
-        }
+    /// A server without a sidecar, by its pod or host; its party is made once for each view.
+    pub(super) fn unmeshed_server(
+        &self,
+        view: &Arc<View>,
+        (name, address): (&str, SocketAddr),
+        make: impl FnOnce() -> Party,
+    ) -> Arc<Server> {
+        let servers = self.unmeshed.get(view, &(), Arc::default);
+        let mut servers = lock(&servers);
+        let party = match servers.get(name) {
+            Some((at, known)) if *at == address => return Arc::clone(known),
+            Some((_, known)) => known.party.clone(),
+            None => make(),
+        };
         // Clients choose the hosts of a ServiceEntry with a wildcard.
-        if parties.len() >= ENDPOINTS_MAX {
-            parties.clear();
+        if servers.len() >= ENDPOINTS_MAX {
+            servers.clear();
         }
-        parties.entry(name.to_owned()).or_insert_with(make).clone()
+        let server = Server::at(address, party);
+        servers.insert(name.to_owned(), (address, Arc::clone(&server)));
+        server
     }
 
     fn unused(&self) -> Duration {

@@ -25,9 +25,9 @@ pub(super) struct ResponseEdits<'d> {
     format_context: Option<Box<FormatContext>>,
     cookie: Option<HeaderValue>,
     /// `None` if the rule has no CORS policy.
-    cors: Option<HeaderMap>,
+    cors: Option<Box<HeaderMap>>,
     /// The response to a preflight.
-    preflight: Option<HeaderMap>,
+    preflight: Option<Box<HeaderMap>>,
     /// What the rule's authorizer adds.
     pub(super) of_authorizer: ResponseHeaders,
 }
@@ -101,9 +101,9 @@ impl<'d> ResponseEdits<'d> {
         let mut preflight = None;
         if let Some(policy) = decision.rule.as_ref().and_then(|rule| rule.cors.as_ref()) {
             match mesh::request::cors(policy, &facts(head, authority, ingress)) {
-                CorsDecision::Preflight(headers) => preflight = Some(headers),
-                CorsDecision::Headers(headers) => cors = Some(headers),
-                CorsDecision::Nothing => cors = Some(HeaderMap::new()),
+                CorsDecision::Preflight(headers) => preflight = Some(Box::new(headers)),
+                CorsDecision::Headers(headers) => cors = Some(Box::new(headers)),
+                CorsDecision::Nothing => cors = Some(Box::default()),
             }
         }
         let format_context = FormatContext::for_decision(decision, head, authority, ingress);
@@ -166,16 +166,16 @@ fn operations(decision: &RouteDecision) -> impl Iterator<Item = &mesh::model::He
     rule.map(|rule| &rule.headers).into_iter().chain(drawn.map(|drawn| &drawn.headers))
 }
 
-/// Changes the head of a request as its rule says, and returns the authority that the server sees.
+/// Changes the head of a request and the authority that the server sees, as its rule says.
 pub(super) fn edit(
     decision: &RouteDecision,
     answers: &ResponseEdits<'_>,
     head: &mut request::Parts,
-    authority: Authority,
+    authority: &mut Authority,
     scheme: &str,
-) -> Authority {
+) {
     if decision.rule.is_none() {
-        return authority;
+        return;
     }
     let original = head.uri.path_and_query().cloned();
     let original = original.as_ref().map_or("/", PathAndQuery::as_str);
@@ -200,7 +200,9 @@ pub(super) fn edit(
             head.headers.insert(ORIGINAL_PATH, original);
         }
     }
-    edits.authority.and_then(|authority| authority.parse().ok()).unwrap_or(authority)
+    if let Some(rewritten) = edits.authority.and_then(|authority| authority.parse().ok()) {
+        *authority = rewritten;
+    }
 }
 
 /// The local reply of a decision: a redirect or a direct response.

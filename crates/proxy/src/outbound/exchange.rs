@@ -107,23 +107,30 @@ impl Engine {
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Exchange, UpstreamError> {
         let decision = attempts.decision;
-        let unmeshed = |pod| {
+        let unmeshed = |pod, address| {
             let make = || server_party(outgoing.view, decision, target, pod, None);
-            attempts.destination.unmeshed_party(outgoing.view, pod, make)
+            attempts.destination.unmeshed_server(outgoing.view, (pod, address), make)
         };
-        // All but the first are boxed, so that the future of each request has no room for them.
+        // The rarer ones are boxed, so that the future of each request has no room for them.
         let (endpoint, address, expected) = match target {
             Target::Local { endpoint, address, expected: Some(expected), .. } => (endpoint, address, expected),
             Target::Local { endpoint, address, expected: None, .. } => {
-                let (host, party) = (outgoing.authority.host(), unmeshed(endpoint));
-                let origin = Origin { host, addresses: vec![*address], party };
-                return Box::pin(self.exchange_with_origin(decision, origin, outgoing)).await;
+                let origin = Origin {
+                    host: mesh::request::authority_host(outgoing.authority),
+                    addresses: std::slice::from_ref(address),
+                    server: &|address| unmeshed(endpoint, address),
+                };
+                return self.exchange_with_origin(decision, origin, outgoing).await;
             }
             Target::Hostname { host, port, one_address, .. } => {
                 let exchange = async {
                     let addresses = self.addresses_of(decision, host, *port, *one_address).await?;
-                    self.exchange_with_origin(decision, Origin { host, addresses, party: unmeshed(host) }, outgoing)
-                        .await
+                    self.exchange_with_origin(
+                        decision,
+                        Origin { host, addresses: &addresses, server: &|address| unmeshed(host, address) },
+                        outgoing,
+                    )
+                    .await
                 };
                 return Box::pin(exchange).await;
             }
@@ -250,11 +257,11 @@ impl Engine {
         origin: Origin<'_>,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Exchange, UpstreamError> {
-        let Origin { host, addresses, party } = origin;
+        let host = origin.host;
         let protocol = upstream_protocol(decision, outgoing);
         let view = outgoing.view;
         let mut failed = None;
-        for address in addresses {
+        for &address in origin.addresses {
             let target = DialTarget {
                 address,
                 host,
@@ -264,12 +271,13 @@ impl Engine {
                 timeout: decision.connect_timeout,
                 alpn: &[],
             };
-            let mut request = outgoing.request(None)?;
-            if is_outside(decision) {
-                request.headers_mut().remove(headers::XFCC);
-            }
-            let server = Server { party: party.clone(), upstream: address.to_string().into(), ..Server::default() };
-            let server = Arc::new(server);
+            let request = outgoing.request(None).map(|mut request| {
+                if is_outside(decision) {
+                    request.headers_mut().remove(headers::XFCC);
+                }
+                request
+            })?;
+            let server = (origin.server)(address);
             outgoing.attempted.set(&server);
             match self.direct.send(request, outgoing.authority, protocol, &target, view).await {
                 Ok((response, _)) if !head_size::may_enter(response.headers()) => {
@@ -410,8 +418,9 @@ fn is_outside(decision: &RouteDecision) -> bool {
 pub(super) struct Origin<'a> {
     pub(super) host: &'a str,
     /// Tried in order.
-    pub(super) addresses: Vec<SocketAddr>,
-    pub(super) party: Party,
+    pub(super) addresses: &'a [SocketAddr],
+    /// What records say about the server at one of them.
+    pub(super) server: &'a (dyn Fn(SocketAddr) -> Arc<Server> + Sync),
 }
 
 /// The HTTP version for a server without a sidecar: from its policy, else from the declaration of its port. For a port that

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use http::{Request, Response, request};
 use http_body_util::{BodyExt, Limited};
 use mesh::model::{ExternalAuth, Host, HttpRule, View};
-use mesh::request::OwnCall;
+use mesh::request::{OwnCall, RouteDecision};
 
 use super::Outbound;
-use super::context::RequestContext;
+use super::context::{IngressKind, RequestContext};
 use crate::calls::{CallClient, CallTransport};
 use crate::error::UpstreamError;
 use crate::http::body::Body;
@@ -22,9 +22,17 @@ const RESPONSE_MAX: usize = 64 << 10;
 
 /// A rule with an authorizer, at a gateway.
 pub(super) struct GuardedRule<'a> {
-    pub(super) rule: &'a HttpRule,
-    pub(super) auth: &'a Arc<ExternalAuth>,
-    pub(super) context: &'a RequestContext,
+    rule: &'a HttpRule,
+    auth: &'a Arc<ExternalAuth>,
+    context: &'a RequestContext,
+}
+
+impl<'a> GuardedRule<'a> {
+    pub(super) fn of(decision: &'a RouteDecision, ingress: &'a IngressKind) -> Option<Self> {
+        let IngressKind::Gateway(context) = ingress else { return None };
+        let rule = decision.rule.as_deref()?;
+        Some(Self { rule, auth: rule.external_auth.as_ref()?, context })
+    }
 }
 
 /// Sends every call to the backend of one filter.

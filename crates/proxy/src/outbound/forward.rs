@@ -1,5 +1,8 @@
 //! Forwards a request to the targets of its decision: attempts within limits and deadlines.
+//!
+//! The large futures are pinned before `select!`, which would copy them.
 
+use std::pin::pin;
 use std::sync::atomic::Ordering;
 
 use http::Response;
@@ -14,7 +17,7 @@ use super::sessions::Tokens;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{Body, Oversize, TimeoutBody};
 use crate::policy::circuit_breaker::Permit;
-use crate::records::access::Party;
+use crate::records::access::{Party, Server};
 use crate::records::metrics::MetricEvent;
 use crate::transport::pool::plain::UpstreamProtocol;
 
@@ -66,10 +69,11 @@ impl Engine {
         decision: &RouteDecision,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<ForwardedResponse, ForwardError> {
+        let forwarding = pin!(self.dispatch_whole(decision, outgoing));
         tokio::select! {
             biased;
             () = Oversize::of(&outgoing.head.extensions) => Err(ForwardError::from(UpstreamError::too_large())),
-            answered = self.dispatch_whole(decision, outgoing) => answered,
+            answered = forwarding => answered,
         }
     }
 
@@ -114,10 +118,13 @@ impl Engine {
             if let Some(span) = outgoing.span {
                 span.attempt_started();
             }
-            let tried = tokio::select! {
-                biased;
-                tried = self.attempt(&attempts, &chosen, decision, outgoing) => tried,
-                () = expired.as_mut() => Err(UpstreamError::timeout(decision.timeout.unwrap_or_default())),
+            let tried = {
+                let attempt = pin!(self.attempt(&attempts, &chosen, decision, outgoing));
+                tokio::select! {
+                    biased;
+                    tried = attempt => tried,
+                    () = expired.as_mut() => Err(UpstreamError::timeout(decision.timeout.unwrap_or_default())),
+                }
             };
             let (error, blame, failed_response) = match tried {
                 Ok((mut exchange, permit)) => {
@@ -181,9 +188,10 @@ impl Engine {
             destination.circuit_breaker.admit_request(pool, exclusive).await.map_err(UpstreamError::overflow)?;
         let timeout = decision.retry.per_try_timeout;
         let body_deadline = decision.retry.per_try_covers_body.then(|| outgoing.body.timeout(timeout));
+        let exchanging = pin!(self.exchange(attempts, chosen, outgoing));
         let mut exchange = tokio::select! {
             biased;
-            exchange = self.exchange(attempts, chosen, outgoing) => exchange?,
+            exchange = exchanging => exchange?,
             // The timeout of an attempt does not run while the client is still sending.
             () = outgoing.body.timeout(timeout) => return Err(UpstreamError::per_try_timeout(timeout.unwrap_or_default())),
         };
@@ -209,7 +217,8 @@ impl Engine {
     ) -> Result<Exchange, UpstreamError> {
         let host = outgoing.ingress.server_name(outgoing.authority);
         let addresses = self.passthrough_addresses(decision, host, outgoing.ingress).await?;
-        self.exchange_with_origin(decision, Origin { host, addresses, party: Party::default() }, outgoing).await
+        let origin = Origin { host, addresses: &addresses, server: &|address| Server::at(address, Party::default()) };
+        self.exchange_with_origin(decision, origin, outgoing).await
     }
 }
 

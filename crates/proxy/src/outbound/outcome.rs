@@ -84,9 +84,13 @@ pub(super) fn awaits_grpc_trailers(response: &Response<Body>) -> bool {
 }
 
 pub(super) fn status_of(response: &Response<Body>) -> ResponseStatus {
-    ResponseStatus {
-        status: response.status().as_u16(),
-        grpc: body::grpc_status(response.headers()).and_then(|status| status.parse().ok()),
-        rate_limited: response.headers().contains_key(&RATE_LIMITED),
+    let mut status = ResponseStatus { status: response.status().as_u16(), grpc: None, rate_limited: false };
+    for name in response.headers().keys() {
+        if *name == RATE_LIMITED {
+            status.rate_limited = true;
+        } else if *name == body::GRPC_STATUS {
+            status.grpc = body::grpc_status(response.headers()).and_then(|status| status.parse().ok());
+        }
     }
+    status
 }

@@ -124,7 +124,7 @@ impl Engine {
             return Err(UpstreamError::connect(format!("the headers of the request to {authority} are too large")));
         }
         let body = Replay::new(body);
-        let idempotent = super::http::is_idempotent(&head.method);
+        let idempotent = super::pipeline::is_idempotent(&head.method);
         let (ingress, attempt, attempted) = (INGRESS, AtomicU32::new(1), &Default::default());
         let outgoing = OutgoingRequest {
             view,

@@ -56,6 +56,8 @@ struct Engine {
 
 /// A request that is allowed.
 pub struct Admission {
+    /// Whether an authorizer or a token rule may have edited the request.
+    pub is_edited: bool,
     /// Header changes for the response to the client.
     pub response_headers: ResponseHeaders,
     /// The claims of a verified token.
@@ -123,6 +125,7 @@ pub struct ConnectionRefusal {
 /// The decision on a request so far.
 #[derive(Default)]
 struct PolicyEvaluation {
+    is_edited: bool,
     claims: Option<Arc<Claims>>,
     reasons: Vec<Reason>,
     audit: bool,
@@ -209,6 +212,7 @@ impl PolicyEnforcer {
         if policy.tokens.is_empty() {
             return Ok(None);
         }
+        evaluation.is_edited = true;
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let keys = self.0.keys.with_servers(&policy.key_servers);
         let accepted = tokens::authenticate(&keys, &policy.tokens, request, now).await;
@@ -292,6 +296,7 @@ impl PolicyEvaluation {
         self.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
         match verdict {
             Verdict::Allowed(edits) => {
+                self.is_edited = true;
                 edits.apply(request).map_err(|why| {
                     self.reasons.push(Reason::Note { text: why.to_owned() });
                     RefusalReason::AuthorizerFailed(authorizer.status_on_error)
@@ -324,8 +329,8 @@ impl PolicyEvaluation {
     }
 
     fn admit(self) -> Admission {
-        let Self { claims, reasons, audit, response } = self;
-        Admission { response_headers: response, claims, reasons, audit }
+        let Self { is_edited, claims, reasons, audit, response } = self;
+        Admission { is_edited, response_headers: response, claims, reasons, audit }
     }
 }
 

@@ -71,7 +71,7 @@ async fn through(gateway: &Client, request: Request<Body>, context: RequestConte
     let rules = HeadRules::for_clients(PathNormalization::default());
     let entry = Entry { reporter: Reporter::Source, rules, sender: Sender::TrustedProxy };
     let started = proxy::request::start(request, entry, &recorder().0, || None, |_| ()).unwrap();
-    gateway.outbound.gateway_request(started, context).await
+    gateway.outbound.gateway_request(started, context, true).await
 }
 
 async fn whole(response: Response<Body>) -> Response<bytes::Bytes> {

@@ -35,12 +35,17 @@ pub struct Origin {
 }
 
 /// `VirtualService default/reviews spec.http[0] (canary)`.
+impl Origin {
+    /// Writes its text. Every request's record has it, so it avoids the formatting machinery.
+    pub fn write_to(&self, text: &mut impl fmt::Write) -> fmt::Result {
+        let ObjectRef { kind, namespace, name } = &*self.object;
+        [kind, " ", namespace, "/", name, " ", &self.path].into_iter().try_for_each(|part| text.write_str(part))?;
+        self.name.iter().flat_map(|name| [" (", name, ")"]).try_for_each(|part| text.write_str(part))
+    }
+}
+
 impl fmt::Display for Origin {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.object, self.path)?;
-        match &self.name {
-            Some(name) => write!(f, " ({name})"),
-            None => Ok(()),
-        }
+        self.write_to(f)
     }
 }

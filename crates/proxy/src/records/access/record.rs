@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 use std::cell::RefCell;
-use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -94,6 +93,13 @@ pub(crate) struct Server {
     pub(crate) unmeshed: Option<Arc<str>>,
     /// No connection to it could be made.
     pub(crate) is_unreached: bool,
+}
+
+impl Server {
+    /// A server without a sidecar.
+    pub(crate) fn at(address: SocketAddr, party: Party) -> Arc<Self> {
+        Arc::new(Self { party, upstream: address.to_string().into(), ..Self::default() })
+    }
 }
 
 /// A time since the Unix epoch, written as RFC 3339 in UTC.
@@ -356,7 +362,7 @@ impl Record {
         self.service = decision.service.clone();
         self.route.clear();
         if let Some(rule) = &decision.rule {
-            let _infallible = write!(self.route, "{}", rule.origin);
+            let _infallible = rule.origin.write_to(&mut self.route);
         }
         self.upstream_cluster.clear();
         write_upstream_cluster(decision, &mut self.upstream_cluster);
@@ -375,8 +381,13 @@ impl Record {
         if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
             self.protocol = "grpc";
         }
-        copy_header(request, &FORWARDED_FOR, &mut self.x_forwarded_for);
+        self.set_forwarded_for(request);
         copy_header(request, &USER_AGENT, &mut self.user_agent);
+    }
+
+    /// Copies `x-forwarded-for`; again after a gateway has added its client.
+    pub fn set_forwarded_for<B>(&mut self, request: &http::Request<B>) {
+        copy_header(request, &FORWARDED_FOR, &mut self.x_forwarded_for);
     }
 
     /// Sets the client's address: `remote` if trusted hops report another one, else `source`.
@@ -465,8 +476,10 @@ static FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
 /// A request header, cut because the client controls it.
 fn copy_header<B>(request: &http::Request<B>, name: &HeaderName, text: &mut String) {
-    let value = request.headers().get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
-    cut(&value.unwrap_or_default(), 512).clone_into(text);
+    let bytes = request.headers().get(name).map(http::HeaderValue::as_bytes).unwrap_or_default();
+    // Only the strict conversion checks whole words at a time.
+    let value = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::Borrowed);
+    cut(&value, 512).clone_into(text);
 }
 
 /// The first so many characters.
@@ -480,8 +493,8 @@ fn write_upstream_cluster(decision: &RouteDecision, text: &mut String) {
         (RouteOutcome::Passthrough, _) | (RouteOutcome::Forward { .. }, None) => text.push_str("PassthroughCluster"),
         (RouteOutcome::Refuse, _) if decision.reasons.contains(&Reason::NotInMesh) => text.push_str("BlackHoleCluster"),
         (RouteOutcome::Forward { .. }, Some(service)) => {
-            let _infallible =
-                write!(text, "outbound|{}|{}|", decision.port, decision.subset.as_deref().unwrap_or_default());
+            let subset = decision.subset.as_deref().unwrap_or_default();
+            text.extend(["outbound|", itoa::Buffer::new().format(decision.port), "|", subset, "|"]);
             text.extend(host_parts(service));
         }
         _ => {}

@@ -64,7 +64,7 @@ impl DirectKey {
 /// The key for a request, and a connection that was already opened under that key.
 struct Checkout {
     key: DirectKey,
-    ready: Option<OriginIo>,
+    ready: Option<Box<OriginIo>>,
 }
 
 impl PartialEq for TlsKey {
@@ -124,9 +124,10 @@ impl DirectPool {
                 self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, checkout()).await
             }
             UpstreamProtocol::Http2 => {
-                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, checkout()).await
+                Box::pin(self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, checkout()))
+                    .await
             }
-            UpstreamProtocol::Negotiated => self.send_negotiated(request, authority, target, view).await,
+            UpstreamProtocol::Negotiated => Box::pin(self.send_negotiated(request, authority, target, view)).await,
         }
     }
 
@@ -148,7 +149,7 @@ impl DirectPool {
                 let protocol =
                     if io.negotiated() == Some(b"h2") { UpstreamProtocol::Http2 } else { UpstreamProtocol::Http1 };
                 lock(&self.negotiated).insert(key.clone(), (protocol, Instant::now()));
-                (protocol, Some(io))
+                (protocol, Some(Box::new(io)))
             }
         };
         let checkout = Checkout { key: key.clone(), ready };
@@ -177,7 +178,7 @@ impl DirectPool {
         headers::to_http2(&mut request, scheme, authority);
         let dial = || async move {
             let io = match ready {
-                Some(io) => io,
+                Some(io) => *io,
                 None => origin::connect(&self.connector, view, target).await?,
             };
             let pings = target.policy.pool.http2_keep_alive.map(Pings::from);
@@ -202,7 +203,7 @@ impl DirectPool {
         headers::to_http1(&mut request, authority);
         let dial = || async move {
             match ready {
-                Some(io) => Ok(io),
+                Some(io) => Ok(*io),
                 None => origin::connect(&self.connector, view, target).await,
             }
         };

@@ -1,0 +1,49 @@
+//! What all requests of a client's connection have in common.
+
+use std::sync::Arc;
+
+use http::HeaderMap;
+use http::uri::Authority;
+use mesh::model::View;
+use mesh::request::HttpRequest;
+use proxy::per_view::PerView;
+
+use super::connection_info::ConnectionInfo;
+use super::forwarded::PeerAddress;
+use super::misdirected::Misdirected;
+use super::servers::listener;
+
+/// A connection whose handshakes are complete, so its properties no longer change.
+pub(super) struct HttpConnection {
+    pub(super) info: ConnectionInfo,
+    pub(super) address: PeerAddress,
+    last_host: PerView<Authority, HostRules>,
+}
+
+/// How the listener treats the requests for one host on one connection.
+#[derive(Clone, Copy, Default)]
+pub(super) struct HostRules {
+    pub(super) misdirected: Option<Misdirected>,
+    pub(super) translates_grpc_web: bool,
+}
+
+impl HttpConnection {
+    pub(super) fn new(info: ConnectionInfo) -> Self {
+        Self { address: PeerAddress::new(info.source), info, last_host: PerView::default() }
+    }
+
+    pub(super) fn rules_for(&self, view: &Arc<View>, authority: &Authority) -> HostRules {
+        self.last_host.get(view, authority, || {
+            let Some(listener) = listener(view, self.info.port) else { return HostRules::default() };
+            let host = host(authority.as_str());
+            let misdirected = Misdirected::check(listener, &self.info, &host);
+            HostRules { misdirected, translates_grpc_web: listener.translates_grpc_web(&host) }
+        })
+    }
+}
+
+/// The host of an authority, as routes match it.
+fn host(authority: &str) -> String {
+    let headers = HeaderMap::new();
+    HttpRequest { method: "", scheme: "", authority, path_and_query: "/", headers: &headers }.host()
+}
