@@ -10,7 +10,7 @@ mod upload;
 
 use std::future::Future;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -85,6 +85,21 @@ pub fn incoming(body: Incoming) -> Body {
         return empty();
     }
     CoalescingBody::wrap(body.map_err(BodyError::Hyper).map_frame(clean))
+}
+
+/// Like [`incoming`], but takes what has arrived of a body of known length. Most bodies are then complete.
+pub(crate) fn incoming_with_first_piece(mut body: Incoming) -> Body {
+    if body.size_hint().exact().is_none_or(|length| length == 0) {
+        return incoming(body);
+    }
+    let Poll::Ready(first) = Pin::new(&mut body).poll_frame(&mut Context::from_waker(Waker::noop())) else {
+        return incoming(body);
+    };
+    match first {
+        Some(Ok(frame)) if body.is_end_stream() => full(frame.into_data().unwrap_or_default()),
+        // A body of known length has no trailers.
+        first => CoalescingBody::after(first.map(|it| it.map_err(BodyError::Hyper)), body.map_err(BodyError::Hyper)),
+    }
 }
 
 fn clean(mut frame: Frame<Bytes>) -> Frame<Bytes> {

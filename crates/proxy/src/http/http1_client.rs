@@ -1,5 +1,6 @@
 //! One HTTP/1.1 connection to a server.
 
+mod driver;
 mod head_scanner;
 mod reads_first;
 
@@ -10,29 +11,30 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker, ready};
 
 use http::{Request, Response};
-use hyper::body::Incoming;
 use hyper::client::conn::TrySendError;
 use hyper::client::conn::http1::{Builder, SendRequest};
 use hyper_util::rt::TokioIo;
 use mesh::request::HEAD_MAX;
 use tokio::io::{AsyncRead, ReadBuf};
 
-use crate::http::body::{Body, chain};
+use crate::http::body::{self, Body, chain};
 use crate::http::interim;
 use crate::io::delegate::delegate_async_write;
 use crate::io::stream::BoxedIo;
 use crate::overload::pressure::poll_may_read;
+use driver::Driver;
 use head_scanner::HeadScanner;
 pub(crate) use reads_first::ReadsFirst;
 
 /// Sends requests on one connection, one at a time.
 pub(crate) struct Http1Client {
     requests: SendRequest<Body>,
+    driver: Driver,
     interims: Interims,
 }
 
 impl Http1Client {
-    /// Starts HTTP/1.1 on a stream, and a task that drives it.
+    /// Starts HTTP/1.1 on a stream.
     pub(crate) async fn handshake(inner: BoxedIo) -> hyper::Result<Self> {
         let interims = Interims::default();
         let (requests, connection) = Builder::new()
@@ -42,27 +44,34 @@ impl Http1Client {
             .allow_spaces_after_header_name_in_responses(true)
             .handshake(TokioIo::new(ScannedStream { inner, interims: interims.clone() }))
             .await?;
-        tokio::spawn(async move {
+        let driver = Driver::spawn(Box::pin(async move {
             if let Err(error) = connection.with_upgrades().await {
                 tracing::debug!(error = chain(&error), "a connection to a server failed");
             }
-        });
-        Ok(Self { requests, interims })
+        }));
+        Ok(Self { requests, driver, interims })
     }
 
     /// Sends a request and waits for the head of its final response. Interim responses go to [`interim::forward`].
     pub(crate) fn send(
         &mut self,
         request: Request<Body>,
-    ) -> impl Future<Output = Result<Response<Incoming>, TrySendError<Request<Body>>>> {
+    ) -> impl Future<Output = Result<Response<Body>, TrySendError<Request<Body>>>> {
         self.interims.lock().scanner.begin();
+        let mut claim = self.driver.claim();
         let (response, interims) = (self.requests.try_send_request(request), &self.interims);
         async move {
-            let mut response = std::pin::pin!(response);
+            let mut response = std::pin::pin!(tokio::task::unconstrained(response));
             poll_fn(|cx| {
-                let polled = response.as_mut().poll(cx);
-                interims.take(polled.is_pending().then(|| cx.waker())).into_iter().for_each(interim::forward);
-                polled
+                claim.drive(cx.waker());
+                std::mem::take(&mut interims.lock().heads).into_iter().for_each(interim::forward);
+                // Only `drive` can complete it. Tokio's budget must not hide a response, because nothing would wake this task.
+                let response = ready!(response.as_mut().poll(&mut Context::from_waker(Waker::noop())));
+                claim.stop_waiting();
+                let response = response.map(|response| response.map(body::incoming_with_first_piece));
+                // After a short body, this makes the connection ready for the next request.
+                claim.drive(Waker::noop());
+                Poll::Ready(response)
             })
             .await
         }
@@ -83,7 +92,7 @@ impl Http1Client {
     }
 }
 
-/// Carries interim responses from the task of the connection to the task of the request.
+/// Carries interim responses from the connection to the request.
 #[derive(Clone, Default)]
 struct Interims(Arc<Mutex<InterimState>>);
 
@@ -91,7 +100,6 @@ struct Interims(Arc<Mutex<InterimState>>);
 struct InterimState {
     scanner: HeadScanner,
     heads: Vec<Response<()>>,
-    waiting: Option<Waker>,
 }
 
 impl Interims {
@@ -99,21 +107,11 @@ impl Interims {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The interim responses so far. `waiting` is woken for the next one.
-    fn take(&self, waiting: Option<&Waker>) -> Vec<Response<()>> {
-        let mut state = self.lock();
-        state.waiting = waiting.cloned();
-        std::mem::take(&mut state.heads)
-    }
-
     fn scan(&self, input: &mut [u8]) -> usize {
-        let InterimState { scanner, heads, waiting } = &mut *self.lock();
+        let InterimState { scanner, heads } = &mut *self.lock();
         scanner.scan(input, |head| {
             if heads.len() <= interim::INTERIM_MAX {
                 heads.push(head);
-            }
-            if let Some(waiting) = waiting.take() {
-                waiting.wake();
             }
         })
     }

@@ -6,7 +6,6 @@ use std::task::{Context, Poll, ready};
 
 use http::header::{CONNECTION, HeaderValue};
 use http::{Method, Request, Response, Uri};
-use hyper::body::Incoming;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::error::UpstreamError;
@@ -21,7 +20,7 @@ pub(crate) async fn send(
     io: BoxedIo,
     mut request: Request<Body>,
     upstream: &str,
-) -> Result<Response<Incoming>, UpstreamError> {
+) -> Result<Response<Body>, UpstreamError> {
     framing::frame_http1_request(&mut request);
     if request.method() != Method::CONNECT {
         // The side that closes first keeps its port in TIME_WAIT, and the server needs only one.

@@ -115,7 +115,7 @@ pub(crate) async fn forward_upgrade(
     headers::strip_hop_by_hop(response.headers_mut());
     if !switched {
         return Ok(response.map(|body| {
-            TrackedBody::wrap(body::incoming(body), move |ending| {
+            TrackedBody::wrap(body, move |ending| {
                 record.finish(&ending);
                 drop(hold);
             })

@@ -31,6 +31,11 @@ impl<B: HttpBody<Data = Bytes, Error = BodyError> + Unpin + Send + 'static> Coal
         Self { inner, held: None }.boxed_unsync()
     }
 
+    /// For a body whose first piece was taken already.
+    pub(super) fn after(first: Piece, inner: B) -> Body {
+        Self { inner, held: Some(first) }.boxed_unsync()
+    }
+
     /// Appends the pieces that are ready to the first one.
     fn gather(&mut self, first: Bytes, cx: &mut Context<'_>) -> Bytes {
         let mut gathered = BytesMut::new();
@@ -78,9 +83,9 @@ impl<B: HttpBody<Data = Bytes, Error = BodyError> + Unpin + Send + 'static> Http
         }
     }
 
-    /// Called before the first piece.
     fn size_hint(&self) -> SizeHint {
-        self.inner.size_hint()
+        let held = self.held.iter().flatten().flatten().find_map(Frame::data_ref).map_or(0, Bytes::len);
+        self.inner.size_hint().exact().map(|rest| SizeHint::with_exact(rest + held as u64)).unwrap_or_default()
     }
 }
 

@@ -19,7 +19,7 @@ use super::origin::{self, DialTarget, OriginConnector, OriginIo};
 use super::plain::{ConnectionLease, UpstreamProtocol};
 use super::{Policy, Pool};
 use crate::error::UpstreamError;
-use crate::http::body::{self, Body};
+use crate::http::body::Body;
 use crate::http::headers;
 use crate::http::unpooled;
 use crate::tls::MaterialVersion;
@@ -209,7 +209,7 @@ impl DirectPool {
         };
         if crate::http::target::is_escaped(&request) {
             let send = async { unpooled::send(Box::new(dial().await?), request, &target.address.to_string()).await };
-            return Ok((Box::pin(send).await?.map(body::incoming), ConnectionLease::Unpooled));
+            return Ok((Box::pin(send).await?, ConnectionLease::Unpooled));
         }
         let (response, lease) = self.http1.send(request, (key, &target.address), &target.policy.pool, dial).await?;
         Ok((response, ConnectionLease::Http1(lease)))

@@ -14,7 +14,7 @@ use tokio::sync::SemaphorePermit;
 use super::idle_budget;
 use super::policy::idle_of;
 use crate::error::UpstreamError;
-use crate::http::body::{self, Body, chain};
+use crate::http::body::{Body, chain};
 use crate::http::framing;
 use crate::http::http1_client::{Http1Client, ReadsFirst};
 use crate::io::workers;
@@ -108,7 +108,7 @@ impl<K: Eq + Hash> Http1Pool<K> {
             connection.request_count += 1;
             match connection.requests.send(request).await {
                 Ok(response) => {
-                    let response = framing::reframe_http1_response(response, upstream)?.map(body::incoming);
+                    let response = framing::reframe_http1_response(response, upstream)?;
                     let last = limits.max_requests_per_connection.is_some_and(|most| connection.request_count >= most);
                     let connection = (!last).then_some(connection);
                     return Ok((response, Http1Lease { unused, connection, idle: idle_of(limits, IDLE) }));

@@ -15,7 +15,7 @@ use super::http::{ConnectionParts, HttpConnection};
 use super::http1::{Http1Lease, Http1Pool};
 use super::{Lease, Policy, Pool};
 use crate::error::UpstreamError;
-use crate::http::body::{self, Body};
+use crate::http::body::Body;
 use crate::http::head_size;
 use crate::http::headers;
 use crate::http::target;
@@ -95,7 +95,7 @@ impl PlainPool {
                     let send = async {
                         unpooled::send(Box::new(self.open(address).await?), request, &address.to_string()).await
                     };
-                    return Ok((Box::pin(send).await?.map(body::incoming), ConnectionLease::Unpooled));
+                    return Ok((Box::pin(send).await?, ConnectionLease::Unpooled));
                 }
                 let (response, lease) =
                     self.http1.send(request, (address, &address), &self.limits, || self.open(address)).await?;
