@@ -170,8 +170,8 @@ async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocati
     assert_eq!(fleet.admin("west/agent", "/debug/imports").await.unwrap()["refused"], serde_json::json!([]));
     // It has no revocations either.
     if mixed::release().feature_level > 1 {
-        eventually("the released sidecar has the revocation", PATIENCE, async || {
-            let revoked = fleet.admin("west/reviews-1/sidecar", "/debug/view").await?["revocations"].to_string();
+        eventually("the released agent serves the revocation", PATIENCE, async || {
+            let revoked = fleet.admin("west/agent", "/debug/revocations").await?["refused_ids"].to_string();
             holds(revoked.contains(id), &revoked)
         })
         .await;

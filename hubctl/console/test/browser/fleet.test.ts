@@ -82,7 +82,7 @@ test("clusters: the totals, the members and their link", async () => {
   await shows(tile(page, "Failed"), / 10% 5 of 50$/);
   await shows(tile(page, "Between clusters"), / 50% /);
   await shows(tile(page, "Mutual TLS"), / 100% /);
-  await shows(card(page, "Links").getByRole("row", { name: "east → west" }), /up QUIC [\d.]+ ms .* 2$/);
+  await shows(card(page, "Links").getByRole("row", { name: "east → west" }), /up QUIC east [\d.]+ ms .* 2$/);
   await page.getByRole("img", { name: /^Requests from/ }).waitFor();
   await isComplete();
 

@@ -166,7 +166,7 @@ test("a workload whose pods are dead", async (t) => {
 test("a link that loses packets", async () => {
   const { page, open } = tab;
   await fleet.hubctl("fleet", "wan", "set", "east", "west", "loss=15%");
-  await graphMarks("lossy-link", { "web in east to reviews in west": /^Failing: [\d.]+% link loss$/ });
+  await graphMarks("lossy-link", { "web in east to reviews in west": /^Failing: [\d.]+% link loss, link degraded$/ });
 
   await open(`clusters?${RECENT}`);
   await page.getByRole("link", { name: /^Link between east and west, [\d.]+% link loss$/ }).waitFor();
