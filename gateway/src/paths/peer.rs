@@ -72,6 +72,14 @@ impl Peer {
         self.target.is_relayed() && !self.is_in_demand(now) && self.slots().all(|slot| slot.current().is_none())
     }
 
+    /// Whether this is a working path to a site, and has no flows.
+    pub(super) fn is_idle_site(&self) -> bool {
+        let mut connections = self.slots().filter_map(|slot| slot.current()).peekable();
+        self.target.reach == Reach::Reverse
+            && connections.peek().is_some()
+            && connections.all(|it| it.is_usable() && it.streams() == 0)
+    }
+
     fn is_proxied(&self) -> bool {
         let has_proxy = |it: Arc<Connection>| matches!(&it.origin, Origin::Reverse(dialler) if dialler.is_proxied);
         self.dials_through_proxy || self.tcp.iter().filter_map(|slot| slot.current()).any(has_proxy)

@@ -25,6 +25,8 @@ use crate::tunnel::ticks::{TICK, next_tick};
 const REPLACE_AFTER: Duration = Duration::from_secs(2);
 /// How long a connection waits for the one before it to connect.
 const DIAL_STAGGER: Duration = Duration::from_secs(1);
+/// With hundreds of idle sites, their checks are most of the work. Health would take a longer gap for a pause of the process.
+const IDLE_SITE_TICK: Duration = Duration::from_millis(250);
 /// How often slow readers are checked for.
 const SLOW_READERS: Duration = Duration::from_secs(1);
 
@@ -50,7 +52,7 @@ pub(super) async fn keep_up(context: &Arc<PathsContext>, peers: &Peers, peer: &A
     let updating = async {
         loop {
             peer.update_transport(context, &tcp_wanted, Instant::now());
-            next_tick(TICK).await;
+            next_tick(if peer.is_idle_site() { IDLE_SITE_TICK * 2 } else { TICK }).await;
         }
     };
     stop.run_until_cancelled(updating).await;
@@ -210,7 +212,7 @@ impl Supervisor {
                     self.slot.remove_current();
                     return;
                 }
-                () = next_tick(TICK) => {}
+                () = next_tick(if self.peer.is_idle_site() { IDLE_SITE_TICK } else { TICK }) => {}
             }
             let now = Instant::now();
             self.observe(&current, now);

@@ -160,3 +160,21 @@ async fn a_proxy_that_decrypts_tls_is_named() {
     let error = connector.connect().await.err().unwrap();
     assert!(error.contains("may be decrypting TLS") && !error.contains("secret"), "{error}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_stream_limit_of_a_site_rises_when_it_is_needed() {
+    telemetry::raise_descriptor_limit();
+    let trust = Trust::new();
+    let view = with_peer(west_view(), "east", None, Peering { reach: Reach::Reverse, ..Peering::default() });
+    let west = gateway("west.demo", trust.west_gateway(), view, echo().await).await;
+    let one_connection = |parts: &mut crate::GatewayComponents, _: &mut _| {
+        (parts.tunnel.connections, parts.tunnel.fallback) = (1, false);
+    };
+    let east =
+        gateway_with("east.demo", trust.east_gateway(), east_view(&[west.quic()]), echo().await, one_connection).await;
+    let (hbone, mut flows) = (connect_hbone(east.hbone(), &trust.web()).await.unwrap(), Vec::new());
+    for _ in 0..=crate::tunnel::quic::FIRST_STREAM_LIMIT {
+        flows.push(tokio::time::timeout(PATIENCE, flow(&hbone)).await.expect("a stream is available").0);
+    }
+    assert_echoes(&mut flows[0], b"still open").await;
+}

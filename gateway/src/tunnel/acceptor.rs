@@ -7,6 +7,7 @@ use proxy::transport::renewal::Renewing;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
+use super::quic::{FIRST_STREAM_LIMIT, allow_all_streams};
 use super::settings::TunnelSettings;
 use super::stream::{ConnectionFlows, TunnelIo};
 use super::tcp::http2_settings;
@@ -17,7 +18,13 @@ pub(crate) async fn over_quic(
     flows: &ConnectionFlows,
     on_stream: impl Fn(TunnelIo),
 ) -> quinn::ConnectionError {
+    let mut is_limited = true;
     loop {
+        // Early, so that the peer learns of it before it reaches the limit.
+        if is_limited && flows.streams() > FIRST_STREAM_LIMIT as usize / 16 {
+            allow_all_streams(connection);
+            is_limited = false;
+        }
         match connection.accept_bi().await {
             Ok((send, recv)) => on_stream(TunnelIo::quic(send, recv, flows)),
             Err(error) => return error,

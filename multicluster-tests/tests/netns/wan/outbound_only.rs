@@ -91,8 +91,8 @@ fn an_idle_path_returns_with_the_network_although_the_nat_has_forgotten_it() {
         }
 
         step("TCP through a rollout");
-        // The flows that are stranded on the blocked QUIC connections could not move.
-        let gateways = ["east/gateway-1", "east/gateway-2"].map(str::to_owned);
+        // A drain would wait for the streams that are stranded on the blocked QUIC connections.
+        let gateways = ["east/gateway-1", "east/gateway-2", "west/gateway-1", "west/gateway-2"].map(str::to_owned);
         scenario.fleet.terminate(&gateways).await.unwrap();
         scenario.fleet.start_again(&gateways).await.unwrap();
         until_paths(scenario, Some("tcp")).await;
