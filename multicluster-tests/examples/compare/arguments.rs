@@ -48,6 +48,12 @@ pub(crate) struct Arguments {
     /// build. For `pair`, `wan`, `zones`, `long`, `ingress` and `instructions`; the figures are not for publication.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) quick: bool,
+    /// For `ingress`: let the kernel choose the CPUs. By default the proxy has its own, and clients and server share another.
+    #[arg(long, conflicts_with = "write_docs")]
+    pub(crate) unpinned: bool,
+    /// For `instructions`: fail if a count exceeds the published one by more than 3%.
+    #[arg(long, conflicts_with_all = ["write_docs", "quick"])]
+    pub(crate) check: bool,
     /// Where results and profiles go [default: target/compare].
     #[arg(long, value_name = "DIR")]
     output: Option<PathBuf>,
@@ -73,13 +79,13 @@ pub(crate) enum Part {
     Dns,
     /// The agent on an API server with 1,000 Services, and 1,000 clients.
     Agent,
-    /// An ingress gateway that terminates TLS.
+    /// An ingress gateway that terminates TLS, beside nginx and HAProxy too.
     Ingress,
     /// A gateway with thousands of routes, and its agent on an API server.
     Routes,
     /// An outbound-only cluster beside a reachable one, a machine member, and one gateway with 200 idle sites.
     Sites,
-    /// Instructions and allocations of a sidecar for one request, by callgrind; little depends on the machine's load.
+    /// Instructions and allocations of a proxy for one request, by callgrind; little depends on the machine's load.
     Instructions,
 }
 

@@ -10,11 +10,14 @@ use super::fast_link;
 use super::load;
 use super::ratios::{self, GBIT, add_ratio};
 use super::report::{Report, Table};
-use super::setup::{EnvoySetup, KilledOnDrop};
+use super::setup::{ENVOY_CLIENT, EnvoySetup, KilledOnDrop};
 use super::usage::{self, Profile};
 
 /// A download over the long link lasts this many times `--seconds`, because slow start alone takes three seconds.
 const LONG_RUN: u64 = 5;
+const DOWNLOAD: &str = "one download";
+/// Four times the long link's bandwidth-delay product, for the network namespaces of the Envoys at its ends.
+const LARGE_BUFFERS: [&str; 2] = ["net.ipv4.tcp_rmem=4096 131072 134217728", "net.ipv4.tcp_wmem=4096 16384 134217728"];
 
 /// 1 ms between the client's sidecar and the gateway that it uses, as between two zones.
 pub(crate) async fn measure_zones(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
@@ -22,7 +25,9 @@ pub(crate) async fn measure_zones(setup: &EnvoySetup<'_>, arguments: &Arguments)
     let ours = [("east/web-1", setup.address("east/web")), ("east/gateway-1", gateway)];
     let envoys = [("east/eweb-1", setup.address("east/eweb")), ("west/egateway-1", setup.address("west/egateway"))];
     let _links = (delay_between(setup, ours).await, delay_between(setup, envoys).await);
-    measure(setup, arguments, &[("1 ms to the gateway", "{}")], arguments.seconds).await
+    let mut downloads = Table::new(DOWNLOAD);
+    measure(setup, arguments, &[("1 ms to the gateway", "{}")], arguments.seconds, &mut downloads).await;
+    report(downloads)
 }
 
 /// 250 ms and 1 Gbit/s between the clusters, with a queue of one bandwidth-delay product.
@@ -30,7 +35,13 @@ pub(crate) async fn measure_long_link(setup: &EnvoySetup<'_>, arguments: &Argume
     let conditions = ["delay=125ms", "rate=1000mbit", "queue=30517kb"];
     setup.scenario.fleet.set_wan("east", "west", conditions).expect("valid conditions");
     let variants = [("250 ms and 1 Gbit/s", "{}"), ("250 ms with small sockets", fast_link::SMALL_SOCKETS)];
-    measure(setup, arguments, &variants, LONG_RUN * arguments.seconds).await
+    let (mut downloads, seconds) = (Table::new(DOWNLOAD), LONG_RUN * arguments.seconds);
+    measure(setup, arguments, &variants, seconds, &mut downloads).await;
+    for pod in [ENVOY_CLIENT, "west/egateway"] {
+        setup.scenario.ok(&[&["fleet", "exec", pod, "--", "sysctl", "-qw"], &LARGE_BUFFERS[..]].concat()).await;
+    }
+    measure(setup, arguments, &[("250 ms with large TCP buffers", "{}")], seconds, &mut downloads).await;
+    report(downloads)
 }
 
 /// Each variant is a name and its tunnel settings.
@@ -39,8 +50,8 @@ async fn measure(
     arguments: &Arguments,
     variants: &[(&'static str, &str)],
     seconds: u64,
-) -> Report {
-    let (mut downloads, mut ratios) = (Table::new("one download"), Table::new(ratios::TITLE));
+    downloads: &mut Table,
+) {
     for (round, (link, tunnel)) in (1..=arguments.rounds).flat_map(|round| variants.iter().map(move |it| (round, it))) {
         step(&format!("{link}, round {round} of {}", arguments.rounds));
         // New connections, which know as little of the link as Envoy's.
@@ -50,10 +61,14 @@ async fn measure(
             let _profile = profile.then(|| Profile::start(&case.proxies, &arguments.output(), &case.name));
             let url = format!("http://{}/big", case.authority);
             let (run, used) = usage::during(&case.proxies, load::bulk(setup.scenario, case.from, &url, seconds)).await;
-            fast_link::add_download(&mut downloads, &case.name, &run, &case.proxies, &used);
+            fast_link::add_download(downloads, &case.name, &run, &case.proxies, &used);
         }
     }
-    for (link, _) in variants {
+}
+
+fn report(downloads: Table) -> Report {
+    let mut ratios = Table::new(ratios::TITLE);
+    for link in downloads.cases().filter_map(|case| case.strip_suffix(": Isthmus")) {
         add_ratio(&mut ratios, &downloads, link, (GBIT, "throughput"));
     }
     Report { tables: vec![ratios, downloads], svg: None }

@@ -18,6 +18,8 @@ pub(crate) struct Hop {
     is_guarded: bool,
     /// Both report a span of every request.
     is_traced: bool,
+    /// The relayed connections are streams of HTTP/2, as between our sidecars.
+    is_tunnelled: bool,
 }
 
 pub(crate) const HTTP1: Hop = Hop {
@@ -27,6 +29,7 @@ pub(crate) const HTTP1: Hop = Hop {
     http2: Some([false; 2]),
     is_guarded: false,
     is_traced: false,
+    is_tunnelled: false,
 };
 pub(crate) const HTTP1_OVER_HTTP2: Hop =
     Hop { name: "Envoy over HTTP/2", client_port: 8002, http2: Some([true, false]), ..HTTP1 };
@@ -37,11 +40,12 @@ pub(crate) const GRPC: Hop = Hop { client_port: 8006, app_port: 9082, ..HTTP2 };
 pub(crate) const TCP: Hop = Hop { client_port: 8007, app_port: 9000, http2: None, ..HTTP1 };
 pub(crate) const TRACED: Hop = Hop { client_port: 8008, is_traced: true, ..HTTP1 };
 pub(crate) const TRACED_OVER_HTTP2: Hop = Hop { client_port: 8009, is_traced: true, ..HTTP1_OVER_HTTP2 };
-const HOPS: [Hop; 9] =
-    [HTTP1, HTTP1_OVER_HTTP2, GUARDED, GUARDED_OVER_HTTP2, HTTP2, GRPC, TCP, TRACED, TRACED_OVER_HTTP2];
+pub(crate) const TCP_OVER_HTTP2: Hop = Hop { name: "Envoy over HTTP/2", client_port: 8010, is_tunnelled: true, ..TCP };
+const HOPS: [Hop; 10] =
+    [HTTP1, HTTP1_OVER_HTTP2, GUARDED, GUARDED_OVER_HTTP2, HTTP2, GRPC, TCP, TRACED, TRACED_OVER_HTTP2, TCP_OVER_HTTP2];
 
 /// The hops that also lead to the server of the other cluster.
-const FAR_HOPS: [Hop; 4] = [HTTP1, HTTP1_OVER_HTTP2, GRPC, TCP];
+const FAR_HOPS: [Hop; 5] = [HTTP1, HTTP1_OVER_HTTP2, GRPC, TCP, TCP_OVER_HTTP2];
 
 /// Where the client's Envoy takes HTTP/1.1 requests for the server of the other cluster.
 pub(crate) const FAR_PORT: u16 = HTTP1.far_port();
@@ -118,6 +122,8 @@ fn http(cluster: &str) -> Value {
     let route = json!({"match": {"prefix": "/"}, "route": {"cluster": cluster, "timeout": "0s"}});
     let manager = json!({
         "stat_prefix": "http",
+        // As in Istio. The timer would cost instructions.
+        "stream_idle_timeout": "0s",
         "route_config": {"virtual_hosts": [{"name": "all", "domains": ["*"], "routes": [route]}]},
         "http_filters": [{"name": "router", "typed_config": typed("filters.http.router.v3.Router", json!({}))}],
     });
@@ -127,6 +133,9 @@ fn http(cluster: &str) -> Value {
 
 /// The filter of a hop at one of its ends.
 fn filter(hop: &Hop, cluster: &str, is_server: bool) -> Value {
+    if hop.is_tunnelled {
+        return if is_server { accept_connect(cluster) } else { send_connect(cluster) };
+    }
     let mut filter = if hop.http2.is_some() { http(cluster) } else { tcp(cluster) };
     if hop.is_guarded {
         let log = typed("access_loggers.stream.v3.StdoutAccessLog", json!({}));
@@ -160,6 +169,23 @@ fn tcp(cluster: &str) -> Value {
     json!({"name": "tcp", "typed_config": config})
 }
 
+fn send_connect(cluster: &str) -> Value {
+    let mut filter = tcp(cluster);
+    filter["typed_config"]["tunneling_config"] = json!({"hostname": "server:9000"});
+    filter
+}
+
+fn accept_connect(cluster: &str) -> Value {
+    let mut filter = http(cluster);
+    let manager = &mut filter["typed_config"];
+    manager["http2_protocol_options"] = json!({"allow_connect": true});
+    manager["upgrade_configs"] = json!([{"upgrade_type": "CONNECT"}]);
+    let route = &mut manager["route_config"]["virtual_hosts"][0]["routes"][0];
+    route["match"] = json!({"connect_matcher": {}});
+    route["route"]["upgrade_configs"] = json!([{"upgrade_type": "CONNECT", "connect_config": {}}]);
+    filter
+}
+
 fn listener(name: &str, at: SocketAddr, filter: Value, downstream: Option<Value>) -> Value {
     let mut chain = json!({"filters": [filter]});
     if let Some(context) = downstream {
@@ -184,7 +210,7 @@ pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4A
         let name = port.to_string();
         listeners.push(listener(&name, local(port), filter(hop, &name, false), None));
         clusters.push(speaking(
-            hop.http2.is_some_and(|[between, _]| between),
+            hop.is_tunnelled || hop.http2.is_some_and(|[between, _]| between),
             cluster(&name, next.into(), upstream(certificates, hop)),
         ));
     }

@@ -11,6 +11,7 @@ use super::load::{self, Client};
 use super::ratios::{GBIT, add_ratio};
 use super::report::{Report, Table};
 use super::requests::{Case, Requests};
+use super::rounds::shuffled;
 use super::setup::{ENVOY_CLIENT, EnvoySetup, FAR, KilledOnDrop, OUR_CLIENT, OUR_WAN_PATH, example, in_pod};
 use super::usage::{self, Profile, Proxy, Usage};
 
@@ -20,7 +21,7 @@ const CPU_OF_BULK: &str = "proxy CPU, s/GB";
 type Traffic = (&'static str, Client, u16, &'static [Hop]);
 
 const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, 9080, &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
-const TCP: Traffic = ("TCP", Client::Http1, 9000, &[envoy::TCP]);
+const TCP: Traffic = ("TCP", Client::Http1, 9000, &[envoy::TCP, envoy::TCP_OVER_HTTP2]);
 const TRAFFIC: [Traffic; 3] = [HTTP1, ("gRPC", Client::Grpc, 9082, &[envoy::GRPC]), TCP];
 /// What a gateway gets with Debian's default of `net.core.rmem_max`.
 pub(crate) const SMALL_SOCKETS: &str = "{socket_buffer_bytes: 212992}";
@@ -73,8 +74,8 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
         if arguments.wants("bulk: raw quinn") {
             raw_quinn(setup, arguments.seconds, &mut bulk).await;
         }
-        requests.pace(setup, &cases(setup, &[HTTP1, TCP]), arguments).await;
-        requests.saturate(setup, &cases(setup, &TRAFFIC), arguments, profile).await;
+        requests.pace(setup, &shuffled(cases(setup, &[HTTP1, TCP]), round), arguments).await;
+        requests.saturate(setup, &shuffled(cases(setup, &TRAFFIC), round), arguments, profile).await;
     }
     let names = TRAFFIC.map(|(name, ..)| name);
     let (mut ratios, svg) = (requests.ratios(&names), requests.svg(&names, "all proxies"));

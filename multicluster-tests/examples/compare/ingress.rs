@@ -1,147 +1,129 @@
-//! One ingress gateway that terminates TLS, beside an Envoy that does the same.
+//! One ingress gateway that terminates TLS, beside Envoy, nginx and HAProxy.
 
-use std::net::SocketAddr;
-use std::path::PathBuf;
+mod proxies;
 
-use multicluster_tests::{Certificates, ExternalServer, Scenario, step};
-use serde_json::json;
+use multicluster_tests::{Scenario, step};
 
 use super::arguments::Arguments;
-use super::envoy;
-use super::load::{self, Client};
-use super::ratios::{self, REQUESTS, add_ratio};
+use super::load::{self, Client, Extent};
+use super::ratios::REQUESTS;
 use super::report::{Report, Table};
-use super::requests::cpu_seconds;
-use super::setup::{envoy_program, start_loopback, start_nginx};
-use super::usage::{self, Profile, Proxy};
+use super::requests::{CPU, SATURATED, cpu_seconds};
+use super::rounds::shuffled;
+use super::setup::{start_loopback, start_nginx};
+use super::usage::{self, Profile};
+pub(crate) use proxies::configure_gateways;
+use proxies::{Ingress, PEERS};
 
 const FLEET: &str =
     "{name: compare, mesh: demo, hub: {nodes: 1}, clusters: [{name: east, ingress: [{name: quiet}, {name: logging}]}]}";
-const PER_CORE: &str = "requests per CPU second";
-/// The names of the gateways, and what the name of a case says about them.
-const GATEWAYS: [(&str, &str); 2] = [("quiet", ""), ("logging", " with access log")];
-const PROTOCOLS: [(&str, Client); 2] = [("HTTP/1.1", Client::Http1), ("HTTP/2", Client::Http2)];
 
-/// A proxy under test.
-struct Ingress {
-    /// The name of its cases after the protocol.
-    name: String,
-    address: SocketAddr,
-    process: Proxy,
-    log: PathBuf,
+/// One kind of request.
+#[derive(Clone, Copy)]
+pub(crate) struct Traffic {
+    pub(crate) name: &'static str,
+    client: Client,
+    path: &'static str,
+    is_from_browser: bool,
+    has_access_log: bool,
+}
+
+pub(crate) const HTTP1: Traffic =
+    Traffic { name: "HTTP/1.1", client: Client::Http1, path: "/", is_from_browser: false, has_access_log: false };
+pub(crate) const HTTP2: Traffic = Traffic { name: "HTTP/2", client: Client::Http2, ..HTTP1 };
+pub(crate) const BROWSER: Traffic = Traffic { name: "HTTP/1.1 from a browser", is_from_browser: true, ..HTTP1 };
+const TRAFFIC: [Traffic; 6] = [
+    HTTP1,
+    HTTP2,
+    BROWSER,
+    Traffic { name: "HTTP/1.1 with access log", has_access_log: true, ..HTTP1 },
+    Traffic { name: "HTTP/1.1, 100 KiB", path: "/large", ..HTTP1 },
+    Traffic { name: "HTTP/1.1, 1,000 requests/s", client: Client::Paced, ..HTTP1 },
+];
+
+impl Traffic {
+    /// Sends it to a proxy.
+    pub(crate) async fn send(&self, address: std::net::SocketAddr, extent: Extent) -> load::Saturation {
+        let host = if self.client.tool(extent)[0] == "wrk" { "Host" } else { ":authority" };
+        let mut headers = if self.is_from_browser { browser_headers() } else { Vec::new() };
+        headers.push(format!("{host}: ingress.example"));
+        let options: Vec<&str> = headers.iter().flat_map(|header| ["-H", header]).collect();
+        load::saturate_from_here(&format!("https://{address}{}", self.path), self.client, &options, extent).await
+    }
+}
+
+/// The headers of a logged-in visitor, 1.4 kB.
+fn browser_headers() -> Vec<String> {
+    let short = [
+        "accept: text/html,application/xml;q=0.9,*/*;q=0.8",
+        "accept-encoding: gzip, deflate, br",
+        "accept-language: en-GB,en;q=0.9",
+        "cache-control: no-cache",
+        "referer: https://ingress.example/catalogue/shoes?page=2",
+        "sec-ch-ua-mobile: ?0",
+        "sec-fetch-dest: empty",
+        "sec-fetch-mode: cors",
+        "sec-fetch-site: same-origin",
+    ];
+    let long = [("user-agent: Mozilla/5.0 ", 11), ("cookie: session=", 40), ("authorization: Bearer ", 80)];
+    let long = long.map(|(start, times)| start.to_owned() + &"a1B2c3D4".repeat(times));
+    short.map(str::to_owned).into_iter().chain(long).collect()
 }
 
 /// It must run in a network namespace of its own.
 pub(crate) async fn measure(arguments: &Arguments) -> Report {
     start_loopback(&[]);
     let scenario = Scenario::up(FLEET).await;
-    let (backend, certificates) = (scenario.unused_address(1, 9080), Certificates::new(&["envoy=ingress.example"]));
-    let _nginx = start_nginx(&scenario, backend).await;
-    scenario.apply("east", &(certificates.secret("tls", "envoy", false) + &manifests(backend))).await;
-    let (mut all, mut envoys) = (Vec::new(), Vec::new());
-    for ((gateway, suffix), number) in GATEWAYS.into_iter().zip(2..) {
-        let component = format!("east/{gateway}");
-        let edges = &scenario.fleet.cluster("east").expect("east").edges;
-        let address = (edges[usize::from(number - 2)].ip, 8443).into();
-        let process = (component.clone(), scenario.fleet.record(&component).expect("it runs").pid);
-        all.push(Ingress {
-            name: format!("{suffix}: Isthmus"),
-            address,
-            process,
-            log: scenario.fleet.layout.log(&component),
-        });
-
-        let (address, name) = (scenario.unused_address(number, 8443), format!("envoy-{gateway}"));
-        let config = json!({"static_resources": envoy::ingress(&certificates, [address, backend], !suffix.is_empty())});
-        let (program, workers, config) = (envoy_program(), arguments.workers.to_string(), config.to_string());
-        let command =
-            [&program, "--use-dynamic-base-id", "-l", "error", "--concurrency", &workers, "--config-yaml", &config];
-        let server = ExternalServer::start(&scenario, &name, &command, address).await;
-        let log = scenario.test_file(&format!("{name}.log"));
-        all.push(Ingress { name: format!("{suffix}: Envoy"), address, process: (name, server.pid()), log });
-        envoys.push(server);
+    let backend = scenario.unused_address(1, 9080);
+    let server = start_nginx(&scenario, backend).await;
+    let all = proxies::start(&scenario, backend, arguments.workers).await;
+    if !arguments.unpinned {
+        // The clients inherit the CPU of this process.
+        let load = [("clients".to_owned(), std::process::id().cast_signed()), ("server".to_owned(), server.pid())];
+        load.iter().for_each(usage::pin_to_first_cpu);
+        all.iter().for_each(|ingress| usage::pin(&ingress.process, &format!("1-{}", arguments.workers)));
     }
-
-    let mut table = Table::new("64 requests in flight, over TLS");
-    // Round 0 opens the connections to the backend, and is not counted.
-    for round in 0..=arguments.rounds {
+    let mut results = Table::detail(SATURATED);
+    for round in 1..=arguments.rounds {
         step(&format!("ingress, round {round} of {}", arguments.rounds));
-        for (protocol, ingress) in PROTOCOLS.iter().flat_map(|protocol| all.iter().map(move |it| (protocol, it))) {
-            run(ingress, *protocol, round, arguments, &mut table).await;
+        for traffic in &TRAFFIC {
+            for ingress in shuffled(all.iter().filter(|it| it.has_access_log == traffic.has_access_log), round) {
+                run(ingress, traffic, round, arguments, &mut results).await;
+            }
         }
     }
-    let mut ratios = Table::new(ratios::TITLE);
-    for (protocol, _) in PROTOCOLS {
-        for (_, suffix) in GATEWAYS {
-            add_ratio(&mut ratios, &table, &format!("{protocol}{suffix}"), (PER_CORE, PER_CORE));
-        }
-    }
-    Report { tables: vec![ratios, table], svg: None }
+    let [ratios, costs] = summarize(&results);
+    Report { tables: vec![ratios, costs, results], svg: None }
 }
 
-async fn run(
-    ingress: &Ingress,
-    (protocol, client): (&str, Client),
-    round: u32,
-    arguments: &Arguments,
-    table: &mut Table,
-) {
-    let (case, url) = (format!("{protocol}{}", ingress.name), format!("https://{}/", ingress.address));
+async fn run(ingress: &Ingress, traffic: &Traffic, round: u32, arguments: &Arguments, results: &mut Table) {
+    let case = format!("{}: {}", traffic.name, ingress.process.0);
     if !arguments.wants(&case) {
         return;
     }
-    let (proxies, seconds) = ([ingress.process.clone()], if round == 0 { 1 } else { arguments.seconds });
+    let proxies = [ingress.process.clone()];
     let _profile = (arguments.profile && round == 1).then(|| Profile::start(&proxies, &arguments.output(), &case));
-    let (run, used) = usage::during(&proxies, load::saturate_from_here(&url, client, &[], seconds)).await;
-    if round > 0 {
-        table.add(&case, PER_CORE, run.requests / cpu_seconds(&used));
-        table.add(&case, REQUESTS, run.per_second);
-        table.add(&case, "failed", run.failed);
-    }
+    let (run, used) = usage::during(&proxies, traffic.send(ingress.address, arguments.seconds.into())).await;
+    assert_eq!(run.failed, 0.0, "{case}: requests failed");
+    results.add(&case, CPU, cpu_seconds(&used) * 1e6 / run.requests);
+    results.add(&case, REQUESTS, run.per_second);
     // Envoy writes its log every ten seconds, or when its buffer is full.
     let has_logged = std::fs::metadata(&ingress.log).expect("a log").len() as f64 > 10.0 * run.requests;
-    assert!(round == 0 || has_logged == case.contains("access log"), "{case}: the access log is not as the case says");
+    assert_eq!(has_logged, traffic.has_access_log, "{case}: the access log");
     std::fs::File::options().write(true).open(&ingress.log).and_then(|log| log.set_len(0)).expect("a log");
 }
 
-fn manifests(backend: SocketAddr) -> String {
-    let gateway = |(name, _): (&str, &str)| {
-        format!(
-            "---
-apiVersion: gateway.networking.k8s.io/v1
-kind: Gateway
-metadata: {{name: {name}, namespace: istio-system}}
-spec:
-  gatewayClassName: isthmus
-  addresses: [{{type: Hostname, value: {name}}}]
-  listeners: [{{name: https, port: 443, protocol: HTTPS, tls: {{certificateRefs: [{{name: tls}}]}}}}]
-"
-        )
-    };
-    let (gateways, ip, port) = (GATEWAYS.map(gateway).concat(), backend.ip(), backend.port());
-    format!(
-        "{gateways}---
-apiVersion: gateway.networking.k8s.io/v1
-kind: HTTPRoute
-metadata: {{name: all, namespace: istio-system}}
-spec: {{parentRefs: [{{name: quiet}}, {{name: logging}}], rules: [{{backendRefs: [{{name: nginx, port: 80}}]}}]}}
----
-apiVersion: v1
-kind: Service
-metadata: {{name: nginx, namespace: istio-system}}
-spec: {{ports: [{{name: http, port: 80}}]}}
----
-apiVersion: discovery.k8s.io/v1
-kind: EndpointSlice
-metadata: {{name: nginx, namespace: istio-system, labels: {{kubernetes.io/service-name: nginx}}}}
-addressType: IPv4
-ports: [{{name: http, port: {port}}}]
-endpoints: [{{addresses: [{ip}]}}]
----
-apiVersion: telemetry.istio.io/v1
-kind: Telemetry
-metadata: {{name: quiet, namespace: istio-system}}
-spec: {{selector: {{matchLabels: {{app: quiet}}}}, accessLogging: [{{disabled: true}}]}}
-"
-    )
+/// One row for each kind of traffic, and one column for each proxy.
+fn summarize(results: &Table) -> [Table; 2] {
+    let (mut ratios, mut costs) = (Table::new("requests per CPU second, Isthmus ÷"), Table::new(CPU));
+    for Traffic { name, .. } in TRAFFIC {
+        let cpu = |proxy: &str| results.rounds(&format!("{name}: {proxy}"), CPU);
+        for proxy in ["Isthmus"].into_iter().chain(PEERS) {
+            cpu(proxy).iter().for_each(|cost| costs.add(name, proxy, *cost));
+        }
+        for peer in PEERS {
+            cpu("Isthmus").iter().zip(cpu(peer)).for_each(|(ours, theirs)| ratios.add(name, peer, theirs / ours));
+        }
+    }
+    [ratios, costs]
 }

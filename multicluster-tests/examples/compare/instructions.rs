@@ -1,4 +1,4 @@
-//! What one request costs a sidecar in instructions and allocations, by callgrind. The kernel's part is not in it.
+//! What one request costs a proxy in instructions and allocations, by callgrind. The kernel's part is not in it.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -8,19 +8,34 @@ use std::process::Command;
 use multicluster_tests::{Scenario, binaries, step};
 use tempfile::TempDir;
 
-use super::arguments::Arguments;
-use super::load::{self, Client};
+use super::arguments::{Arguments, Part};
+use super::ingress;
+use super::load::{self, Client, Extent, Saturation};
+use super::programs::PROXIES;
 use super::report::{Report, Table};
 use super::setup::OUR_CLIENT;
 use super::tracing;
 
-const SIDECAR: &str = "isthmus-sidecar";
+const TITLE: &str = "for one request, 64 in flight";
+const INSTRUCTIONS: &str = "instructions";
+/// The requests of a short run, and those that a long one adds for each of `--seconds`.
+const REQUESTS: u64 = 1024;
+/// How much a count may exceed the published one.
+const GROWTH_MAX: f64 = 1.03;
+/// Runs sidecars and the gateway `quiet` under callgrind.
+const WRAPPER: &str = r#"#!/bin/sh
+case "$0 $*" in
+*"sidecar --config "* | *quiet*)
+  exec valgrind --quiet --tool=callgrind --compress-strings=no --callgrind-out-file="${0%/*}/callgrind.%p" "$0.real" "$@"
+esac
+exec "$0.real" "$@"
+"#;
 
-/// A directory of the same programs, whose sidecar runs under callgrind and writes its counts there.
+/// A directory of the same programs, whose proxies run under callgrind and write their counts there.
 pub(crate) fn under_callgrind(programs: &Path) -> TempDir {
     let wrapped = tempfile::tempdir().expect("a directory");
     for program in std::fs::read_dir(programs.canonicalize().expect("the programs")).expect("the programs").flatten() {
-        let name = if program.file_name() == SIDECAR { "real-sidecar".into() } else { program.file_name() };
+        let name = program.file_name();
         // hubctl looks for the others beside its real path.
         if name == "hubctl" {
             std::fs::copy(program.path(), wrapped.path().join(name)).expect("copied");
@@ -28,14 +43,11 @@ pub(crate) fn under_callgrind(programs: &Path) -> TempDir {
             symlink(program.path(), wrapped.path().join(name)).expect("linked");
         }
     }
-    let script = r#"#!/bin/sh
-here=$(dirname "$0")
-[ "$1" = --config ] || exec "$here/real-sidecar" "$@"
-exec valgrind --quiet --tool=callgrind --compress-strings=no --callgrind-out-file="$here/callgrind.%p" "$here/real-sidecar" "$@"
-"#;
-    let path = wrapped.path().join(SIDECAR);
-    std::fs::write(&path, script).expect("written");
-    std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).expect("executable");
+    for path in PROXIES.map(|name| wrapped.path().join(name)) {
+        std::fs::rename(&path, path.with_extension("real")).expect("renamed");
+        std::fs::write(&path, WRAPPER).expect("written");
+        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).expect("executable");
+    }
     wrapped
 }
 
@@ -104,51 +116,101 @@ spec: {{host: {service}, trafficPolicy: {{loadBalancer: {{{setting}}}}}}}
 }
 
 pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Report {
-    let mut table = Table::new("for one request, 64 in flight");
-    let mut dumps = BTreeMap::<i32, u32>::new();
-    for case in between_sidecars().chain(by_balancer()).filter(|case| arguments.wants(&case.name)) {
-        let Case { name, client, url, server, traced_percent, objects } = case;
-        step(&format!("instructions: {name}"));
+    let mut counter = Counter { scenario, arguments, table: Table::new(TITLE), dumps: BTreeMap::new() };
+    ingress::configure_gateways(scenario, (scenario.fleet.pod("east/origin").expect("a pod").1.ip, 9080).into()).await;
+    let gateway = (scenario.fleet.cluster("east").expect("east").edges[0].ip, 8443).into();
+    for traffic in [ingress::HTTP1, ingress::HTTP2, ingress::BROWSER] {
+        let send = async |extent: Extent| traffic.send(gateway, extent).await;
+        counter.count(traffic.name, &[("ingress gateway", "east/quiet")], send).await;
+    }
+    for Case { name, client, url, server, traced_percent, objects } in between_sidecars().chain(by_balancer()) {
+        let mut proxies = vec![("client's sidecar", "east/web-1/sidecar")];
+        proxies.extend(server.map(|server| ("server's sidecar", server)));
+        if !counter.wants(&name, &proxies) {
+            continue;
+        }
         if let Some(objects) = objects {
             scenario.apply("east", &objects).await;
         }
-        let ends = [("client's", "east/web-1/sidecar")].into_iter().chain(server.map(|server| ("server's", server)));
-        let ends: Vec<_> = ends.map(|(end, name)| (end, scenario.fleet.record(name).expect("it runs").pid)).collect();
-        let rounds = async {
-            // Connections are opened, and valgrind translates the code.
-            load::saturate(scenario, (OUR_CLIENT, &url), client, 3).await;
-            for _ in 0..arguments.rounds {
-                ends.iter().for_each(|(_, pid)| control(*pid, "zero"));
-                let run = load::saturate(scenario, (OUR_CLIENT, &url), client, arguments.seconds).await;
-                for &(end, pid) in &ends {
-                    control(pid, "dump");
-                    let number = *dumps.entry(pid).and_modify(|number| *number += 1).or_insert(1);
-                    let dump =
-                        std::fs::read_to_string(binaries().join(format!("callgrind.{pid}.{number}"))).expect("a dump");
-                    let case = format!("{name}: {end} sidecar");
-                    table.add(&case, "instructions", instructions(&dump).expect("a total") / run.requests);
-                    table.add(
-                        &case,
-                        "allocations",
-                        calls(&dump, &["malloc", "calloc", "posix_memalign"]) / run.requests,
-                    );
-                    table.add(&case, "reallocations", calls(&dump, &["realloc"]) / run.requests);
-                    // The standard library and tokio reach futex(2) through syscall(2), and hardly anything else.
-                    table.add(&case, "futex calls", calls(&dump, &["syscall"]) / run.requests);
-                    if arguments.profile {
-                        let file = format!(
-                            "{}-{}.callgrind",
-                            name.replace(['/', ',', ' ', '%'], "").to_lowercase(),
-                            end.trim_end_matches("'s")
-                        );
-                        std::fs::write(arguments.output().join(file), dump).expect("written");
-                    }
+        let send = async |extent: Extent| load::saturate(scenario, (OUR_CLIENT, &url), client, extent).await;
+        Box::pin(tracing::sampling(scenario, traced_percent, counter.count(&name, &proxies, send))).await;
+    }
+    if arguments.check {
+        assert!(counter.table.cases().next().is_some(), "--only has selected no case");
+        let grown = grown(&Table::published(Part::Instructions, TITLE), &counter.table);
+        assert!(grown.is_empty(), "requests take more instructions: {grown:#?}\nhint: find the cause with --profile");
+    }
+    Report { tables: vec![counter.table], svg: None }
+}
+
+/// The cases whose best round exceeds the published count, or that have none.
+fn grown(published: &Table, measured: &Table) -> Vec<String> {
+    let growth = |case| {
+        let now = measured.spread(case, INSTRUCTIONS)?.lowest;
+        let before = published.spread(case, INSTRUCTIONS).map_or(0.0, |it| it.median);
+        (now > before * GROWTH_MAX).then(|| format!("{case}: {now:.0} instead of {before:.0}"))
+    };
+    measured.cases().filter_map(growth).collect()
+}
+
+/// Collects the counts of all cases.
+struct Counter<'a> {
+    scenario: &'a Scenario,
+    arguments: &'a Arguments,
+    table: Table,
+    /// How many files each process has written.
+    dumps: BTreeMap<i32, u32>,
+}
+
+impl Counter<'_> {
+    fn wants(&self, name: &str, proxies: &[(&str, &str)]) -> bool {
+        proxies.iter().any(|(role, _)| self.arguments.wants(&format!("{name}: {role}")))
+    }
+
+    /// Each proxy is its role and its process. `send` runs the load.
+    async fn count(&mut self, name: &str, proxies: &[(&str, &str)], send: impl AsyncFn(Extent) -> Saturation) {
+        if !self.wants(name, proxies) {
+            return;
+        }
+        step(&format!("instructions: {name}"));
+        let pid = |process| self.scenario.fleet.record(process).expect("it runs").pid;
+        let proxies: Vec<_> = proxies.iter().map(|(role, process)| (format!("{name}: {role}"), pid(process))).collect();
+        // Connections are opened, and valgrind translates the code.
+        send(Extent::Requests(REQUESTS)).await;
+        for _ in 0..self.arguments.rounds {
+            // Both runs open the same connections, so their difference has only requests.
+            let mut runs = Vec::new();
+            for count in [REQUESTS, REQUESTS * (1 + self.arguments.seconds)] {
+                proxies.iter().for_each(|(_, pid)| control(*pid, "zero"));
+                let requests = send(Extent::Requests(count)).await.requests;
+                runs.push((requests, proxies.iter().map(|(case, pid)| self.dump(case, *pid)).collect::<Vec<_>>()));
+            }
+            let ((few, of_few), (many, of_many)) = (&runs[0], &runs[1]);
+            for (((case, _), of_few), of_many) in proxies.iter().zip(of_few).zip(of_many) {
+                for ((column, less), (_, more)) in of_few.iter().zip(of_many) {
+                    self.table.add(case, column, (more - less) / (many - few));
                 }
             }
-        };
-        Box::pin(tracing::sampling(scenario, traced_percent, rounds)).await;
+        }
     }
-    Report { tables: vec![table], svg: None }
+
+    fn dump(&mut self, case: &str, pid: i32) -> [(&'static str, f64); 4] {
+        control(pid, "dump");
+        let number = self.dumps.entry(pid).and_modify(|number| *number += 1).or_insert(1);
+        let dump = std::fs::read_to_string(binaries().join(format!("callgrind.{pid}.{number}"))).expect("a dump");
+        let counts = [
+            (INSTRUCTIONS, instructions(&dump).expect("a total")),
+            ("allocations", calls(&dump, &["malloc", "calloc", "posix_memalign"])),
+            ("reallocations", calls(&dump, &["realloc"])),
+            // The standard library and tokio reach futex(2) through syscall(2), and hardly anything else.
+            ("futex calls", calls(&dump, &["syscall"])),
+        ];
+        if self.arguments.profile {
+            let file = format!("{}.callgrind", super::usage::file_stem(case));
+            std::fs::write(self.arguments.output().join(file), dump).expect("written");
+        }
+        counts
+    }
 }
 
 fn control(pid: i32, command: &str) {
@@ -177,5 +239,15 @@ mod tests {
     fn calls_are_added_over_all_callers() {
         let dump = "fn=a\ncfn=malloc\ncalls=3 10\n1 90\ncfn=free\ncalls=5 20\n1 9\nfn=b\ncfn=malloc\ncalls=4 10\n1 70\n\ntotals: 169\n";
         assert_eq!((calls(dump, &["malloc"]), instructions(dump)), (7.0, Some(169.0)));
+    }
+
+    #[test]
+    fn growth_beyond_three_percent_and_unpublished_cases_fail_the_check() {
+        let (mut published, mut measured) = (Table::default(), Table::default());
+        ["a", "b"].iter().for_each(|case| published.add(case, INSTRUCTIONS, 100.0));
+        for (case, count) in [("a", 102.0), ("a", 110.0), ("b", 104.0), ("c", 1.0)] {
+            measured.add(case, INSTRUCTIONS, count);
+        }
+        assert_eq!(grown(&published, &measured), ["b: 104 instead of 100", "c: 1 instead of 0"]);
     }
 }

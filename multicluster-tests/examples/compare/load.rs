@@ -2,6 +2,16 @@
 
 use multicluster_tests::Scenario;
 
+/// wrk prefers AES-256. Envoy ignores that preference and the other proxies follow it, so it offers only AES-128.
+const ONE_CIPHER: &str = "openssl_conf = main
+[main]
+ssl_conf = ssl
+[ssl]
+system_default = tls
+[tls]
+Ciphersuites = TLS_AES_128_GCM_SHA256
+";
+
 /// Runs a command in a workload; its output, whether or not it succeeded.
 pub(crate) async fn exec(scenario: &Scenario, workload: &str, command: &[&str]) -> String {
     let output = scenario.hubctl(&[&["fleet", "exec", workload, "--"], command].concat()).await;
@@ -17,6 +27,31 @@ pub(crate) enum Client {
     Http2,
     /// Unary gRPC calls.
     Grpc,
+    /// h2load with 1,000 HTTP/1.1 requests a second on one connection.
+    Paced,
+}
+
+/// When a run ends.
+#[derive(Clone, Copy)]
+pub(crate) enum Extent {
+    Seconds(u64),
+    /// wrk cannot count, so h2load sends HTTP/1.1 too.
+    Requests(u64),
+}
+
+impl From<u64> for Extent {
+    fn from(seconds: u64) -> Self {
+        Self::Seconds(seconds)
+    }
+}
+
+impl Extent {
+    fn option(self) -> String {
+        match self {
+            Self::Seconds(seconds) => format!("--duration={seconds}"),
+            Self::Requests(count) => format!("--requests={count}"),
+        }
+    }
 }
 
 /// The requests of one run.
@@ -31,34 +66,49 @@ pub(crate) async fn saturate(
     scenario: &Scenario,
     (from, url): (&str, &str),
     client: Client,
-    seconds: u64,
+    extent: impl Into<Extent>,
 ) -> Saturation {
     let message = scenario.write_test_file("message", "\0\0\0\0\x02\x08\x01");
     let grpc = ["-d", &message, "-H", "content-type: application/grpc", "-H", "te: trailers"];
-    let seconds = seconds.to_string();
-    let command = client.command(url, if client == Client::Grpc { &grpc } else { &[] }, &seconds);
-    client.read(&command, &exec(scenario, from, &command).await)
+    let extent = extent.into();
+    let (tool, extent) = (client.tool(extent), extent.option());
+    let command = [tool, if client == Client::Grpc { &grpc } else { &[] }, &[&extent, url]].concat();
+    read(&command, &exec(scenario, from, &command).await)
 }
 
 /// The same from the network of this process, with more options for the client.
-pub(crate) async fn saturate_from_here(url: &str, client: Client, options: &[&str], seconds: u64) -> Saturation {
-    let seconds = seconds.to_string();
-    let command = client.command(url, options, &seconds);
-    let output = tokio::process::Command::new(command[0]).args(&command[1..]).output().await.expect("the client runs");
-    client.read(&command, &String::from_utf8_lossy(&[output.stdout, output.stderr].concat()))
+pub(crate) async fn saturate_from_here(
+    url: &str,
+    client: Client,
+    options: &[&str],
+    extent: impl Into<Extent>,
+) -> Saturation {
+    let extent = extent.into();
+    let (tool, extent) = (client.tool(extent), extent.option());
+    let command = [tool, options, &[&extent, url]].concat();
+    let openssl = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&openssl, ONE_CIPHER).expect("written");
+    let mut process = tokio::process::Command::new(command[0]);
+    let output =
+        process.args(&command[1..]).env("OPENSSL_CONF", openssl.path()).output().await.expect("the client runs");
+    read(&command, &String::from_utf8_lossy(&[output.stdout, output.stderr].concat()))
 }
 
 impl Client {
-    fn command<'a>(self, url: &'a str, options: &[&'a str], seconds: &'a str) -> Vec<&'a str> {
-        let tool: &[&str] =
-            if self == Self::Http1 { &["wrk", "-t1", "-c64", "-d"] } else { &["h2load", "-t1", "-c4", "-m16", "-D"] };
-        [tool, &[seconds], options, &[url]].concat()
+    /// The program and its first options.
+    pub(crate) fn tool(self, extent: Extent) -> &'static [&'static str] {
+        match (self, extent) {
+            (Self::Http1, Extent::Seconds(_)) => &["wrk", "-t1", "-c64"],
+            (Self::Http1, Extent::Requests(_)) => &["h2load", "--h1", "-c64"],
+            (Self::Http2 | Self::Grpc, _) => &["h2load", "-t1", "-c4", "-m16"],
+            (Self::Paced, _) => &["h2load", "--h1", "-c1", "--rps=1000"],
+        }
     }
+}
 
-    fn read(self, command: &[&str], output: &str) -> Saturation {
-        let run = if self == Self::Http1 { of_wrk(output) } else { of_h2load(output) };
-        run.filter(|run| run.requests > 0.0).unwrap_or_else(|| panic!("{command:?}: {output}"))
-    }
+fn read(command: &[&str], output: &str) -> Saturation {
+    let run = if command[0] == "wrk" { of_wrk(output) } else { of_h2load(output) };
+    run.filter(|run| run.requests > 0.0).unwrap_or_else(|| panic!("{command:?}: {output}"))
 }
 
 /// The numbers in the first line that has a text.

@@ -20,6 +20,7 @@ mod programs;
 mod ratios;
 mod report;
 mod requests;
+mod rounds;
 mod route_objects;
 mod routes;
 mod setup;

@@ -1,28 +1,22 @@
-//! The plot of the README: the published results within a cluster and between clusters.
+//! The plot of the README: the published results within a cluster, between clusters and at an ingress.
 
-use std::path::Path;
-
-use serde_json::Value;
-
+use super::arguments::Part;
 use super::plot;
 use super::ratios::REQUESTS;
 use super::report::Table;
 use super::requests::{self, CPU, SATURATED};
 
-/// The parts whose results it shows, and where their traffic goes.
-const PARTS: [(&str, &str); 2] = [("pair", "in one cluster"), ("fast", "across clusters")];
-const TRAFFIC: [&str; 3] = ["HTTP/1.1", "gRPC", "TCP"];
+/// The parts whose results it shows, where their traffic goes, and its kinds.
+const PARTS: [(Part, &str, &[&str]); 3] = [
+    (Part::Pair, "in one cluster", &["HTTP/1.1", "gRPC", "TCP"]),
+    (Part::Fast, "across clusters", &["HTTP/1.1", "gRPC", "TCP"]),
+    (Part::Ingress, "at an ingress", &["HTTP/1.1", "HTTP/2"]),
+];
 
-/// Draws it from the JSON files in this directory.
-pub(crate) fn svg(results: &Path) -> String {
-    let tables = PARTS.map(|(part, _)| {
-        let text = std::fs::read_to_string(results.join(part).with_extension("json")).expect("published results");
-        let report: Value = serde_json::from_str(&text).expect("JSON");
-        let mut tables = report["tables"].as_array().into_iter().flatten();
-        Table::from_json(tables.find(|table| table["title"] == SATURATED).expect("a table of requests"))
-    });
-    let bars = |column| tables.iter().flat_map(|table| requests::bars(table, &TRAFFIC, column)).collect();
-    let groups = PARTS.map(|(_, place)| TRAFFIC.map(|traffic| format!("{traffic} {place}")));
+pub(crate) fn svg() -> String {
+    let tables = PARTS.map(|(part, _, traffic)| (Table::published(part, SATURATED), traffic));
+    let bars = |column| tables.iter().flat_map(|(table, traffic)| requests::bars(table, traffic, column)).collect();
+    let groups = PARTS.map(|(_, place, traffic)| traffic.iter().map(|it| format!("{it} {place}")).collect::<Vec<_>>());
     let groups: Vec<&str> = groups.iter().flatten().map(String::as_str).collect();
     plot::bars(&groups, &[("requests per second", bars(REQUESTS)), ("µs of CPU per request, all proxies", bars(CPU))])
 }
@@ -34,6 +28,6 @@ mod tests {
     #[test]
     fn the_plot_of_the_readme_shows_the_published_results() {
         let results = repository().join("docs/benchmarks");
-        assert!(super::svg(&results) == std::fs::read_to_string(results.join("overview.svg")).expect("the plot"));
+        assert!(super::svg() == std::fs::read_to_string(results.join("overview.svg")).expect("the plot"));
     }
 }

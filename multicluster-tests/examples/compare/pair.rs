@@ -8,6 +8,7 @@ use super::load::{self, Client};
 use super::ratios::{GBIT, add_ratio};
 use super::report::{Report, Table};
 use super::requests::{Case, Requests, cpu_seconds};
+use super::rounds::shuffled;
 use super::setup::{ENVOY_CLIENT, EnvoySetup, OUR_CLIENT};
 use super::usage::{self, Profile, Proxy};
 
@@ -17,7 +18,7 @@ const CPU_OF_BULK: &str = "proxy CPU, s/GB";
 type Traffic = (&'static str, Client, &'static str, &'static [Hop]);
 
 const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, "near:9080", &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
-const TCP: Traffic = ("TCP", Client::Http1, "near:9000", &[envoy::TCP]);
+const TCP: Traffic = ("TCP", Client::Http1, "near:9000", &[envoy::TCP, envoy::TCP_OVER_HTTP2]);
 /// Every request is sampled.
 const TRACED: Traffic =
     ("HTTP/1.1 with tracing", Client::Http1, "near:9080", &[envoy::TRACED, envoy::TRACED_OVER_HTTP2]);
@@ -59,9 +60,11 @@ fn cases(setup: &EnvoySetup<'_>, (name, client, authority, hops): Traffic) -> Ve
 
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
     let (mut requests, mut bulk) = (Requests::new(), Table::detail("one download"));
-    let all = |traffic: &[Traffic]| traffic.iter().flat_map(|traffic| cases(setup, *traffic)).collect::<Vec<_>>();
+    let all = |traffic: &[Traffic], round| {
+        traffic.iter().flat_map(|traffic| shuffled(cases(setup, *traffic), round)).collect::<Vec<_>>()
+    };
     let mut memory = Table::new("resident memory, MiB");
-    let ends: Vec<Proxy> = cases(setup, TCP).into_iter().flat_map(|case| case.proxies).collect();
+    let ends: Vec<Proxy> = cases(setup, TCP).into_iter().take(2).flat_map(|case| case.proxies).collect();
     let mut note_memory = |when: &str| {
         for (name, used) in ends.iter().map(|proxy| (&proxy.0, usage::of(proxy))) {
             memory.add(name, when, used.resident_mib);
@@ -72,8 +75,8 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     for round in 1..=arguments.rounds {
         step(&format!("pair, round {round} of {}", arguments.rounds));
         let profile = arguments.profile && round == 1;
-        requests.saturate(setup, &all(&TRAFFIC), arguments, profile).await;
-        requests.pace(setup, &all(&[HTTP1, TCP]), arguments).await;
+        requests.saturate(setup, &all(&TRAFFIC, round), arguments, profile).await;
+        requests.pace(setup, &all(&[HTTP1, TCP], round), arguments).await;
         download(setup, arguments, profile, &mut bulk).await;
         note_memory("after load");
     }

@@ -7,7 +7,7 @@ use multicluster_tests::step;
 
 use crate::{report, setup};
 
-const PROXIES: [&str; 2] = ["isthmus-sidecar", "isthmus-gateway"];
+pub(crate) const PROXIES: [&str; 2] = ["isthmus-sidecar", "isthmus-gateway"];
 
 /// Builds every program for release, and returns their directory.
 pub(crate) fn build_release() -> PathBuf {

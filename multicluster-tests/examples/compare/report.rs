@@ -103,8 +103,15 @@ impl Table {
         format!("| {} | {} |\n|---|{}\n{rows}", self.title, self.columns.join(" | "), "---|".repeat(self.columns.len()))
     }
 
-    /// The values of a table that was written as JSON.
-    pub(crate) fn from_json(json: &Value) -> Self {
+    /// The values of a table in the published results of a part.
+    pub(crate) fn published(part: Part, title: &str) -> Self {
+        let file = repository().join("docs/benchmarks").join(part.name()).with_extension("json");
+        let report: Value = serde_json::from_slice(&std::fs::read(file).expect("published results")).expect("JSON");
+        let mut tables = report["tables"].as_array().into_iter().flatten();
+        Self::from_json(tables.find(|table| table["title"] == title).expect("a table with that title"))
+    }
+
+    fn from_json(json: &Value) -> Self {
         let rounds: BTreeMap<String, BTreeMap<String, Vec<f64>>> =
             serde_json::from_value(json["rounds"].clone()).expect("a table");
         let mut table = Self::default();
@@ -159,7 +166,7 @@ impl Report {
             self.svg.iter().for_each(|svg| write(directory, "svg", svg));
         }
         if let Some(docs) = &docs {
-            std::fs::write(docs.join("overview.svg"), super::overview::svg(docs)).expect("written");
+            std::fs::write(docs.join("overview.svg"), super::overview::svg()).expect("written");
             let page = repository().join(part.page());
             let text =
                 replace_between_markers(&std::fs::read_to_string(&page).expect("the page"), part.name(), &markdown);

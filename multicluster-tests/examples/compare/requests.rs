@@ -113,6 +113,7 @@ impl Requests {
         for name in traffic {
             add_ratio(&mut ratios, &self.saturated, name, (REQUESTS, "throughput"));
             add_ratio(&mut ratios, &self.saturated, name, (CPU, "CPU"));
+            add_ratio(&mut ratios, &self.paced, name, (CPU, "CPU at 1,000 requests/s"));
             for (_, column) in ADDED {
                 add_ratio(&mut ratios, &self.paced, name, (column, column.trim_end_matches(" ms")));
             }

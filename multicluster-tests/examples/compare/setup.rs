@@ -71,6 +71,9 @@ pub(crate) fn install(arguments: &Arguments) {
             require_tool(name, package);
         }
     }
+    if arguments.parts.contains(&Part::Ingress) {
+        require_tool("haproxy", "haproxy");
+    }
     if arguments.parts.contains(&Part::Wan) {
         require_tool("iperf3", "iperf3");
     }
@@ -142,7 +145,12 @@ clusters:
     );
     match part {
         // The server in the client's pod stands for the pods of large services, at one loopback address each.
-        Part::Instructions => pair.replace("name: web", &format!("name: web, {app}")) + &west,
+        Part::Instructions => {
+            let ingress = format!(
+                "      - {{name: origin, mesh: false, {app}}}\n    ingress: [{{name: quiet}}, {{name: logging}}]\n"
+            );
+            pair.replace("name: web", &format!("name: web, {app}")) + &ingress + &west
+        }
         Part::Sites => {
             pair + &west + &west.replace("west", "site\n    outboundOnly: true").replace("name: far", "name: inside")
         }
@@ -164,14 +172,16 @@ pub(crate) fn envoy_program() -> String {
     python_package_binary(&python(&PACKAGES), "envoy")
 }
 
-/// Starts a server outside the fleet that answers every request with [`SMALL`] bytes.
+/// Starts a server outside the fleet that answers `/large` with 100 KiB, and other requests with [`SMALL`] bytes.
 pub(crate) async fn start_nginx(scenario: &Scenario, at: SocketAddr) -> ExternalServer {
     let config = format!(
         "daemon off; master_process off; error_log stderr crit; pid {}; events {{ worker_connections 16384; }}\n\
          http {{ access_log off; keepalive_requests 1000000000; keepalive_timeout 300s; default_type text/plain;\n\
-         server {{ listen {at}; return 200 {}; }} }}\n",
+         server {{ listen {at}; location / {{ return 200 {}; }}\n\
+         location = /large {{ sendfile on; tcp_nopush on; open_file_cache max=4; alias {}; }} }} }}\n",
         scenario.test_file("nginx.pid").display(),
-        "x".repeat(SMALL)
+        "x".repeat(SMALL),
+        scenario.write_test_file("large", &"x".repeat(100 << 10))
     );
     ExternalServer::start(scenario, "nginx", &["nginx", "-c", &scenario.write_test_file("nginx.conf", &config)], at)
         .await

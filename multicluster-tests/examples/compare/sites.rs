@@ -87,6 +87,7 @@ async fn machine(scenario: &Scenario, arguments: &Arguments) -> Table {
         scenario.fleet.terminate(&central).await.expect("they stop");
         let case = "machine with one export and one import";
         table.add(case, "PSS, MiB", machine.pids().into_iter().map(usage::proportional_mib).sum());
+        table.add(case, "without pages of files, MiB", used.iter().map(|it| it.anonymous_mib).sum());
         table.add(case, "% of a core", percent_of_a_core(&used));
         machine.hubctl(&["leave"]).await.expect("it leaves");
         scenario.fleet.start_again(&central).await.expect("they start");

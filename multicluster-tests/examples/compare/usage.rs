@@ -52,8 +52,13 @@ pub(crate) fn cpu_seconds_of_all_threads((name, pid): &Proxy) -> f64 {
 }
 
 /// Lets all threads of a process run only on the first CPU.
-pub(crate) fn pin_to_first_cpu((name, pid): &Proxy) {
-    let output = Command::new("taskset").args(["--all-tasks", "--pid", "1", &pid.to_string()]).output();
+pub(crate) fn pin_to_first_cpu(process: &Proxy) {
+    pin(process, "0");
+}
+
+/// Lets all threads of a process run only on some CPUs, such as `1-2`.
+pub(crate) fn pin((name, pid): &Proxy, cpus: &str) {
+    let output = Command::new("taskset").args(["--all-tasks", "--pid", "--cpu-list", cpus, &pid.to_string()]).output();
     assert!(output.expect("taskset runs").status.success(), "cannot pin {name}");
 }
 
@@ -73,18 +78,23 @@ fn number(file: &Path, key: &str) -> Option<f64> {
     text.lines().find_map(|line| line.strip_prefix(key)?.split_whitespace().next()?.parse().ok())
 }
 
+/// The name of a case as that of a file.
+pub(crate) fn file_stem(case: &str) -> String {
+    let words: Vec<_> =
+        case.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    words.join("-").to_lowercase()
+}
+
 /// Samples processes until it is dropped.
 pub(crate) struct Profile(Child);
 
 impl Profile {
     /// Writes `<case>.perf` in a directory.
     pub(crate) fn start(proxies: &[Proxy], directory: &Path, case: &str) -> Option<Self> {
-        let words: Vec<_> =
-            case.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
         let pids = proxies.iter().map(|(_, pid)| pid.to_string()).reduce(|all, pid| format!("{all},{pid}"))?;
         let mut perf = Command::new("perf");
         perf.args(["record", "--quiet", "--no-buildid-cache", "--event", "cpu-clock", "--pid", &pids, "--output"]);
-        perf.arg(directory.join(format!("{}.perf", words.join("-").to_lowercase())));
+        perf.arg(directory.join(format!("{}.perf", file_stem(case))));
         Some(Self(perf.stdin(Stdio::null()).spawn().expect("perf runs")))
     }
 }
