@@ -112,9 +112,12 @@ async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result
             files::write_private(&accepted.join(cluster.as_str()), fingerprint.as_bytes())?;
             // The agent could not read what root has written.
             let owner = directory.metadata()?.uid();
+            let is_root = accepted.join(cluster.as_str()).metadata()?.uid() == 0;
             for path in [accepted.join(cluster.as_str()), accepted] {
-                lchown(&path, Some(owner), None)
-                    .with_context(|| format!("cannot give {} to the agent's user", path.display()))?;
+                if is_root {
+                    lchown(&path, Some(owner), None)
+                        .with_context(|| format!("cannot give {} to the agent's user", path.display()))?;
+                }
             }
         }
         StateLocation::Kubernetes(client) => {
