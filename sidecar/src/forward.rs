@@ -42,7 +42,9 @@ impl Forward {
     /// Serves until draining.
     pub(crate) async fn serve(self, listener: TcpListener, outbound: Outbound, life: Lifecycle) {
         let forward = |AcceptedConnection { stream, peer, .. }| {
-            let (host, port, outbound) = (self.host.clone(), self.port, outbound.clone());
+            let host = self.host.clone();
+            let port = self.port;
+            let outbound = outbound.clone();
             let destination = OriginalDestination { host, port, source: Some(peer), transparent: false, udp: false };
             async move { outbound.stream(Box::new(stream), destination).await }
         };

@@ -76,7 +76,8 @@ impl ProxyRoute {
         let Some(proxy) = self.proxy.as_ref().filter(|proxy| proxy.uri().scheme_str() == Some("http")) else {
             return Err(io::Error::other("HTTPS_PROXY is invalid; hint: use the form http://user:password@host:port"));
         };
-        let (server, address) = (&self.server, self.proxy_address());
+        let server = &self.server;
+        let address = self.proxy_address();
         let refusal = |status| {
             io::Error::other(format!("the proxy {address} answered {status} for {server}; hint: {}", hint(status)))
         };
@@ -191,7 +192,8 @@ mod tests {
         let url = format!("http://user:{password}@{}\n", listener.local_addr().unwrap());
         let route = ProxyRoute::new(&url, "", "hub.example:443").unwrap();
         let serve = async {
-            let ((mut stream, _), mut request) = (listener.accept().await.unwrap(), Vec::new());
+            let (mut stream, _) = listener.accept().await.unwrap();
+            let mut request = Vec::new();
             while !request.ends_with(b"\r\n\r\n") {
                 stream.read_buf(&mut request).await.unwrap();
             }

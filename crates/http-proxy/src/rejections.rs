@@ -34,7 +34,9 @@ mod tests {
 
     #[test]
     fn pauses_double_until_the_password_is_accepted() {
-        let (mut rejections, start, mut attempts) = (Rejections::new(), Instant::now(), Vec::new());
+        let mut rejections = Rejections::new();
+        let start = Instant::now();
+        let mut attempts = Vec::new();
         for second in 0..200 {
             let now = start + Duration::from_secs(second);
             if !rejections.is_paused("a", now) {

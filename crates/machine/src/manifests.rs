@@ -11,7 +11,8 @@ use crate::settings::{Export, Settings};
 
 /// All objects. Fails for a file that the agent would reject or skip.
 pub fn read(directory: &Directory) -> Result<Vec<Manifest>> {
-    let (path, mut all) = (directory.manifests(), Vec::new());
+    let path = directory.manifests();
+    let mut all = Vec::new();
     for entry in fs::read_dir(&path).with_context(|| format!("cannot read {}", path.display()))? {
         all.extend(read_file(&entry?)?);
     }

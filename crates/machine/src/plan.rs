@@ -171,7 +171,8 @@ pub fn manifests(settings: &Settings) -> String {
 }
 
 fn objects(network: Ipv4Addr, export: &Export) -> [Value; 3] {
-    let (name, namespace) = (export.service.name(), export.service.namespace());
+    let name = export.service.name();
+    let namespace = export.service.namespace();
     let port = |(number, it): (&u16, &ExportedPort)| {
         let mut port = json!({"name": format!("port-{number}"), "port": number});
         if it.protocol.is_udp() {

@@ -104,7 +104,8 @@ impl Settings {
                 }
             }
             None => {
-                let (service, host) = (target.service.clone(), self.free_host()?);
+                let service = target.service.clone();
+                let host = self.free_host()?;
                 self.exports.push(Export {
                     service,
                     ports: [(target.port, port)].into(),

@@ -37,7 +37,8 @@ pub async fn supervise(
 ) -> Result<()> {
     let (member, settings) = directory.load()?;
     let _lock = lock(directory).await?;
-    let (mut terminate, mut interrupt) = (signal(SignalKind::terminate())?, signal(SignalKind::interrupt())?);
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
     let mut supervisor = Supervisor { directory, member, settings, command_for, report, slots: BTreeMap::new() };
     report(&format!(
         "{} is running; use `hubctl machine export`, `import` and `status` in another shell",
@@ -134,7 +135,8 @@ impl Slot {
 impl Supervisor<'_> {
     fn reload(&mut self) -> Result<()> {
         let (_, settings) = self.directory.load()?;
-        let (path, manifests) = (self.directory.generated_manifests(), plan::manifests(&settings));
+        let path = self.directory.generated_manifests();
+        let manifests = plan::manifests(&settings);
         if files::read_text(&path).ok().as_ref() != Some(&manifests) {
             files::create_private_dir(&self.directory.manifests())?;
             files::write_private(&path, manifests.as_bytes())?;

@@ -150,10 +150,13 @@ mod tests {
 
     #[test]
     fn an_acknowledgement_from_before_an_outage_does_not_slow_the_pacer() {
-        let (start, rtt) = (Instant::now(), Duration::from_millis(80));
+        let start = Instant::now();
+        let rtt = Duration::from_millis(80);
         let mut loss_probe = LossProbe::new(start, 1200);
         loss_probe.on_ack(start + rtt, start, rtt);
-        let (mut now, mut sent, mut smoothed) = (start + Duration::from_secs(60), start, rtt);
+        let mut now = start + Duration::from_secs(60);
+        let mut sent = start;
+        let mut smoothed = rtt;
         for _ in 0..50 {
             loss_probe.on_ack(now, sent, smoothed);
             smoothed = (smoothed * 7 + (now - sent)) / 8;

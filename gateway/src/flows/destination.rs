@@ -92,7 +92,9 @@ type FirstStream = Option<oneshot::Sender<TunnelIo>>;
 
 /// The handler of the streams of one connection.
 fn on_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, first: FirstStream) -> impl Fn(TunnelIo) + use<> {
-    let (context, peer, first) = (Arc::clone(context), Arc::clone(peer), Mutex::new(first));
+    let context = Arc::clone(context);
+    let peer = Arc::clone(peer);
+    let first = Mutex::new(first);
     move |io| match first.lock().unwrap_or_else(PoisonError::into_inner).take() {
         Some(first) => drop(first.send(io)),
         None => begin_stream(&context, &peer, io),

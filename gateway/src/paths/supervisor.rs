@@ -122,7 +122,8 @@ impl Supervisor {
     async fn connect(&self) -> Result<Arc<Connection>, String> {
         let connecting = async {
             let mut established = establish(&self.context, &self.peers, &self.peer.target, &self.slot).await?;
-            let (peer, renewals) = (established.peer.clone(), established.renewals.take());
+            let peer = established.peer.clone();
+            let renewals = established.renewals.take();
             let renew_at = Instant::now() + self.context.credentials.time_to_max_age(&peer);
             let labels = self.peer.labels.clone();
             let counters = self.peer.counters.clone();

@@ -94,7 +94,9 @@ async fn a_relayed_path_connects_on_first_use_and_ends_with_anybodys_consent() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_relay_serves_only_announced_gateways_and_limits_each_cluster() {
     let Triangle { trust, east: _east, west: _west, north } = Box::pin(triangle()).await;
-    let (east, west, address) = (&trust.east_gateway(), &trust.west_gateway(), &north.quic().to_string());
+    let east = &trust.east_gateway();
+    let west = &trust.west_gateway();
+    let address = &north.quic().to_string();
     let connector = |credentials| Connector {
         credentials,
         trust_domain: trust.north.trust_domain(),
@@ -113,7 +115,8 @@ async fn a_relay_serves_only_announced_gateways_and_limits_each_cluster() {
     ] {
         assert_eq!(send(&of_east, &relay_header(east, to, gateway)).await.err().unwrap(), expected, "{to}/{gateway}");
     }
-    let (to_west, mut tunnels) = (relay_header(east, "west", "gateway-1"), Vec::new());
+    let to_west = relay_header(east, "west", "gateway-1");
+    let mut tunnels = Vec::new();
     for _ in 0..RELAYED_TUNNELS {
         let io = send(&of_east, &to_west).await.unwrap();
         let inner = Connector { trust_domain: trust.west.trust_domain(), ..connector(east) };
@@ -149,7 +152,8 @@ async fn a_relay_cannot_speak_for_its_client_and_a_workload_gets_no_tunnel() {
     );
 
     let (io, _flow) = north.running.context.paths.open_relayed(&header.relay_to.unwrap()).await.unwrap();
-    let (credentials, trust_domain) = (&north_gateway(&trust), trust.west.trust_domain());
+    let credentials = &north_gateway(&trust);
+    let trust_domain = trust.west.trust_domain();
     let connector = Connector { credentials, trust_domain, alpn: api::TUNNEL_TCP_ALPN, address: "", proxy: None };
     let own_tunnel = opener(connector.handshake(io, north.quic()).await).await;
     assert_eq!(send(&own_tunnel, &Header::from(&request("reviews"))).await.err().unwrap(), "source-mismatch");

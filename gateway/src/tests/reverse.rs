@@ -172,7 +172,8 @@ async fn the_stream_limit_of_a_site_rises_when_it_is_needed() {
     };
     let east =
         gateway_with("east.demo", trust.east_gateway(), east_view(&[west.quic()]), echo().await, one_connection).await;
-    let (hbone, mut flows) = (connect_hbone(east.hbone(), &trust.web()).await.unwrap(), Vec::new());
+    let hbone = connect_hbone(east.hbone(), &trust.web()).await.unwrap();
+    let mut flows = Vec::new();
     for _ in 0..=crate::tunnel::quic::FIRST_STREAM_LIMIT {
         flows.push(tokio::time::timeout(PATIENCE, flow(&hbone)).await.expect("a stream is available").0);
     }

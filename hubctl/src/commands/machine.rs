@@ -86,8 +86,9 @@ async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {
     };
     match options.token.clone().zip(options.ca_hash.clone()) {
         Some((token, ca_hash)) if !directory.has_joined() => {
-            let (hub, cluster, trust_domain) =
-                (options.hub.clone(), options.name.clone(), options.trust_domain.clone());
+            let hub = options.hub.clone();
+            let cluster = options.name.clone();
+            let trust_domain = options.trust_domain.clone();
             hub_client::join(JoinConfig { hub, token, ca_hash, cluster, trust_domain, data_dir: directory.agent() })
                 .await?;
             directory.initialize(configure)?;
@@ -139,7 +140,8 @@ fn programs() -> Result<PathBuf> {
 }
 
 async fn supervise(directory: &Directory) -> Result<u8> {
-    let (hubctl, programs) = (fleet::executable::own_path()?, programs()?);
+    let hubctl = fleet::executable::own_path()?;
+    let programs = programs()?;
     let command_for = |program: &str| {
         let mut command = Command::new(&hubctl);
         command.args(["machine", "child"]).arg(programs.join(program)).arg("--");

@@ -35,7 +35,8 @@ pub(crate) async fn measure_long_link(setup: &EnvoySetup<'_>, arguments: &Argume
     let conditions = ["delay=125ms", "rate=1000mbit", "queue=30517kb"];
     setup.scenario.fleet.set_wan("east", "west", conditions).expect("valid conditions");
     let variants = [("250 ms and 1 Gbit/s", "{}"), ("250 ms with small sockets", fast_link::SMALL_SOCKETS)];
-    let (mut downloads, seconds) = (Table::new(DOWNLOAD), LONG_RUN * arguments.seconds);
+    let mut downloads = Table::new(DOWNLOAD);
+    let seconds = LONG_RUN * arguments.seconds;
     measure(setup, arguments, &variants, seconds, &mut downloads).await;
     for pod in [ENVOY_CLIENT, "west/egateway"] {
         setup.scenario.ok(&[&["fleet", "exec", pod, "--", "sysctl", "-qw"], &LARGE_BUFFERS[..]].concat()).await;

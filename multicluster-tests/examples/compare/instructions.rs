@@ -185,7 +185,8 @@ impl Counter<'_> {
                 let requests = send(Extent::Requests(count)).await.requests;
                 runs.push((requests, proxies.iter().map(|(case, pid)| self.dump(case, *pid)).collect::<Vec<_>>()));
             }
-            let ((few, of_few), (many, of_many)) = (&runs[0], &runs[1]);
+            let (few, of_few) = &runs[0];
+            let (many, of_many) = &runs[1];
             for (((case, _), of_few), of_many) in proxies.iter().zip(of_few).zip(of_many) {
                 for ((column, less), (_, more)) in of_few.iter().zip(of_many) {
                     self.table.add(case, column, (more - less) / (many - few));
@@ -243,7 +244,8 @@ mod tests {
 
     #[test]
     fn growth_beyond_three_percent_and_unpublished_cases_fail_the_check() {
-        let (mut published, mut measured) = (Table::default(), Table::default());
+        let mut published = Table::default();
+        let mut measured = Table::default();
         ["a", "b"].iter().for_each(|case| published.add(case, INSTRUCTIONS, 100.0));
         for (case, count) in [("a", 102.0), ("a", 110.0), ("b", 104.0), ("c", 1.0)] {
             measured.add(case, INSTRUCTIONS, count);

@@ -71,7 +71,8 @@ pub(crate) async fn saturate(
     let message = scenario.write_test_file("message", "\0\0\0\0\x02\x08\x01");
     let grpc = ["-d", &message, "-H", "content-type: application/grpc", "-H", "te: trailers"];
     let extent = extent.into();
-    let (tool, extent) = (client.tool(extent), extent.option());
+    let tool = client.tool(extent);
+    let extent = extent.option();
     let command = [tool, if client == Client::Grpc { &grpc } else { &[] }, &[&extent, url]].concat();
     read(&command, &exec(scenario, from, &command).await)
 }
@@ -84,7 +85,8 @@ pub(crate) async fn saturate_from_here(
     extent: impl Into<Extent>,
 ) -> Saturation {
     let extent = extent.into();
-    let (tool, extent) = (client.tool(extent), extent.option());
+    let tool = client.tool(extent);
+    let extent = extent.option();
     let command = [tool, options, &[&extent, url]].concat();
     let openssl = tempfile::NamedTempFile::new().expect("a file");
     std::fs::write(&openssl, ONE_CIPHER).expect("written");

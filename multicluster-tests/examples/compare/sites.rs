@@ -27,7 +27,8 @@ const EXPORT: &str = "{apiVersion: v1, kind: Service, metadata: {name: NAME}, sp
 {apiVersion: multicluster.x-k8s.io/v1beta1, kind: ServiceExport, metadata: {name: NAME, annotations: {isthmus.dev/export-to: central}}}";
 
 pub(crate) fn measure(arguments: &Arguments) -> Report {
-    let (files, mut tables) = (setup::files(), Vec::new());
+    let files = setup::files();
+    let mut tables = Vec::new();
     if arguments.wants("path") {
         with_netns_fleet(&setup::fleet(files.path(), Part::Sites), async |it| tables.push(paths(it, arguments).await));
     }
@@ -106,7 +107,8 @@ async fn idle_sites(scenario: &Scenario, arguments: &Arguments) -> Table {
     }
     let admin = at(scenario.fleet.cluster("central").expect("planned").gateways[0].ip, port::ADMIN);
     until_all_are_connected(admin).await;
-    let (mut table, case) = (Table::new("one gateway"), &format!("{SITES} idle sites that import and export"));
+    let mut table = Table::new("one gateway");
+    let case = &format!("{SITES} idle sites that import and export");
     for _ in 0..arguments.rounds {
         step("the gateway is killed");
         scenario.ok(&["fleet", "kill", GATEWAY]).await;

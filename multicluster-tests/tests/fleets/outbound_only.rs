@@ -86,7 +86,8 @@ async fn sites_call_each_other_through_a_relay_that_agrees() {
 async fn a_machine_changes_one_service_at_a_time_and_outlives_crashes() {
     let scenario = Scenario::up(SMALL).await;
     let mut machine = Machine::join(&scenario, "vm", &[]).await;
-    let (local, server) = (scenario.unused_address(1, 9000), scenario.application("west/secret-1").to_string());
+    let local = scenario.unused_address(1, 9000);
+    let server = scenario.application("west/secret-1").to_string();
     machine.hubctl(&["import", "reviews.default:9000", "--local", &local.to_string()]).await.unwrap();
     let connect = async || {
         let mut stream = TcpStream::connect(local).await.map_err(|error| error.to_string())?;

@@ -89,7 +89,8 @@ mod tests {
     fn changes(rtt: u64, outages: &[(u64, u64)]) -> Vec<u64> {
         let start = Instant::now();
         let mut heartbeat = Heartbeat::new(start, Duration::from_millis(rtt));
-        let (mut echoes, mut changes) = (VecDeque::new(), Vec::new());
+        let mut echoes = VecDeque::new();
+        let mut changes = Vec::new();
         for ms in (0..200_000).step_by(100) {
             let now = start + Duration::from_millis(ms);
             let is_up = outages.iter().all(|(from, to)| !(*from..*to).contains(&ms));

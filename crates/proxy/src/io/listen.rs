@@ -108,7 +108,8 @@ impl Lifecycle {
     /// For a part of the process that can also drain and end by itself.
     #[must_use]
     pub fn child(&self) -> Self {
-        let (shares, workers) = (self.shares.clone(), self.workers.clone());
+        let shares = self.shares.clone();
+        let workers = self.workers.clone();
         Self { shares, workers, ..Self::new(self.draining.child_token(), self.ended.child_token()) }
     }
 

@@ -41,7 +41,8 @@ impl Outbound {
     ) -> BoxFuture<'static, Response<Body>> {
         let (view, ingress) = (self.0.view(), IngressKind::Gateway(Arc::new(context)));
         if is_edited && let Err(refusal) = started.admit_again(HeadRules::for_proxies(view.paths())) {
-            let (version, grpc) = (started.request.version(), reply::is_grpc(started.request.headers()));
+            let version = started.request.version();
+            let grpc = reply::is_grpc(started.request.headers());
             return Box::pin(ready(started.record.refuse_head(refusal, version, grpc)));
         }
         started.record.update(|record| {

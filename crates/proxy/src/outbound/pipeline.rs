@@ -104,7 +104,9 @@ impl Pipeline {
         record.count_received(body.counter());
         outbound.mirror(decision, (head, authority), ingress, &body);
         let idempotent = is_idempotent(&head.method);
-        let (attempt, attempted, span) = (AtomicU32::new(1), record.attempted(), record.span());
+        let attempt = AtomicU32::new(1);
+        let attempted = record.attempted();
+        let span = record.span();
         let outgoing = OutgoingRequest {
             view,
             head,
@@ -175,7 +177,8 @@ impl Pipeline {
         let request = Request::from_parts(std::mem::replace(head, Request::new(()).into_parts().0), body);
         let mut upgrade = Upgrade { request, switch, authority: authority.clone(), record, hold: Box::new(()) };
         let host = ingress.server_name(&upgrade.authority).to_owned();
-        let (early, attempted) = (&mut EarlyData::default(), upgrade.record.attempted());
+        let early = &mut EarlyData::default();
+        let attempted = upgrade.record.attempted();
         let Established { connected, chosen, permit, attempts } =
             match outbound.0.establish(routed, &host, ingress, early, attempted).await {
                 Ok(established) => established,
@@ -222,7 +225,9 @@ fn without_session(
 /// Passes a response on; the record is finished when its body has ended.
 fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord, sent: Instant) -> Response<Body> {
     let ForwardedResponse { flag, attempts, why, exchange: Exchange { server, .. }, .. } = &answered;
-    let (flag, attempts, server) = (*flag, *attempts, server.clone());
+    let flag = *flag;
+    let attempts = *attempts;
+    let server = server.clone();
     let error = why.map(|why| format!("the server is not available; not retried: {why}"));
     if server.via.is_some() {
         record.set_across_clusters(Direction::ToClient);

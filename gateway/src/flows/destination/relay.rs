@@ -70,7 +70,8 @@ pub(super) async fn admit(
 impl RelayedTunnel {
     pub(super) async fn serve(self, context: &Arc<Context>, mut io: TunnelIo, record: &mut FlowRecord) {
         let Self { from, to, share, onward } = self;
-        let (too_slow, acked) = (io.too_slow(), io.wait_until_acked());
+        let too_slow = io.too_slow();
+        let acked = io.wait_until_acked();
         record.accepted();
         let bytes = onward.is_some().then(|| record.count_bytes(&context.metrics));
         let carry = async {

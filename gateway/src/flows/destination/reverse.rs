@@ -29,7 +29,8 @@ pub(crate) struct ReverseConnections(Arc<Mutex<Diallers>>);
 impl ReverseConnections {
     /// Follows the view until the gateway drains.
     pub(crate) async fn follow(self, context: Arc<Context>) {
-        let (mut views, draining) = (context.view.clone(), context.shutdown.draining());
+        let mut views = context.view.clone();
+        let draining = context.shutdown.draining();
         views.mark_changed();
         while let Some(Ok(())) = draining.run_until_cancelled(views.changed()).await {
             let view = Arc::clone(&views.borrow_and_update());
@@ -97,7 +98,9 @@ impl Dialler {
         let choose = async {
             let mut choice = TransportChoice::new(Instant::now());
             loop {
-                let (now, quic_usable, tcp_usable) = (Instant::now(), self.quic.is_up(), self.tcp.is_up());
+                let now = Instant::now();
+                let quic_usable = self.quic.is_up();
+                let tcp_usable = self.tcp.is_up();
                 choice.observe(now, TransportObservation { quic_usable, tcp_usable, ..Default::default() });
                 self.tcp.is_wanted.store(is_proxied || (may_fall_back && choice.needs_tcp(now)), Ordering::Relaxed);
                 next_tick(TICK).await;
@@ -112,7 +115,8 @@ impl Dialler {
 
     /// An attempt continues if the old connection recovers, because the other end may have switched already.
     async fn keep_up(&self, context: &Arc<Context>, transport: Transport) {
-        let (slot, mut backoff) = (self.slot(transport), BACKOFF);
+        let slot = self.slot(transport);
+        let mut backoff = BACKOFF;
         loop {
             let attempted_at = Instant::now();
             while slot.is_up() || !slot.is_wanted.load(Ordering::Relaxed) {
@@ -134,7 +138,8 @@ impl Dialler {
 
     fn record_failure(&self, transport: Transport, error: String) {
         if self.slot(transport).state().last_error.replace(error.clone()).as_ref() != Some(&error) {
-            let (Target { cluster, gateway, .. }, transport) = (&self.target, transport.as_str());
+            let Target { cluster, gateway, .. } = &self.target;
+            let transport = transport.as_str();
             tracing::warn!(%cluster, gateway = gateway.name, transport, error, "cannot dial a reverse connection");
         }
     }

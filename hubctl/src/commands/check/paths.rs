@@ -28,8 +28,10 @@ pub(super) fn check(
     let problem = standing.problem(remote).or_else(|| standing.problem(&cluster.name));
     let reaches = |from: &str, to: &str| standing.observations.get(from)?.reachable.get(to).copied();
     let may_call_out = reaches(remote, &cluster.name) != Some(false);
-    let (own, gateway, remote, of_remote) =
-        (cluster.name.clone(), gateway.clone(), remote.to_owned(), of_remote.to_vec());
+    let own = cluster.name.clone();
+    let gateway = gateway.clone();
+    let remote = remote.to_owned();
+    let of_remote = of_remote.to_vec();
     Check::judged(hop, async move {
         let mut paths = match gateway.admin.get_document(&GetPaths, PROBE_TIMEOUT).await {
             Ok(paths) => paths,
@@ -83,7 +85,8 @@ fn judge_paths(paths: &[PathRow], remote: &str) -> (Verdict, String) {
     let to_remote = paths.iter().filter(|path| path.cluster == remote);
     let mut usable = Vec::new();
     let mut lossy = Vec::new();
-    let (mut broken, mut over_tcp) = (Vec::new(), Vec::new());
+    let mut broken = Vec::new();
+    let mut over_tcp = Vec::new();
     for path in to_remote {
         let name = &path.remote_gateway;
         if path.usable && !path.unreachable_services.is_empty() {

@@ -52,7 +52,8 @@ pub(super) async fn until_served(directory: &Directory, target: &ServicePort) ->
         let is_in_effect = async || ready(directory, process).await.and(applied_source(directory, agent).await);
         let waited = retry(START_TIMEOUT, is_in_effect).await;
         waited.map_err(|why| Hint::error(format!("the setting is saved, but {why}"), SEE_LOG))?;
-        let (local, options) = (port.local, options(&settings, port));
+        let local = port.local;
+        let options = options(&settings, port);
         note(&match port.is_export {
             true => format!("{local} is exported as {}:{} ({options})", target.service.clusterset_host(), target.port),
             false => format!("{target} is available at {local} ({options})"),

@@ -39,7 +39,8 @@ pub(super) async fn start(scenario: &Scenario, backend: SocketAddr, workers: u8)
     // HAProxy looks for the key under the certificate's name.
     std::fs::copy(certificates.file("envoy.key"), certificates.file("envoy.crt.key")).expect("copied");
     let edges = &scenario.fleet.cluster("east").expect("east").edges;
-    let (mut all, mut hosts) = (Vec::new(), 2..);
+    let mut all = Vec::new();
+    let mut hosts = 2..;
     for ((gateway, has_access_log), edge) in GATEWAYS.into_iter().zip(edges) {
         let component = format!("east/{gateway}");
         all.push(Ingress {
@@ -61,7 +62,8 @@ pub(super) async fn start(scenario: &Scenario, backend: SocketAddr, workers: u8)
 
 async fn start_peer(scenario: &Scenario, peer: &str, name: &str, settings: &Settings<'_>) -> Ingress {
     let Settings { certificates, address, backend, workers, has_access_log } = *settings;
-    let (envoy, workers) = (envoy_program(), workers.to_string());
+    let envoy = envoy_program();
+    let workers = workers.to_string();
     let pid_file = format!("pid {};", scenario.test_file(&format!("{name}.pid")).display());
     let (mut command, config) = match peer {
         "nginx" => (vec!["nginx", "-g", &pid_file, "-c"], nginx(settings)),
@@ -79,7 +81,8 @@ async fn start_peer(scenario: &Scenario, peer: &str, name: &str, settings: &Sett
 }
 
 fn nginx(Settings { certificates, address, backend, has_access_log, .. }: &Settings<'_>) -> String {
-    let (certificate, key) = (certificates.file("envoy.crt"), certificates.file("envoy.key"));
+    let certificate = certificates.file("envoy.crt");
+    let key = certificates.file("envoy.key");
     let log = if *has_access_log { "/dev/stdout combined buffer=64k" } else { "off" };
     format!(
         "daemon off; master_process off; error_log stderr crit;
@@ -148,7 +151,9 @@ spec:
 "
         )
     };
-    let (gateways, ip, port) = (GATEWAYS.map(gateway).concat(), backend.ip(), backend.port());
+    let gateways = GATEWAYS.map(gateway).concat();
+    let ip = backend.ip();
+    let port = backend.port();
     format!(
         "{gateways}---
 apiVersion: gateway.networking.k8s.io/v1

@@ -72,7 +72,8 @@ impl ExportedService<'_> {
         let weighted = destinations.iter().enumerate();
         let weighted =
             weighted.map(|(index, it)| (&it.destination, if has_weights || index > 0 { it.weight } else { 100 }));
-        let (mut splits, mut elsewhere) = (Vec::new(), Vec::new());
+        let mut splits = Vec::new();
+        let mut elsewhere = Vec::new();
         let mut remainder = Split { name: "other pods".to_owned(), is_remainder: true, ..Split::default() };
         for (destination, weight) in weighted.chain(unweighted.iter().map(|it| (it, 0))) {
             let name = name_of(destination);

@@ -63,7 +63,8 @@ impl Shared {
     }
 
     fn poll_in_own_task(&self, cx: &Context<'_>) -> Poll<()> {
-        let (mut connection, mut state) = (lock(&self.connection), lock(&self.wakeups.0));
+        let mut connection = lock(&self.connection);
+        let mut state = lock(&self.wakeups.0);
         state.own_task = Some(cx.waker().clone());
         let may_poll = !state.is_claimed && std::mem::take(&mut state.needs_poll);
         drop(state);
@@ -142,7 +143,8 @@ mod tests {
 
     #[tokio::test]
     async fn the_claimant_polls_and_the_own_task_takes_over_what_is_left() {
-        let ((input, mut inputs), (output, mut polled_by)) = (unbounded_channel(), unbounded_channel());
+        let (input, mut inputs) = unbounded_channel();
+        let (output, mut polled_by) = unbounded_channel();
         let mut driver = Driver::spawn(Box::pin(async move {
             while inputs.recv().await.is_some() {
                 output.send(try_id()).unwrap();

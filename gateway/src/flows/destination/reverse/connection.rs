@@ -43,16 +43,19 @@ impl ReverseConnection {
                 (context.shutdown.spawn(serving), Some(dialled.bytes))
             }
         };
-        let (serving, connected_at) = (AbortOnDropHandle::new(serving), Instant::now());
+        let serving = AbortOnDropHandle::new(serving);
+        let connected_at = Instant::now();
         let mut io = first_stream.await.map_err(|_| "the gateway rejected the connection; hint: see its log, and if this cluster has a new CA, run `hubctl trust accept` there")?;
         let rtt = connected_at.elapsed();
         let is_proxied = paths.proxy_to(target).is_some();
         let hello = ReverseHello { gateway: context.name.clone(), is_proxied, instance: context.instance };
         heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
 
-        let (is_down, retired) = (Arc::new(AtomicBool::new(false)), CancellationToken::new());
+        let is_down = Arc::new(AtomicBool::new(false));
+        let retired = CancellationToken::new();
         let connection = Self { is_down: Arc::clone(&is_down), _retire: retired.clone().drop_guard() };
-        let (flows, draining) = (io.flows().clone(), context.shutdown.draining());
+        let flows = io.flows().clone();
+        let draining = context.shutdown.draining();
         tokio::spawn(async move {
             tokio::select! {
                 biased;
