@@ -19,6 +19,8 @@ from urllib.parse import quote
 
 # Every other program of the workspace is released.
 TEST_TOOLS = {"isthmus-wan"}
+# Crates that are published without their repository's licence file, and the crate of the same repository that has it.
+LICENCE_FROM = {"alloc-stdlib": "alloc-no-stdlib"}
 LICENCE_FILE = re.compile(r"(un)?licen[sc]e|copying|copyright|notice", re.IGNORECASE)
 CODE = {".rs", ".c", ".h", ".py", ".sh", ".go", ".toml", ".json", ".yml", ".yaml"}
 RULE = "=" * 100
@@ -160,7 +162,7 @@ def licence_texts(crate: Crate, standard_texts: Path) -> dict[str, str]:
     if not names or not all((standard_texts / f"{name}.txt").is_file() for name in names):
         fail(
             f"{crate.name} {crate.version} has no licence file, and the toolchain no text of `{crate.licence}`",
-            "use a version of the crate that has its licence file",
+            "use a version of the crate that has its licence file, or add it to LICENCE_FROM in deploy/release/inventory.py",
         )
     return texts | {f"{name} (the standard text: the crate has no file)": read(standard_texts / f"{name}.txt") for name in names}
 
@@ -192,7 +194,8 @@ def notices(crates: list[Crate], version: str, rustc: dict[str, str]) -> str:
         lines += ["", RULE, f"Crate: {crate.name} {crate.version}", f"Licence: {crate.licence or 'see below'}"]
         lines += [f"Authors: {', '.join(crate.authors)}"] if crate.authors else []
         lines += [f"Source: {crate.repository}"] if crate.repository else []
-        for title, text in licence_texts(crate, toolchain / "licenses").items():
+        source = next((it for it in crates if it.name == LICENCE_FROM.get(crate.name) and it.licence == crate.licence), crate)
+        for title, text in licence_texts(source, toolchain / "licenses").items():
             words = " ".join(text.split())
             lines += ["", f"--- {title}", "", f"The same text as {printed[words]}." if words in printed else text]
             printed.setdefault(words, f"{title} of {crate.name} {crate.version}")
