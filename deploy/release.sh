@@ -8,12 +8,14 @@ here=$root/deploy/release
 
 usage() {
   cat <<'END'
-usage: deploy/release.sh [--programs DIR] [--cross-programs DIR] [--image NAME] [--output DIR] [--fast]
+usage: deploy/release.sh [--programs DIR] [--cross-programs DIR] [--image NAME] [--repository NAME] [--output DIR] [--fast]
 
   --programs DIR  use the binaries in DIR; they must be built from this commit [default: cargo build --release]
   --cross-programs DIR
                   the same for the other of amd64 and arm64 [default: without --programs, build them if the tools are there]
   --image NAME    the image's name and tag [default: isthmus:<version>]
+  --repository NAME
+                  where deploy/publish.sh will push the image; hubctl and the charts then default to NAME:<version>
   --output DIR    a new or empty directory [default: target/dist]
   --fast          compress as little as possible, for tests
 
@@ -38,15 +40,16 @@ archive() {
     gzip --no-name "-$gzip_level"
 }
 
-built='' cross_built='' image='' output=$root/target/dist gzip_level=9 deb_compression=xz
+built='' cross_built='' image='' repository='' output=$root/target/dist gzip_level=9 deb_compression=xz
 while [ $# -gt 0 ]; do
   case $1 in
-    --programs | --cross-programs | --image | --output)
+    --programs | --cross-programs | --image | --repository | --output)
       [[ -n ${2:-} && $2 != --* ]] || fail "$1 needs a value" "see deploy/release.sh --help"
       case $1 in
         --programs) built=$(realpath -m -- "$2") ;;
         --cross-programs) cross_built=$(realpath -m -- "$2") ;;
         --image) image=$2 ;;
+        --repository) repository=$2 ;;
         --output) output=$(realpath -m -- "$2") ;;
       esac
       shift
@@ -65,8 +68,13 @@ for need in 'cargo:Rust with rustup' 'rustc:Rust with rustup' 'docker:a Docker E
   command -v "${need%%:*}" >/dev/null || fail "${need%%:*} is not on the PATH" "install ${need#*:}"
 done
 python3 -c 'import tomllib' 2>/dev/null || fail "$(python3 --version) is too old" "install Python 3.11 or newer"
+registry_pattern='[A-Za-z0-9.-]+(:[0-9]+)?'
+path_pattern='[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*'
+# Without a dot or a port, container tools take the first part for a user of Docker Hub.
+[[ -z $repository || ($repository =~ ^$registry_pattern/$path_pattern$ && ${repository%%/*} = *[.:]*) ]] ||
+  fail "--repository $repository is not a registry with a path" "use a lower-case name without a tag, such as registry.example.com/isthmus"
 # Without a tag `docker save` would take every image of that name.
-[[ -z $image || $image =~ ^([A-Za-z0-9.-]+(:[0-9]+)?/)?[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$ ]] ||
+[[ -z $image || $image =~ ^($registry_pattern/)?$path_pattern:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$ ]] ||
   fail "--image $image is not a name with a tag" "use a lower-case name and a tag, such as isthmus:1.2.3"
 if [ -e "$output" ] && ! [[ -d $output && -z $(ls -A "$output") ]]; then
   fail "$output already exists and will not be overwritten" "remove it, or choose another directory with --output"
@@ -115,6 +123,13 @@ version=$(<"$work/inventory/version")
 mapfile -t programs <"$work/inventory/programs"
 mapfile -t packages <"$work/inventory/packages"
 image=${image:-isthmus:${version//+/_}}
+default_image=isthmus:$version
+# The build of hubctl reads this variable. An inherited value would make hubctl and the charts disagree.
+unset ISTHMUS_DEFAULT_IMAGE
+if [ -n "$repository" ]; then
+  default_image=$repository:${version//+/_}
+  export ISTHMUS_DEFAULT_IMAGE=$default_image
+fi
 cp LICENSE "$work/inventory/THIRD-PARTY-NOTICES" "$work/legal"
 cp "$work/legal"/* "$dist"
 cp "$work/inventory/sbom.json" "$dist/isthmus-$version.cdx.json"
@@ -124,10 +139,11 @@ for chart in deploy/charts/*/; do
   [ -f "${chart}Chart.yaml" ] || fail "there is no ${chart}Chart.yaml" "deploy/charts has one directory for each chart, and at least one"
   helm package "$chart" --version "$version" --app-version "$version" --destination "$work/charts" >/dev/null
 done
-# Again, with the licence and without Helm's time stamps.
+# Again, with the licence and the default image, and without Helm's time stamps.
 for packed in "$work/charts"/*.tgz; do
   chart=$(basename "$packed" "-$version.tgz")
   tar --extract --gzip --touch --file "$packed" --directory "$work/charts"
+  find "$work/charts/$chart" -type f -exec sed -i "s|isthmus:${version//./\\.}|$default_image|g" {} +
   cp LICENSE "$work/charts/$chart"
   archive "$work/charts" "$chart" >"$dist/$chart-$version.tgz"
 done
@@ -172,6 +188,9 @@ make_image() {
 pack_programs "$native" "$built" strip
 [ "$("$built/hubctl" --version)" = "hubctl $version" ] ||
   fail "$built/hubctl is not of version $version" "build the binaries from this commit, or omit --programs"
+# The help wraps at the terminal's width.
+[[ $("$built/hubctl" inject --help | tr -d ' \n') = *"[default:$default_image]"* ]] ||
+  fail "$built/hubctl does not default to the image $default_image" "build it with ISTHMUS_DEFAULT_IMAGE=$default_image, or omit --programs"
 
 step "making the Debian packages"
 "$here/debs.sh" "$version" "$work/isthmus-$version-linux-$native" "$deb_compression" "$work/debs" "$dist"

@@ -45,6 +45,25 @@ from_conda_forge() { # PREFIX PACKAGE
   micromamba create -q -y -p "$1" -c conda-forge "$2" >&2
 }
 
+# Puts conda-forge's build of a tool on the PATH, unless the tool is already there.
+need_conda_tool() { # NAME VERSION
+  local prefix=${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}/tools/$1-$2
+  PATH=$prefix/bin:$PATH
+  command -v "$1" >/dev/null || from_conda_forge "$prefix" "$1=$2"
+}
+
+need_actionlint() { need_conda_tool actionlint 1.7.12; }
+need_cosign() { need_conda_tool cosign 3.0.4; }
+
+# Puts Debian's docker-registry on the PATH. The package is only unpacked: installing it starts a server on all addresses.
+need_registry() {
+  local prefix=${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}/tools/docker-registry
+  PATH=$PATH:$prefix/usr/bin
+  command -v docker-registry >/dev/null && return
+  mkdir -p "$prefix"
+  (cd "$prefix" && apt-get download -qq docker-registry && dpkg-deb --extract ./*.deb . && rm ./*.deb)
+}
+
 # Puts npm and Node.js on the PATH: those that are there, or conda-forge's. Debian 12's are too old for the console's tools.
 need_node() {
   local prefix=${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}/tools/node
