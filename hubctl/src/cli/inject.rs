@@ -10,7 +10,7 @@ pub(crate) struct Inject {
     #[arg(short = 'f', long = "filename", required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// Isthmus container image
-    #[arg(long, default_value = concat!("isthmus:", env!("CARGO_PKG_VERSION")))]
+    #[arg(long, default_value = super::IMAGE)]
     pub(crate) image: String,
     /// Inject for a cluster with the CNI plugin, so that pods need no privileges
     #[arg(long)]

@@ -10,8 +10,11 @@ use crate::kubernetes::settings::Workloads;
 use crate::kubernetes::values_file::{Settings, ValuesFile};
 use crate::manifests;
 
-/// The default container image, which has all binaries of this version.
-pub(crate) const IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
+/// The default container image, which has all binaries of this version. `deploy/release.sh` sets the variable.
+pub(crate) const IMAGE: &str = match option_env!("ISTHMUS_DEFAULT_IMAGE") {
+    Some(image) => image,
+    None => concat!("isthmus:", env!("CARGO_PKG_VERSION")),
+};
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]

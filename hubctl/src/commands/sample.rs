@@ -4,8 +4,12 @@ use anyhow::Result;
 use hint::Hint;
 use serde::Serialize;
 
+use crate::cli::IMAGE;
 use crate::context::Context;
 use crate::output::{self, Table};
+
+/// The image in the sample files. A published release has another default image, and prints that instead.
+const IMAGE_IN_FILES: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
 
 /// A file that is compiled into `hubctl`.
 #[derive(Debug, Serialize)]
@@ -46,7 +50,7 @@ const SAMPLES: [Sample; 14] = [
 /// Prints the sample with this name, or lists all samples.
 pub(super) fn run(context: &Context, name: Option<&str>) -> Result<u8> {
     match name {
-        Some(name) => output::text(find(name)?.text)?,
+        Some(name) => output::text(&find(name)?.text.replace(IMAGE_IN_FILES, IMAGE))?,
         None => {
             let mut table = Table::new(&["NAME", "DESCRIPTION"]);
             SAMPLES.iter().for_each(|sample| table.row([sample.name, sample.description].map(str::to_owned)));

@@ -11,7 +11,10 @@ use crate::file::{FleetFile, HUB};
 /// Environment variable with the image of the nodes.
 pub const ENV_NODE_IMAGE: &str = "ISTHMUS_KIND_NODE_IMAGE";
 /// The image of the programs: the default of `hubctl install`, and that of the samples.
-pub(super) const IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
+pub(super) const IMAGE: &str = match option_env!("ISTHMUS_DEFAULT_IMAGE") {
+    Some(image) => image,
+    None => concat!("isthmus:", env!("CARGO_PKG_VERSION")),
+};
 /// A node is `isthmus-<fleet>-<cluster>-control-plane`, and a host name has 63 characters at most.
 const NAMES_LENGTH_MAX: usize = 40;
 
