@@ -79,11 +79,7 @@ pub fn start(
     match entry.sender {
         Sender::TrustedProxy => headers::strip_internal(fields),
         Sender::Workload => headers::strip_trusted_headers(fields),
-        Sender::Outside => {
-            headers::strip_trusted_headers(fields);
-            headers::strip_envoy_headers(fields);
-            fields.remove(headers::REQUEST_ID);
-        }
+        Sender::Outside => headers::strip_for_outside_client(fields),
     }
     record.request_id.push_str(headers::ensure_request_id(fields));
     record.keep_request(&request);

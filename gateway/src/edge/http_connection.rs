@@ -45,5 +45,5 @@ impl HttpConnection {
 /// The host of an authority, as routes match it.
 fn host(authority: &str) -> String {
     let headers = HeaderMap::new();
-    HttpRequest { method: "", scheme: "", authority, path_and_query: "/", headers: &headers }.host()
+    HttpRequest { method: "", scheme: "", authority, path_and_query: "/", headers: &headers }.host().into_owned()
 }

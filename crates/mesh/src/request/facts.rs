@@ -51,13 +51,18 @@ impl<'a> HttpRequest<'a> {
     }
 
     /// The authority without its port, lower case.
-    pub fn host(&self) -> String {
+    pub fn host(&self) -> Cow<'a, str> {
         let host = match self.authority.rsplit_once(':') {
             Some((host, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) && !host.ends_with(':') => host,
             _ => self.authority,
         };
-        host.trim_end_matches('.').to_ascii_lowercase()
+        lower_case(host.trim_end_matches('.'))
     }
+}
+
+/// Copies only a name that has capitals, which few have.
+pub(super) fn lower_case(name: &str) -> Cow<'_, str> {
+    if name.bytes().any(|byte| byte.is_ascii_uppercase()) { name.to_ascii_lowercase().into() } else { name.into() }
 }
 
 /// The facts of the connection that a request or flow arrived on.

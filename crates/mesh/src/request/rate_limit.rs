@@ -72,7 +72,7 @@ fn values(descriptor: &Descriptor, http: &HttpRequest<'_>, request: &AccessReque
     let found = match descriptor {
         Descriptor::Path => Some(http.path().to_owned()),
         Descriptor::Method => Some(http.method.to_owned()),
-        Descriptor::Host => Some(http.host()),
+        Descriptor::Host => Some(http.host().into_owned()),
         Descriptor::Header(name) => return header_values(http, name),
         Descriptor::QueryParameter(name) => {
             let decoded: Vec<_> = parameters(http, name).collect();

@@ -48,8 +48,8 @@ pub(crate) fn may_send_response(fields: &HeaderMap) -> bool {
 
 /// Whether an HTTP/2 server outside the mesh might close its connection because of this head. Such requests get separate
 /// connections, so that ordinary requests are not affected.
-pub(crate) fn is_large<B>(request: &http::Request<B>) -> bool {
-    request_size(request.uri(), request.headers()) > UNIVERSALLY_ACCEPTED
+pub(crate) fn is_large(uri: &http::Uri, fields: &HeaderMap) -> bool {
+    request_size(uri, fields) > UNIVERSALLY_ACCEPTED
 }
 
 #[cfg(test)]

@@ -137,9 +137,16 @@ pub fn strip_steering(headers: &mut HeaderMap) {
     }
 }
 
-/// Removes headers that only proxies set (`mesh::request::ENVOY_HEADER_PREFIX`), from requests of untrusted clients.
+/// Removes headers that only proxies set (`mesh::request::ENVOY_HEADER_PREFIX`).
 pub fn strip_envoy_headers(headers: &mut HeaderMap) {
     strip_where(headers, |name| name.starts_with(mesh::request::ENVOY_HEADER_PREFIX));
+}
+
+/// Removes all that a client outside the mesh may not set: trusted headers, those of Envoy, and the request id.
+pub fn strip_for_outside_client(headers: &mut HeaderMap) {
+    strip_where(headers, |name| {
+        is_trusted(name) || name.starts_with(mesh::request::ENVOY_HEADER_PREFIX) || name == REQUEST_ID.as_str()
+    });
 }
 
 /// Removes headers that only the mesh's proxies send to each other.

@@ -55,8 +55,8 @@ pub fn read_headers<B>(request: &mut Request<B>) {
 }
 
 /// Whether the target of a request was escaped.
-pub(crate) fn is_escaped<B>(request: &Request<B>) -> bool {
-    request.extensions().get::<RawTarget>().is_some()
+pub(crate) fn is_escaped(extensions: &http::Extensions) -> bool {
+    extensions.get::<RawTarget>().is_some()
 }
 
 /// The target for the request line of HTTP/1.

@@ -26,7 +26,7 @@ use crate::policy::enforcer::{Admission, DownstreamInfo, FlowContent, Refusal};
 use crate::policy::open_flow::TunnelWatch;
 use crate::records::access::{OpenRecord, Record, Reporter};
 use crate::request::{self, Entry, Sender, StartedRequest};
-use crate::transport::pool::plain::UpstreamProtocol;
+use crate::transport::pool::connection::UpstreamProtocol;
 
 /// Ports whose name begins so belong to a forward proxy.
 const FORWARD_PROXY_PORT: &str = "http-proxy";
@@ -154,7 +154,7 @@ impl Engine {
         }
         let oversize = Oversize::of(request.extensions());
         // `select!` would copy it.
-        let sending = std::pin::pin!(self.plain.send(request, admitted.app, authority, protocol));
+        let sending = std::pin::pin!(self.plain.send(&mut request, admitted.app, authority, protocol));
         let answered = tokio::select! {
             biased;
             () = oversize => Err(UpstreamError::too_large()),

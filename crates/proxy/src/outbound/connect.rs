@@ -12,9 +12,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
-use super::exchange::{Origin, is_pod_ending, server_party, unmeshed_server_label, unreached_server};
+use super::exchange::is_pod_ending;
 use super::refusing_pods::AVOIDED_FOR_TCP;
 use super::remote_flows::FlowRequest;
+use super::servers::{server_party, unmeshed_server_label, unreached_server};
+use super::upstream::Origin;
 use super::{Engine, TargetKey, remote_key};
 use crate::error::UpstreamError;
 use crate::http::body::{UploadWatch, chain};
@@ -28,7 +30,7 @@ use crate::transport::hbone::{H2Io, HboneConnection, Settings};
 use crate::transport::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
 use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
 use crate::transport::pool::expiry::end_with_identity;
-use crate::transport::pool::origin::{self, DialTarget};
+use crate::transport::pool::origin;
 use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
@@ -174,15 +176,7 @@ impl Engine {
         let Origin { host, addresses, server } = origin;
         let mut failed = None;
         for &address in addresses {
-            let target = DialTarget {
-                address,
-                host,
-                policy: &decision.policy,
-                source: ingress.source(),
-                dialled: ingress.dialled(view),
-                timeout: decision.connect_timeout,
-                alpn: &[],
-            };
+            let target = origin.target(address, view, decision, ingress);
             match origin::connect(self.direct.connector(), view, &target).await {
                 Ok(io) => {
                     let io = match &decision.policy.tunnel {

@@ -17,9 +17,9 @@ use tokio::sync::mpsc;
 
 use super::connect::{Connected, EarlyData, Established, RemoteDatagrams};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
-use super::exchange::Origin;
 use super::refusing_pods::AVOIDED_FOR_UDP;
 use super::stream::authority_of;
+use super::upstream::Origin;
 use super::{Engine, Outbound};
 use crate::error::UpstreamError;
 use crate::io::copy::CopyProgress;

@@ -11,15 +11,18 @@ use mesh::request::{Failure, RouteDecision, RouteOutcome};
 
 use super::Engine;
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
-use super::exchange::{Exchange, Origin, OutgoingRequest, unreached_server, upstream_protocol};
+use super::exchange::Exchange;
 use super::outcome::{DeferredOutcome, status_of};
+use super::outgoing::OutgoingRequest;
+use super::servers::unreached_server;
 use super::sessions::Tokens;
+use super::upstream::{Origin, upstream_protocol};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{Body, Oversize, TimeoutBody};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::access::{Party, Server};
 use crate::records::metrics::MetricEvent;
-use crate::transport::pool::plain::UpstreamProtocol;
+use crate::transport::pool::connection::UpstreamProtocol;
 
 /// A response and what is known about it.
 pub(super) struct ForwardedResponse {
@@ -44,8 +47,8 @@ impl From<Exchange> for ForwardedResponse {
 impl ForwardedResponse {
     /// The response, and what must outlive its body.
     pub(super) fn into_parts(self) -> (Response<Body>, impl Send + 'static) {
-        let Exchange { response, lease, .. } = self.exchange;
-        (response, (lease, self.chosen.map(|chosen| chosen.load), self.permit))
+        let Exchange { response, connection, .. } = self.exchange;
+        (response, (connection, self.chosen.map(|chosen| chosen.load), self.permit))
     }
 }
 
@@ -218,7 +221,12 @@ impl Engine {
         let host = outgoing.ingress.server_name(outgoing.authority);
         let addresses = self.passthrough_addresses(decision, host, outgoing.ingress).await?;
         let origin = Origin { host, addresses: &addresses, server: &|address| Server::at(address, Party::default()) };
-        self.exchange_with_origin(decision, origin, outgoing).await
+        loop {
+            let upstream = self.unmeshed(decision, &origin, outgoing).await?;
+            if let Some(exchange) = self.send_to_unmeshed(decision, upstream, outgoing).await? {
+                return Ok(exchange);
+            }
+        }
     }
 }
 

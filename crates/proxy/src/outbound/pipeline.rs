@@ -15,9 +15,10 @@ use super::Outbound;
 use super::connect::{EarlyData, Established};
 use super::context::IngressKind;
 use super::edits::{self, ResponseEdits};
-use super::exchange::{Exchange, OutgoingRequest};
+use super::exchange::Exchange;
 use super::external_auth::GuardedRule;
 use super::forward::{ForwardError, ForwardedResponse};
+use super::outgoing::OutgoingRequest;
 use super::sessions::Tokens;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TimeoutBody, TrackedBody};
@@ -101,8 +102,11 @@ impl Pipeline {
     async fn send(&mut self, decision: &RouteDecision, body: Body, mut record: OpenRecord) -> Response<Body> {
         let Self { outbound, view, ingress, head, authority, .. } = self;
         let body = Replay::new(record.count_request_messages(body));
-        record.count_received(body.counter());
+        if let Some(counter) = body.counter() {
+            record.count_received(counter);
+        }
         outbound.mirror(decision, (head, authority), ingress, &body);
+        OutgoingRequest::prepare(head, ingress);
         let idempotent = is_idempotent(&head.method);
         let attempt = AtomicU32::new(1);
         let attempted = record.attempted();

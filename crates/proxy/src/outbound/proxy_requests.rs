@@ -12,7 +12,7 @@ use mesh::request::{ConnectionFacts, EntryPoint, OwnCall, RouteDecision, RouteOu
 
 use super::context::IngressKind;
 use super::decide::{RouteQuery, facts};
-use super::exchange::OutgoingRequest;
+use super::outgoing::OutgoingRequest;
 use super::{Engine, Outbound, OutboundConfig};
 use crate::calls::{CallClient, CallTransport, WithoutSearchDomains, within};
 use crate::error::UpstreamError;
@@ -43,7 +43,7 @@ impl Outbound {
         let mut view = engine.view();
         let route = |view: &View, request: &RouteRequest<'_>| mesh::request::route_check(view, backend, request);
         let decision = engine.decide_with(&mut view, &query, route).await;
-        Box::pin(engine.send_by_decision((&view, &decision), &head, body, &authority)).await
+        Box::pin(engine.send_by_decision((&view, &decision), head, body, &authority)).await
     }
 
     /// Starts another engine, whose DNS answers no ServiceEntry can change.
@@ -76,7 +76,7 @@ impl Outbound {
                 decision.outcome = RouteOutcome::Passthrough;
                 decision.port = query.port;
             }
-            self.0.send_by_decision((&view, &decision), &head, body, &authority).await
+            self.0.send_by_decision((&view, &decision), head, body, &authority).await
         };
         within(timeout, Box::pin(interim::discard(send))).await
     }
@@ -96,7 +96,7 @@ impl CallTransport for Outbound {
             let host = call.host(host.cloned().unwrap_or_else(|| self.0.host(&view, call.name)));
             let route = |view: &View, request: &RouteRequest<'_>| mesh::request::route_call(view, &call, request);
             let decision = self.0.decide_with(&mut view, &query(host, port, &head, &authority), route).await;
-            Box::pin(self.0.send_by_decision((&view, &decision), &head, body, &authority)).await
+            Box::pin(self.0.send_by_decision((&view, &decision), head, body, &authority)).await
         }))
     }
 }
@@ -116,19 +116,20 @@ impl Engine {
     async fn send_by_decision(
         &self,
         (view, decision): (&Arc<View>, &RouteDecision),
-        head: &request::Parts,
+        mut head: request::Parts,
         body: Body,
         authority: &Authority,
     ) -> Result<Response<Body>, UpstreamError> {
-        if !head_size::may_send_request(head, authority.as_str()) {
+        if !head_size::may_send_request(&head, authority.as_str()) {
             return Err(UpstreamError::connect(format!("the headers of the request to {authority} are too large")));
         }
+        OutgoingRequest::prepare(&mut head, INGRESS);
         let body = Replay::new(body);
         let idempotent = super::pipeline::is_idempotent(&head.method);
         let (ingress, attempt, attempted) = (INGRESS, AtomicU32::new(1), &Default::default());
         let outgoing = OutgoingRequest {
             view,
-            head,
+            head: &head,
             authority,
             body: &body,
             upload: &UploadWatch::default(),

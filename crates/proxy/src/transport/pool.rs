@@ -4,6 +4,7 @@
 //! if there is none, and shares the least busy one when no more may be dialled. To other clusters it dials before a
 //! connection is needed, and spreads requests over pods: see [`preconnect`].
 
+pub mod connection;
 mod departures;
 pub mod dial;
 pub mod direct;
@@ -21,6 +22,7 @@ mod pod_usage;
 mod policy;
 pub(crate) mod preconnect;
 mod reported_paths;
+mod servers;
 mod spread;
 
 use std::collections::HashMap;

@@ -130,7 +130,7 @@ impl Cluster {
         };
         let headers = words.map(header).collect();
         let http = HttpRequest { method, scheme, authority, path_and_query, headers: &headers };
-        let host = Host::External(http.host());
+        let host = Host::External(http.host().into_owned());
         let port = if scheme == "https" { 443 } else { 80 };
         let mut request = RouteRequest {
             http: Some(&http),

@@ -50,7 +50,7 @@ impl<'a> RequestAttributes<'a> {
         });
         let http = request.http.map(|http| Http {
             request: http,
-            hosts: [http.authority.to_ascii_lowercase(), http.host()],
+            hosts: [http.authority.to_ascii_lowercase(), http.host().into_owned()],
             path: http.path(),
         });
         // Rules contain IPv4 addresses, also where the socket is IPv6.

@@ -11,6 +11,7 @@ use crate::model::{
     VirtualHost,
 };
 use crate::request::HttpRequest;
+use crate::request::facts::lower_case;
 
 /// Routes, with the server that they are bound to.
 type GatewayRoutes<'a> = (&'a Server, &'a HostRoutes);
@@ -122,7 +123,7 @@ fn most_specific<'a>(
     sni: Option<&str>,
     is_wanted: impl Fn(&Server) -> bool,
 ) -> Vec<&'a Server> {
-    let name = sni.filter(|name| !name.is_empty()).unwrap_or("*").to_ascii_lowercase();
+    let name = lower_case(sni.filter(|name| !name.is_empty()).unwrap_or("*"));
     let mut matching = listener.servers_for(&name).filter(|it| is_wanted(it.server)).peekable();
     let best = matching.peek().map(|it| it.pattern);
     let mut servers: Vec<&Server> =

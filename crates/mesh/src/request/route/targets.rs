@@ -235,5 +235,5 @@ fn own_host(context: &Context<'_>, resolved: &ResolvedService<'_>) -> String {
         return call.name.to_owned();
     }
     let sni = || context.request.connection.sni.map(str::to_owned);
-    context.request.http.map(|http| http.host()).or_else(sni).unwrap_or_else(|| name.to_owned())
+    context.request.http.map(|http| http.host().into_owned()).or_else(sni).unwrap_or_else(|| name.to_owned())
 }

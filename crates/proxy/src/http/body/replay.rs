@@ -70,20 +70,24 @@ struct ReplayState {
 }
 
 /// The body of one request across its attempts. Bodies longer than [`REPLAY_MAX`] pass, but only once.
-pub struct Replay(Arc<Mutex<ReplayState>>);
+/// Most requests have no body, and need no state.
+pub struct Replay(Option<Arc<Mutex<ReplayState>>>);
 
 impl Replay {
     /// Takes over the body of a request.
     pub fn new(source: Body) -> Self {
-        let (ended, declared) = (source.is_end_stream(), source.size_hint().exact());
-        Self(Arc::new(Mutex::new(ReplayState {
+        if source.is_end_stream() {
+            return Self(None);
+        }
+        let declared = source.size_hint().exact();
+        Self(Some(Arc::new(Mutex::new(ReplayState {
             source,
             kept: VecDeque::new(),
             kept_bytes: 0,
             cursor: 0,
             keep: true,
             lost: false,
-            ended,
+            ended: false,
             broken: false,
             bytes: 0,
             declared,
@@ -92,13 +96,20 @@ impl Replay {
             copies: Vec::new(),
             fully_read: None,
             fully_read_at: None,
-        })))
+        }))))
+    }
+
+    fn state(&self) -> Option<MutexGuard<'_, ReplayState>> {
+        self.0.as_deref().map(lock)
     }
 
     /// A copy of the whole body once it was read; `None` when it is longer than [`REPLAY_MAX`] or broke off.
     pub fn copy(&self) -> oneshot::Receiver<Option<Bytes>> {
         let (sender, receiver) = oneshot::channel();
-        let mut shared = lock(&self.0);
+        let Some(mut shared) = self.state() else {
+            let _has_receiver = sender.send(Some(Bytes::new()));
+            return receiver;
+        };
         shared.copies.push(sender);
         if shared.ended || shared.lost || !shared.keep {
             shared.send_copies();
@@ -120,12 +131,12 @@ impl Replay {
     }
 
     fn expiry(&self, timeout: Duration) -> impl Future<Output = ()> + Send + use<> {
-        let (shared, started) = (Arc::clone(&self.0), Instant::now());
-        let mut state = lock(&self.0);
-        let upload = (!state.is_fully_read()).then(|| state.fully_read.get_or_insert_default().clone());
+        let started = Instant::now();
+        let unread = self.state().filter(|state| !state.is_fully_read());
+        let upload = unread.map(|mut state| state.fully_read.get_or_insert_default().clone()).zip(self.0.clone());
         async move {
             let mut since = started;
-            if let Some(fully_read) = upload {
+            if let Some((fully_read, shared)) = upload {
                 fully_read.run_until_cancelled(poll_fn(|cx| lock(&shared).poll_read_ahead(cx))).await;
                 fully_read.cancelled().await;
                 since = lock(&shared).fully_read_at.unwrap_or(started);
@@ -137,7 +148,8 @@ impl Replay {
     /// The body from its first byte, for the next attempt; `None` when bytes were released already. Earlier bodies end with
     /// [`BodyError::Superseded`].
     pub fn attempt(&self) -> Option<Body> {
-        let mut shared = lock(&self.0);
+        let Some(state) = &self.0 else { return Some(super::empty()) };
+        let mut shared = lock(state);
         if shared.lost {
             return None;
         }
@@ -148,27 +160,22 @@ impl Replay {
             return Some(super::empty());
         }
         drop(shared);
-        Some(AttemptBody { shared: self.0.clone(), attempt }.boxed_unsync())
+        Some(AttemptBody { shared: state.clone(), attempt }.boxed_unsync())
     }
 
     /// Whether [`Replay::attempt`] would yield a body.
     pub fn is_replayable(&self) -> bool {
-        !lock(&self.0).lost
-    }
-
-    /// Whether a byte of the body was taken by any attempt.
-    pub fn was_read(&self) -> bool {
-        lock(&self.0).bytes > 0
+        self.state().is_none_or(|state| !state.lost)
     }
 
     /// Bytes read from the client so far.
     pub fn bytes(&self) -> u64 {
-        lock(&self.0).bytes
+        self.state().map_or(0, |state| state.bytes)
     }
 
     /// The response has started: nothing needs to be kept any longer.
     pub fn mark_response_started(&self) {
-        let mut shared = lock(&self.0);
+        let Some(mut shared) = self.state() else { return };
         // A copy needs the rest as well; it is bounded, too.
         if shared.copies.is_empty() || shared.lost {
             shared.keep = false;
@@ -176,10 +183,9 @@ impl Replay {
         }
     }
 
-    /// A handle that only counts, for the record of the request.
-    pub fn counter(&self) -> impl Fn() -> u64 + Send + 'static {
-        let shared = self.0.clone();
-        move || lock(&shared).bytes
+    /// A handle that only counts, for the record of the request; `None` without a body.
+    pub fn counter(&self) -> Option<impl Fn() -> u64 + Send + 'static> {
+        self.0.clone().map(|shared| move || lock(&shared).bytes)
     }
 }
 

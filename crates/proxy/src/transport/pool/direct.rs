@@ -8,22 +8,16 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use http::uri::{Authority, Scheme};
-use http::{Request, Response};
+use http::request;
+use http::uri::Scheme;
 use identity::Credentials;
 use mesh::model::{ClientTls, TrafficPolicy, View};
 
-use super::http::{ConnectionParts, HttpConnection};
-use super::http1::Http1Pool;
+use super::connection::{Connection, UpstreamProtocol};
 use super::origin::{self, DialTarget, OriginConnector, OriginIo};
-use super::plain::{ConnectionLease, UpstreamProtocol};
-use super::{Policy, Pool};
+use super::servers::{Kind, ServerPool};
 use crate::error::UpstreamError;
-use crate::http::body::Body;
-use crate::http::headers;
-use crate::http::unpooled;
 use crate::tls::MaterialVersion;
-use crate::transport::http2::Pings;
 
 /// The negotiated protocol of a server is cached for this time: the server may have been replaced.
 const NEGOTIATED_FRESH: Duration = Duration::from_secs(300);
@@ -39,8 +33,6 @@ struct DirectKey {
     tls: Option<TlsKey>,
     /// With the PROXY protocol a connection serves only one source: the version, the source and what that dialled.
     proxy_protocol: Option<(u8, [Option<SocketAddr>; 2])>,
-    /// For HTTP/2 requests whose heads may make a server close the connection.
-    large_heads: bool,
 }
 
 /// The settings of TLS that the proxy originates.
@@ -61,11 +53,8 @@ impl DirectKey {
     }
 }
 
-/// The key for a request, and a connection that was already opened under that key.
-struct Checkout {
-    key: DirectKey,
-    ready: Option<Box<OriginIo>>,
-}
+/// Names the cached protocol that a connection was chosen by.
+pub struct Negotiation(Box<DirectKey>);
 
 impl PartialEq for TlsKey {
     fn eq(&self, other: &Self) -> bool {
@@ -85,12 +74,10 @@ impl Hash for TlsKey {
 
 /// A pool of connections that go directly to a server.
 pub struct DirectPool {
-    http1: Http1Pool<DirectKey>,
-    http2: Pool<DirectKey, HttpConnection>,
+    pool: ServerPool<DirectKey>,
     /// Whether servers negotiated HTTP/2 over TLS, and when.
     negotiated: Mutex<HashMap<DirectKey, (UpstreamProtocol, Instant)>>,
     connector: OriginConnector,
-    credentials: Credentials,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -100,8 +87,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl DirectPool {
     /// An empty pool.
     pub fn new(credentials: Credentials, connector: OriginConnector) -> Self {
-        let (http2, negotiated) = (Pool::new(Policy::SHARED), Mutex::default());
-        Self { http1: Http1Pool::default(), http2, negotiated, connector, credentials }
+        Self { pool: ServerPool::new(credentials), negotiated: Mutex::default(), connector }
     }
 
     /// Opens connections.
@@ -109,124 +95,68 @@ impl DirectPool {
         &self.connector
     }
 
-    /// Sends a request; the server sees `authority` as the host.
-    pub async fn send(
+    /// A connection for the request with this head. If the request fails, pass the negotiation to [`Self::forget`].
+    pub async fn get(
         &self,
-        request: Request<Body>,
-        authority: &Authority,
-        protocol: UpstreamProtocol,
+        head: &request::Parts,
+        mut protocol: UpstreamProtocol,
         target: &DialTarget<'_>,
         view: &View,
-    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
-        let checkout = || Checkout { key: key_of(target, view), ready: None };
-        match protocol {
-            UpstreamProtocol::Http1 => {
-                self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, checkout()).await
-            }
-            UpstreamProtocol::Http2 => {
-                Box::pin(self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, checkout()))
-                    .await
-            }
-            UpstreamProtocol::Negotiated => Box::pin(self.send_negotiated(request, authority, target, view)).await,
-        }
-    }
-
-    /// Uses the protocol of the server's last handshake, or negotiates one now.
-    async fn send_negotiated(
-        &self,
-        request: Request<Body>,
-        authority: &Authority,
-        target: &DialTarget<'_>,
-        view: &View,
-    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
+    ) -> Result<(Connection, Option<Negotiation>), UpstreamError> {
         let key = key_of(target, view);
-        let known = lock(&self.negotiated).get(&key).copied();
-        let known = known.filter(|(_, since)| since.elapsed() < NEGOTIATED_FRESH);
-        let (protocol, ready) = match known {
-            Some((speaks, _)) => (speaks, None),
-            None => {
-                let io = origin::connect(&self.connector, view, &DialTarget { alpn: EITHER, ..*target }).await?;
-                let protocol =
-                    if io.negotiated() == Some(b"h2") { UpstreamProtocol::Http2 } else { UpstreamProtocol::Http1 };
-                lock(&self.negotiated).insert(key.clone(), (protocol, Instant::now()));
-                (protocol, Some(Box::new(io)))
-            }
-        };
-        let checkout = Checkout { key: key.clone(), ready };
-        let sent = match protocol {
-            UpstreamProtocol::Http2 => {
-                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, checkout).await
-            }
-            _ => self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, checkout).await,
-        };
-        sent.inspect_err(|_| {
-            lock(&self.negotiated).remove(&key);
-        })
-    }
-
-    /// Uses a shared connection, or a new one over `ready` when it was opened already.
-    async fn send_http2(
-        &self,
-        mut request: Request<Body>,
-        authority: &Authority,
-        target: &DialTarget<'_>,
-        view: &View,
-        Checkout { key, ready }: Checkout,
-    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
-        // Some servers reset a request whose scheme differs from that of its connection.
-        let scheme = if key.tls.is_some() { Scheme::HTTPS } else { Scheme::HTTP };
-        headers::to_http2(&mut request, scheme, authority);
-        let dial = || async move {
-            let io = match ready {
-                Some(io) => *io,
-                None => origin::connect(&self.connector, view, target).await?,
-            };
-            let pings = target.policy.pool.http2_keep_alive.map(Pings::from);
-            let parts = ConnectionParts { pings, ..ConnectionParts::from(io) };
-            HttpConnection::handshake(parts, &self.credentials).await
-        };
-        let key = DirectKey { large_heads: crate::http::head_size::is_large(&request), ..key };
-        let lease = self.http2.get_with_policy(&key, Policy::SHARED.within(&target.policy.pool), dial).await?;
-        let response = lease.send(request, &target.address).await?;
-        Ok((response, ConnectionLease::Http2(lease)))
-    }
-
-    /// Uses an idle connection or a new one, over `ready` when it was opened already.
-    async fn send_http1(
-        &self,
-        mut request: Request<Body>,
-        authority: &Authority,
-        target: &DialTarget<'_>,
-        view: &View,
-        Checkout { key, ready }: Checkout,
-    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
-        headers::to_http1(&mut request, authority);
-        let dial = || async move {
-            match ready {
-                Some(io) => Ok(*io),
-                None => origin::connect(&self.connector, view, target).await,
-            }
-        };
-        if crate::http::target::is_escaped(&request) {
-            let send = async { unpooled::send(Box::new(dial().await?), request, &target.address.to_string()).await };
-            return Ok((Box::pin(send).await?, ConnectionLease::Unpooled));
+        let mut opened = None;
+        let mut negotiation = None;
+        if protocol == UpstreamProtocol::Negotiated {
+            (protocol, opened) = Box::pin(self.negotiate(&key, target, view)).await?;
+            negotiation = Some(Negotiation(Box::new(key.clone())));
         }
-        let (response, lease) = self.http1.send(request, (key, &target.address), &target.policy.pool, dial).await?;
-        Ok((response, ConnectionLease::Http1(lease)))
+        let dial = || async move {
+            let alpn = if protocol == UpstreamProtocol::Http2 { HTTP2 } else { HTTP1 };
+            match opened {
+                Some(io) => Ok(*io),
+                None => origin::connect(&self.connector, view, &DialTarget { alpn, ..*target }).await,
+            }
+        };
+        let kind = Kind::of(protocol, &head.uri, &head.headers, &head.extensions);
+        let scheme = if key.tls.is_some() { Scheme::HTTPS } else { Scheme::HTTP };
+        let connection = self.pool.get(key, kind, scheme, &target.policy.pool, dial).await;
+        Ok((connection.inspect_err(|_| self.forget(negotiation.take()))?, negotiation))
+    }
+
+    /// The protocol of the server's last handshake, or that of a new connection, which is then returned too.
+    async fn negotiate(
+        &self,
+        key: &DirectKey,
+        target: &DialTarget<'_>,
+        view: &View,
+    ) -> Result<(UpstreamProtocol, Option<Box<OriginIo>>), UpstreamError> {
+        let known = lock(&self.negotiated).get(key).copied();
+        if let Some((protocol, _)) = known.filter(|(_, since)| since.elapsed() < NEGOTIATED_FRESH) {
+            return Ok((protocol, None));
+        }
+        let io = origin::connect(&self.connector, view, &DialTarget { alpn: EITHER, ..*target }).await?;
+        let protocol = if io.negotiated() == Some(b"h2") { UpstreamProtocol::Http2 } else { UpstreamProtocol::Http1 };
+        lock(&self.negotiated).insert(key.clone(), (protocol, Instant::now()));
+        Ok((protocol, Some(Box::new(io))))
+    }
+
+    /// Makes the next request negotiate again.
+    pub fn forget(&self, negotiation: Option<Negotiation>) {
+        if let Some(Negotiation(key)) = negotiation {
+            lock(&self.negotiated).remove(&key);
+        }
     }
 
     /// Every HTTP/2 connection with its server and what is in flight on it.
     pub fn for_each(&self, mut visit: impl FnMut(SocketAddr, usize)) {
-        self.http2.for_each(|key, _, active| visit(key.address, active));
+        self.pool.for_each(|key, active| visit(key.address, active));
     }
 
     /// Closes unused connections, and outdated ones once their requests have ended; called every few seconds.
     pub fn sweep(&self, view: &View) {
-        self.http1.evict(|key| key.is_outdated(view));
-        self.http2.evict(|key| key.is_outdated(view), |_| true);
-        self.http2.sweep();
+        self.pool.evict(|key| key.is_outdated(view));
+        self.pool.sweep();
         lock(&self.negotiated).retain(|_, (_, since)| since.elapsed() < NEGOTIATED_FRESH);
-        self.http1.sweep();
     }
 }
 
@@ -245,7 +175,6 @@ fn key_of(target: &DialTarget<'_>, view: &View) -> DirectKey {
             material,
         }),
         proxy_protocol: target.policy.proxy_protocol.map(|version| (version, [target.source, target.dialled])),
-        large_heads: false,
     }
 }
 

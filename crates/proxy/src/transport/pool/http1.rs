@@ -50,12 +50,41 @@ struct Connection {
 pub struct Http1Lease {
     unused: Arc<Unused>,
     connection: Option<Connection>,
+    /// The connection has had all the requests that it may have.
+    is_last: bool,
     /// How long it may be unused.
     idle: Duration,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Http1Lease {
+    /// See [`super::connection::Connection::send`].
+    pub(super) async fn send(
+        &mut self,
+        request: &mut Request<Body>,
+        upstream: &(dyn std::fmt::Display + Sync),
+    ) -> Result<Option<Response<Body>>, UpstreamError> {
+        // Taken out, so that it does not return to the pool if the request fails or is cancelled.
+        let Some(mut connection) = self.connection.take() else { return Ok(None) };
+        framing::frame_http1_request(request);
+        match connection.requests.send(std::mem::take(request)).await {
+            Ok(response) => {
+                let response = framing::reframe_http1_response(response, upstream)?;
+                self.connection = (!self.is_last).then_some(connection);
+                Ok(Some(response))
+            }
+            Err(mut error) => match error.take_message() {
+                Some(unsent) if connection.request_count > 1 => {
+                    *request = unsent;
+                    Ok(None)
+                }
+                unsent => Err(UpstreamError::from_hyper(error.error(), unsent.is_some(), upstream)),
+            },
+        }
+    }
 }
 
 impl Drop for Http1Lease {
@@ -79,47 +108,25 @@ impl<K> Default for Http1Pool<K> {
 }
 
 impl<K: Eq + Hash> Http1Pool<K> {
-    /// Sends a request that is in the form of HTTP/1.1 on an unused connection, or on one that `dial` opens. Errors name
-    /// the server as `upstream`.
-    pub(super) async fn send<T, F>(
+    /// An unused connection, or one that `dial` opens.
+    pub(super) async fn get<T, F>(
         &self,
-        mut request: Request<Body>,
-        (key, upstream): (K, &(dyn std::fmt::Display + Sync)),
+        key: K,
         limits: &ConnectionPool,
         dial: impl FnOnce() -> F,
-    ) -> Result<(Response<Body>, Http1Lease), UpstreamError>
+    ) -> Result<Http1Lease, UpstreamError>
     where
         F: Future<Output = Result<T, UpstreamError>>,
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        framing::frame_http1_request(&mut request);
         let unused = Arc::clone(lock(&self.0).entry((workers::current(), key)).or_default());
-        let mut dial = Some(dial);
-        loop {
-            let mut connection = match take(&unused, limits).await {
-                Some(connection) => connection,
-                None => {
-                    let dial = dial
-                        .take()
-                        .ok_or_else(|| UpstreamError::connect(format!("{upstream} closed the connection")))?;
-                    Box::pin(handshake(dial(), upstream)).await?
-                }
-            };
-            connection.request_count += 1;
-            match connection.requests.send(request).await {
-                Ok(response) => {
-                    let response = framing::reframe_http1_response(response, upstream)?;
-                    let last = limits.max_requests_per_connection.is_some_and(|most| connection.request_count >= most);
-                    let connection = (!last).then_some(connection);
-                    return Ok((response, Http1Lease { unused, connection, idle: idle_of(limits, IDLE) }));
-                }
-                Err(mut error) => match error.take_message() {
-                    // The server had closed the connection meanwhile; nothing of the request was sent.
-                    Some(unsent) if connection.request_count > 1 => request = unsent,
-                    unsent => return Err(UpstreamError::from_hyper(error.error(), unsent.is_some(), upstream)),
-                },
-            }
-        }
+        let mut connection = match take(&unused, limits).await {
+            Some(connection) => connection,
+            None => Box::pin(handshake(dial())).await?,
+        };
+        connection.request_count += 1;
+        let is_last = limits.max_requests_per_connection.is_some_and(|most| connection.request_count >= most);
+        Ok(Http1Lease { unused, connection: Some(connection), is_last, idle: idle_of(limits, IDLE) })
     }
 
     /// Gives no more requests to the connections of some keys. Those in flight continue.
@@ -157,15 +164,12 @@ async fn take(unused: &Unused, limits: &ConnectionPool) -> Option<Connection> {
     }
 }
 
-async fn handshake<T>(
-    io: impl Future<Output = Result<T, UpstreamError>>,
-    upstream: &(dyn std::fmt::Display + Sync),
-) -> Result<Connection, UpstreamError>
+async fn handshake<T>(io: impl Future<Output = Result<T, UpstreamError>>) -> Result<Connection, UpstreamError>
 where
     T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
     let requests = Http1Client::handshake(Box::new(ReadsFirst::new(io.await?)))
         .await
-        .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+        .map_err(|error| UpstreamError::connect(chain(&error)))?;
     Ok(Connection { requests, opened_at: Instant::now(), request_count: 0 })
 }

@@ -1,0 +1,58 @@
+//! The request that all attempts share.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use http::uri::Authority;
+use http::{HeaderName, HeaderValue, Request, request};
+use mesh::model::View;
+
+use super::context::IngressKind;
+use crate::error::UpstreamError;
+use crate::http::body::{Body, Replay, UploadWatch};
+use crate::http::headers;
+use crate::records::access::AttemptedServer;
+use crate::records::trace::OpenSpan;
+
+/// Which attempt at a request this is, the first being 1.
+const ATTEMPT_COUNT: HeaderName = HeaderName::from_static("x-envoy-attempt-count");
+
+/// One request that may be sent more than once.
+pub(super) struct OutgoingRequest<'a> {
+    /// What it was decided on.
+    pub(super) view: &'a Arc<View>,
+    pub(super) head: &'a request::Parts,
+    pub(super) authority: &'a Authority,
+    pub(super) body: &'a Replay,
+    pub(super) upload: &'a UploadWatch,
+    pub(super) idempotent: bool,
+    /// How it entered.
+    pub(super) ingress: &'a IngressKind,
+    /// The number of the attempt.
+    pub(super) attempt: AtomicU32,
+    pub(super) attempted: &'a AttemptedServer,
+    /// Its span, if it is sampled.
+    pub(super) span: Option<&'a OpenSpan>,
+}
+
+impl OutgoingRequest<'_> {
+    /// Makes the edits that all attempts have in common. Call it before the head is lent to them.
+    pub(super) fn prepare(head: &mut request::Parts, ingress: &IngressKind) {
+        head.headers.insert(ATTEMPT_COUNT, HeaderValue::from_static("1"));
+        // Operators' header rules must not set the client's identity either.
+        if !matches!(ingress, IngressKind::Gateway(_)) {
+            head.headers.remove(headers::XFCC);
+        }
+    }
+
+    /// The copy for one attempt.
+    pub(super) fn request(&self) -> Result<Request<Body>, UpstreamError> {
+        let body =
+            self.body.attempt().ok_or_else(|| UpstreamError::connect("the request body cannot be sent again"))?;
+        let mut request = Request::from_parts(self.head.clone(), body);
+        if let later @ 2.. = self.attempt.load(Ordering::Relaxed) {
+            request.headers_mut().insert(ATTEMPT_COUNT, later.into());
+        }
+        Ok(request)
+    }
+}
