@@ -13,8 +13,9 @@ mod wiring;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use discovery::server::Server;
+use discovery::server::{BucketHolder, RateLimitServer, Server};
 use telemetry::{Control, Readiness, Registry, Shutdown};
+use tokio::sync::watch;
 
 use crate::admin::admin;
 use crate::config::{Config, Source};
@@ -96,11 +97,14 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
         cluster.start_webhook(webhook, &config, &wiring.authority, wiring.receivers.compiled.clone(), &wiring.stop);
     }
     let authority = trust_tasks::ca_service(&wiring);
+    let holder = cluster.as_ref().map_or_else(|| watch::channel(BucketHolder::This).1, Cluster::bucket_holder);
+    let rate_limits = RateLimitServer::new(wiring.receivers.snapshots.clone(), holder, shutdown.draining(), &registry);
     let admin = admin(registry, Readiness::new(), debug_state, wiring.receivers.trust.clone(), federation);
     let traffic = RecentTraffic::new(config.cluster.clone());
     let admin = Control::start(config.listen.admin, None, &shutdown).announce_on(traffic.serve_on(admin));
     // From here on, only the tasks and the servers hold receivers.
     drop(wiring);
     drop(starting);
-    Box::pin(serve_all(listeners, credentials, Services { authority, server, traffic, admin }, shutdown)).await
+    Box::pin(serve_all(listeners, credentials, Services { authority, server, rate_limits, traffic, admin }, shutdown))
+        .await
 }

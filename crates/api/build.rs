@@ -2,8 +2,19 @@
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=proto");
-    let own = ["trust", "hub", "hub_backup", "hub_certificates", "tunnel", "agent", "discovery", "standby", "traffic"]
-        .map(|name| format!("isthmus/{name}.proto"));
+    let own = [
+        "trust",
+        "hub",
+        "hub_backup",
+        "hub_certificates",
+        "tunnel",
+        "agent",
+        "discovery",
+        "standby",
+        "traffic",
+        "rate_limit",
+    ]
+    .map(|name| format!("isthmus/{name}.proto"));
     let envoy = ["discovery", "authorization"].map(|name| format!("envoy/{name}.proto"));
     let descriptors = protox::compile(own.iter().chain(&envoy), ["proto"])?;
     tonic_prost_build::configure().btree_map(".").compile_fds(descriptors)?;

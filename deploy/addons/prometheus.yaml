@@ -111,6 +111,13 @@ data:
             annotations:
               summary: "{{ $labels.pod }} is not connected to an agent."
               runbook: docs/troubleshooting/alerts.md#isthmusproxydisconnected
+          - alert: IsthmusRateLimitNotShared
+            expr: rate(isthmus_rate_limit_fallbacks_total[2m]) > 0
+            for: 5m
+            labels: {severity: warning}
+            annotations:
+              summary: "{{ $labels.pod }} counts shared rate limits locally."
+              runbook: docs/troubleshooting/alerts.md#isthmusratelimitnotshared
           - alert: IsthmusProxyRejectedConfiguration
             expr: increase(isthmus_discovery_refused_resources_total[15m]) > 0
             labels: {severity: warning}

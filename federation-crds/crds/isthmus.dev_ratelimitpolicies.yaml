@@ -173,6 +173,18 @@ spec:
                       description: Number of requests allowed in each `per` interval.
                       format: int64
                       type: integer
+                    scope:
+                      description: |-
+                        Who shares the buckets. With `proxy`, the default, each sidecar or gateway pod counts separately. With
+                        `cluster`, all selected pods of the cluster count together.
+                      nullable: true
+                      type: string
+                    timeout:
+                      description: |-
+                        With `scope: cluster`, how long a request waits for the agent before the proxy decides with a local bucket,
+                        from `1ms` to `10s`. Defaults to `20ms`.
+                      nullable: true
+                      type: string
                   required:
                   - per
                   - requests
@@ -200,7 +212,9 @@ spec:
                     type: object
                 type: object
               targetRefs:
-                description: Services and Gateways in the policy's namespace to target instead of workloads.
+                description: >-
+                  Services, Gateways, HTTPRoutes and GRPCRoutes in the policy's namespace to
+                  target instead of workloads.
                 items:
                   description: An object in the policy's namespace that the policy applies to.
                   properties:

@@ -1,7 +1,6 @@
 //! RateLimitPolicy (`isthmus.dev`): rate limits of workloads and gateways. Istio has no such kind.
 //!
-//! Every proxy counts separately: a limit of 100 requests per second on three pods allows up to 300. A request that exceeds
-//! a limit gets a 429, whose header fields `RateLimit` and `RateLimit-Policy` tell when to retry.
+//! A request that exceeds a limit gets a 429, whose header fields `RateLimit` and `RateLimit-Policy` tell when to retry.
 
 #![expect(unreachable_pub, reason = "the derive of KubeSchema copies every struct into the body of a function")]
 
@@ -35,7 +34,7 @@ pub struct RateLimitPolicySpec {
     /// it is in the root namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<WorkloadSelector>,
-    /// Services and Gateways in the policy's namespace to target instead of workloads.
+    /// Services, Gateways, HTTPRoutes and GRPCRoutes in the policy's namespace to target instead of workloads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub target_refs: Vec<PolicyTargetReference>,
     /// The rate limits. A request counts against every limit that it matches, and is rejected if any of them is
@@ -69,7 +68,26 @@ pub struct Limit {
     /// Maximum burst of requests. Defaults to `requests`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub burst: Option<i64>,
+    /// Who shares the buckets. With `proxy`, the default, each sidecar or gateway pod counts separately. With
+    /// `cluster`, all selected pods of the cluster count together.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<String>,
+    /// With `scope: cluster`, how long a request waits for the agent before the proxy decides with a local bucket,
+    /// from `1ms` to `10s`. Defaults to `20ms`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeout: Option<String>,
 }
+
+impl Limit {
+    /// Whether it has `scope: cluster`.
+    pub fn is_shared(&self) -> bool {
+        self.scope.as_deref() == Some("cluster")
+    }
+}
+
+/// The groups and kinds of the routes that a RateLimitPolicy can target.
+pub const ROUTE_TARGETS: [(&str, &str); 2] =
+    [("gateway.networking.k8s.io", "HTTPRoute"), ("gateway.networking.k8s.io", "GRPCRoute")];
 
 /// Conditions that must all match, as in a VirtualService.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]

@@ -31,7 +31,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
-use proxy::policy::enforcer::{PolicyEnforcer, Reauthorizer};
+use proxy::policy::enforcer::{PolicyEnforcer, RateLimiter, Reauthorizer};
 use proxy::records::access::Recorder;
 use proxy::tls::ServerConfigs;
 use proxy::transport::migration::MovableConnections;
@@ -49,6 +49,7 @@ pub(crate) struct EdgeComponents {
     pub(crate) directory: Arc<dyn Directory>,
     pub(crate) views: watch::Receiver<Arc<View>>,
     pub(crate) credentials: Credentials,
+    pub(crate) limiter: RateLimiter,
     pub(crate) resolver: Arc<dyn Resolve>,
     pub(crate) recorder: Recorder,
     pub(crate) life: Lifecycle,
@@ -112,7 +113,7 @@ impl Edge {
             http2_websockets: true,
             ..ListenerLimits::default()
         };
-        let guard = PolicyEnforcer::new(outbound.own_calls());
+        let guard = PolicyEnforcer::before_routes(outbound.own_calls(), parts.limiter);
         let edge = Arc::new(Self {
             reauthorizer: Reauthorizer::start(guard.clone(), parts.directory.clone()),
             guard,

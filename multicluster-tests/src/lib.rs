@@ -43,6 +43,7 @@ mod namespace_runtime;
 mod netns;
 mod partition;
 mod private_registry;
+pub mod quotas;
 mod registry;
 mod released;
 mod rollout;

@@ -168,7 +168,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         limits: ListenerLimits::default(),
         ports: config.ports.clone(),
         application: config.capture.map(|capture| application(&config, capture.mode)),
-        policy_enforcer: PolicyEnforcer::new(outbound.own_calls()),
+        policy_enforcer: PolicyEnforcer::new(outbound.own_calls(), client.rate_limiter()),
         dialer,
     });
     client.report_expiry(&readiness);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use config::resolve::addresses::own_workload_key;
 use config::{LocalCluster, LocalService};
 use discovery::Kind;
-use discovery::server::Snapshot;
+use discovery::server::{Enforcer, Snapshot};
 use imbl::OrdMap;
 use mesh::model::{
     MtlsMode, SYSTEM_NAMESPACE, ServiceName, SpiffeId, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
@@ -51,7 +51,10 @@ pub(super) fn put(
         let config = Arc::new(configs.remove(key).unwrap_or_default());
         let mut workload = local.workloads.remove(key).map(|workload| Workload { config, ..workload });
         let unmeshed = local.unmeshed_workloads.remove(key);
-        match unmeshed.and_then(|pod| Some(UnmeshedWorkload { workload: workload.take()?, ..pod })) {
+        let unmeshed = unmeshed.and_then(|pod| Some(UnmeshedWorkload { workload: workload.take()?, ..pod }));
+        snapshot.shared_limits.set(Enforcer::Gateways(key.clone()), unmeshed.as_ref().map(|pod| &*pod.workload.config));
+        snapshot.shared_limits.set(Enforcer::Own(key.clone()), workload.as_ref().map(|pod| &*pod.config));
+        match unmeshed {
             Some(pod) => snapshot.insert(Kind::UnmeshedWorkload, key.clone(), &api::discovery::StandIn::from(&pod)),
             None => snapshot.remove(Kind::UnmeshedWorkload, key),
         }

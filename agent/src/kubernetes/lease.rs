@@ -6,10 +6,12 @@
 mod decide;
 mod fitness;
 
+use std::net::SocketAddr;
 use std::pin::pin;
 use std::time::{Duration, SystemTime};
 
 use backoff::Backoff;
+use discovery::server::BucketHolder;
 use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use k8s_openapi::jiff::Timestamp;
@@ -32,6 +34,9 @@ const NAME: &str = "agent";
 const OFFERED_BY: &str = "isthmus.dev/offered-by";
 /// The annotation with the name of an agent that asks for the Lease.
 const REQUESTED_BY: &str = "isthmus.dev/requested-by";
+/// The annotation `<name>=<ip:port>` with the holder's discovery address. An older agent leaves it unchanged when it
+/// acquires the Lease, so it counts only while the name matches.
+const HOLDER_ADDRESS: &str = "isthmus.dev/holder-address";
 /// The least time between two claims; it grows while they fail.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), RENEW_INTERVAL);
 
@@ -40,6 +45,8 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), RENEW_INTERVAL
 pub(crate) struct Standing {
     /// Whether it holds the Lease.
     pub(crate) holds: watch::Receiver<bool>,
+    /// The last holder that it saw. This outlasts the Lease, so rate limits stay shared while the API server is down.
+    pub(crate) bucket_holder: watch::Receiver<BucketHolder>,
     /// Since when the API server fails. A watch on a server that hangs looks like one on a quiet cluster; the Lease shows the
     /// difference, because it changes all the time.
     pub(crate) away_since: watch::Receiver<Option<SystemTime>>,
@@ -57,21 +64,33 @@ pub(crate) enum LeaseRole {
 }
 
 /// Takes part in the election under the name `own`, and releases the Lease when the agent drains.
-pub(crate) fn start(client: Client, own: String, role: LeaseRole, shutdown: &Shutdown) -> Standing {
+pub(crate) fn start(
+    client: Client,
+    own: String,
+    address: Option<SocketAddr>,
+    role: LeaseRole,
+    shutdown: &Shutdown,
+) -> Standing {
     let health = watch::Sender::default();
     let mut candidate = Candidate {
         health: health.subscribe(),
         leases: Api::namespaced(client, SYSTEM_NAMESPACE),
         own,
+        address,
         role,
         lease: Lease::default(),
         seen_since: Instant::now(),
         renewed: None,
         holds: watch::Sender::new(false),
+        bucket_holder: watch::Sender::default(),
         away_since: watch::Sender::new(None),
     };
-    let standing =
-        Standing { holds: candidate.holds.subscribe(), away_since: candidate.away_since.subscribe(), health };
+    let standing = Standing {
+        holds: candidate.holds.subscribe(),
+        bucket_holder: candidate.bucket_holder.subscribe(),
+        away_since: candidate.away_since.subscribe(),
+        health,
+    };
     let draining = shutdown.draining();
     shutdown.spawn(async move {
         draining.run_until_cancelled(Box::pin(candidate.run())).await;
@@ -85,6 +104,7 @@ pub(crate) fn start(client: Client, own: String, role: LeaseRole, shutdown: &Shu
 struct Candidate {
     leases: Api<Lease>,
     own: String,
+    address: Option<SocketAddr>,
     role: LeaseRole,
     health: watch::Receiver<Health>,
     /// As it was seen last; empty if there is none. A claim names its version, so it fails if this is outdated.
@@ -93,6 +113,7 @@ struct Candidate {
     /// When the last successful claim was sent; `None` unless this agent holds the Lease.
     renewed: Option<Instant>,
     holds: watch::Sender<bool>,
+    bucket_holder: watch::Sender<BucketHolder>,
     away_since: watch::Sender<Option<SystemTime>>,
 }
 
@@ -147,6 +168,8 @@ impl Candidate {
 
     fn observe(&mut self, lease: Lease) {
         self.away_since.send_if_modified(|since| since.take().is_some());
+        let seen = bucket_holder(&lease, &self.own);
+        self.bucket_holder.send_if_modified(|known| std::mem::replace(known, seen) != seen);
         if holder(&lease) != self.own {
             self.set_renewed(None);
         }
@@ -176,7 +199,7 @@ impl Candidate {
     async fn take(&mut self, step: Step, fitness: Fitness) -> kube::Result<()> {
         let (sent, mut lease) = (Instant::now(), self.lease.clone());
         match step {
-            Step::Claim => lease = claimed(lease, &self.own, fitness, Timestamp::now()),
+            Step::Claim => lease = claimed(lease, &self.own, self.address, fitness, Timestamp::now()),
             Step::Request => drop(lease.annotations_mut().insert(REQUESTED_BY.to_owned(), self.own.clone())),
             Step::Read => return self.read().await,
             Step::Release => {
@@ -227,13 +250,23 @@ fn holder(lease: &Lease) -> &str {
     lease.spec.as_ref().and_then(|spec| spec.holder_identity.as_deref()).unwrap_or_default()
 }
 
+fn bucket_holder(lease: &Lease, own: &str) -> BucketHolder {
+    let announced = lease.annotations().get(HOLDER_ADDRESS).and_then(|text| text.split_once('='));
+    match announced {
+        _ if holder(lease) == own => BucketHolder::This,
+        Some((name, address)) if name == holder(lease) => address.parse().map(BucketHolder::Other).unwrap_or_default(),
+        _ => BucketHolder::Unknown,
+    }
+}
+
 /// The Lease in the hands of `own`.
-fn claimed(mut lease: Lease, own: &str, fitness: Fitness, now: Timestamp) -> Lease {
+fn claimed(mut lease: Lease, own: &str, address: Option<SocketAddr>, fitness: Fitness, now: Timestamp) -> Lease {
     lease.metadata.name = Some(NAME.to_owned());
     let labels = [("app.kubernetes.io/part-of", "isthmus"), ("app.kubernetes.io/managed-by", "isthmus-agent")];
     lease.labels_mut().extend(labels.map(|(key, value)| (key.to_owned(), value.to_owned())));
     lease.annotations_mut().retain(|key, _| key != OFFERED_BY && key != REQUESTED_BY);
     lease.annotations_mut().extend((fitness == Fitness::Impaired).then(|| (OFFERED_BY.to_owned(), own.to_owned())));
+    lease.annotations_mut().extend(address.map(|address| (HOLDER_ADDRESS.to_owned(), format!("{own}={address}"))));
     let spec = lease.spec.get_or_insert_default();
     if spec.holder_identity.replace(own.to_owned()).as_deref() != Some(own) {
         spec.acquire_time = Some(MicroTime(now));

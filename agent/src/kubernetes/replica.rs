@@ -1,8 +1,10 @@
 //! One agent among those of its cluster: it follows their state, and leads while it holds the Lease.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use discovery::server::BucketHolder;
 use kube::Client;
 use telemetry::Shutdown;
 use tokio::sync::watch;
@@ -17,6 +19,7 @@ pub(crate) struct AgentReplica {
     /// True while it holds the Lease and has all that the previous holder stored.
     pub(crate) leads: watch::Receiver<bool>,
     pub(crate) leadership: Leadership,
+    pub(crate) bucket_holder: watch::Receiver<BucketHolder>,
     /// Since when the API server does not answer.
     pub(crate) away_since: watch::Receiver<Option<SystemTime>>,
     /// Decides whether it should lead.
@@ -25,15 +28,16 @@ pub(crate) struct AgentReplica {
 }
 
 impl AgentReplica {
-    /// Starts the replica in the pod `name`. It releases the Lease when the agent drains.
+    /// Starts the replica in the pod `name`, which serves discovery at `address`. It releases the Lease when the agent drains.
     pub(crate) fn start(
         client: Client,
         name: String,
+        address: Option<SocketAddr>,
         role: LeaseRole,
         secrets: &Arc<StateSecrets>,
         shutdown: &Shutdown,
     ) -> Self {
-        let Standing { holds, away_since, health } = lease::start(client, name, role, shutdown);
+        let Standing { holds, bucket_holder, away_since, health } = lease::start(client, name, address, role, shutdown);
         let (leads_tx, leads) = watch::channel(false);
         let followed = Arc::clone(secrets);
         let tasks = [
@@ -41,7 +45,7 @@ impl AgentReplica {
             tokio::spawn(lead(holds, Arc::clone(secrets), leads_tx)),
         ];
         let leadership = Leadership::new(leads.clone(), secrets.versions());
-        Self { leads, leadership, away_since, health, _tasks: tasks.map(AbortOnDropHandle::new) }
+        Self { leads, leadership, bucket_holder, away_since, health, _tasks: tasks.map(AbortOnDropHandle::new) }
     }
 }
 

@@ -2,10 +2,11 @@
 //! it writes back.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use config::{LocalCluster, SharedInventory};
-use discovery::server::Snapshot;
+use discovery::server::{BucketHolder, Snapshot};
 use futures_util::FutureExt as _;
 use kube::Client;
 use mesh::model::{ClusterName, MeshId, TrustDomain};
@@ -103,7 +104,9 @@ impl Cluster {
         let name = std::env::var("POD_NAME").unwrap_or_else(|_| format!("agent-{:016x}", rand::random::<u64>()));
         // What a version on trial wrote, the other one might not read.
         let role = if config.revision.is_some() { LeaseRole::Observer } else { LeaseRole::Candidate };
-        let replica = AgentReplica::start(client.clone(), name.clone(), role, &secrets, shutdown);
+        let ip = std::env::var("POD_IP").ok().and_then(|ip| ip.parse().ok());
+        let address = ip.map(|ip| SocketAddr::new(ip, config.listen.discovery.port()));
+        let replica = AgentReplica::start(client.clone(), name.clone(), address, role, &secrets, shutdown);
         let (cluster, data_dir) = (config.cluster.clone(), config.data_dir.clone());
         let joiner = Joiner { cluster, file: config.join.clone().unwrap_or_default(), data_dir, secrets };
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
@@ -114,6 +117,11 @@ impl Cluster {
     /// Whether this agent writes, and what the others wrote.
     pub(crate) fn leadership(&self) -> Leadership {
         self.replica.leadership.clone()
+    }
+
+    /// The agent that has the buckets of shared rate limits.
+    pub(crate) fn bucket_holder(&self) -> watch::Receiver<BucketHolder> {
+        self.replica.bucket_holder.clone()
     }
 
     /// The objects as they are read.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::agent::certificate_authority_server::CertificateAuthorityServer;
 use discovery::keep_alive;
-use discovery::server::{Server, accept_anonymous, accept_mtls};
+use discovery::server::{RateLimitServer, Server, accept_anonymous, accept_mtls};
 use identity::{Credentials, PeerPolicy, TrustBundles};
 use mesh::request::HTTP2_BOUNDS;
 use telemetry::Shutdown;
@@ -39,6 +39,7 @@ pub struct Listeners {
 pub(super) struct Services {
     pub(super) authority: CaService,
     pub(super) server: Server,
+    pub(super) rate_limits: RateLimitServer,
     pub(super) traffic: RecentTraffic,
     pub(super) admin: telemetry::Admin,
 }
@@ -68,7 +69,7 @@ pub(super) async fn listen(config: &Config) -> Result<Listeners, RunError> {
 pub(super) async fn serve_all(
     listeners: Listeners,
     credentials: Credentials,
-    Services { authority, server, traffic, admin }: Services,
+    Services { authority, server, rate_limits, traffic, admin }: Services,
     shutdown: Shutdown,
 ) -> Result<(), RunError> {
     let Some(own) = credentials.svid() else { return Ok(()) };
@@ -79,7 +80,11 @@ pub(super) async fn serve_all(
     let open = open.server_config_without_client_cert(ALPN).map_err(RunError::Tls)?;
     let draining = shutdown.draining();
     let standby = server.standby_service(draining.clone());
-    let services = grpc_server().add_service(standby).add_service(traffic.service()).add_service(server.into_service());
+    let services = grpc_server()
+        .add_service(standby)
+        .add_service(rate_limits.into_service())
+        .add_service(traffic.service())
+        .add_service(server.into_service());
     let discovery = services.serve_with_incoming_shutdown(
         accept_mtls(listeners.discovery, mutual, credentials, draining.clone()),
         draining.clone().cancelled_owned(),

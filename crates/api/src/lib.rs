@@ -46,6 +46,11 @@ mod generated {
             tonic::include_proto!("isthmus.standby.v1");
         }
     }
+    pub mod rate_limit {
+        pub mod v1 {
+            tonic::include_proto!("isthmus.rate_limit.v1");
+        }
+    }
     pub mod traffic {
         pub mod v1 {
             tonic::include_proto!("isthmus.traffic.v1");
@@ -67,6 +72,8 @@ pub use generated::discovery::v1 as discovery;
 pub use generated::ext_authz;
 /// The hub's services and resources.
 pub use generated::hub::v1 as hub;
+/// The tokens of shared rate limits.
+pub use generated::rate_limit::v1 as rate_limit;
 /// The copy of all Services and addresses that proxies use while their agent is unavailable.
 pub use generated::standby::v1 as standby;
 /// What proxies report to their agent about their traffic.

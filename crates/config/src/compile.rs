@@ -11,6 +11,7 @@ mod json_size;
 mod memo;
 mod pod_listeners;
 mod proxy_protocol;
+mod request_limits;
 mod responses;
 pub(crate) mod secrets;
 mod size_limit;

@@ -12,6 +12,7 @@
 //! | Gateway's port to pod's port | [`gateway_ports`] | never |
 //! | the Gateway API | [`gateway_api`] | never to pods; otherwise as `allowedRoutes` and ReferenceGrants say |
 //! | policy to pods | [`policies`] | only from the root namespace |
+//! | policy to route | [`policies`] | never |
 //! | route to parent | [`routes`] | where the Gateway's hosts allow it |
 //! | backend to host | [`hosts`] | where `exportTo` allows it |
 //! | a proxy's own call to its destination | [`calls`] | only to the namespace that it names, and the root namespace |

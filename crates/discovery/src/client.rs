@@ -7,6 +7,7 @@ mod cache;
 mod connect;
 mod issue;
 mod metrics;
+mod rate_limits;
 mod readiness;
 mod reports;
 pub(crate) mod resource_name;
@@ -28,6 +29,7 @@ use dial::Dialer;
 use identity::Credentials;
 use identity::bootstrap::Credential;
 use mesh::model::{ServiceName, View};
+use rate_limit::RateLimiter;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -101,6 +103,7 @@ pub struct Client {
     unmeshed_identities: UnmeshedIdentities,
     shared: Arc<Shared>,
     channel: reports::CurrentChannel,
+    limiter: RateLimiter,
 }
 
 impl Client {
@@ -149,6 +152,16 @@ impl Client {
         tokio::spawn(issuer.run(shutdown.clone()));
         tokio::spawn(cache.run(saved_rx, shutdown.clone()));
         tokio::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
+        let limiter = if config.role == Role::Dns { RateLimiter::default() } else { RateLimiter::new(registry) };
+        let tokens = rate_limits::TokenClient {
+            limiter: limiter.clone(),
+            node: node.to_string(),
+            addresses: config.credential.discovery_addresses.clone(),
+            trust_domain: anchors.trust_domain().clone(),
+            credentials: credentials.clone(),
+            dialer: config.dialer,
+        };
+        tokio::spawn(shutdown.clone().run_until_cancelled_owned(tokens.run(view.clone())));
         let (channel_tx, channel) = watch::channel(None);
         let follower = stream::StreamTask {
             channel: channel_tx,
@@ -166,7 +179,7 @@ impl Client {
             shutdown,
         };
         tokio::spawn(follower.run());
-        Ok(Self { role: config.role, view, state: known, credentials, unmeshed_identities, shared, channel })
+        Ok(Self { role: config.role, view, state: known, credentials, unmeshed_identities, shared, channel, limiter })
     }
 
     /// The last good view, and every later one.
@@ -182,6 +195,11 @@ impl Client {
     /// SVIDs of identities under which the proxy serves unmeshed pods; only gateways get any.
     pub fn unmeshed_identities(&self) -> UnmeshedIdentities {
         self.unmeshed_identities.clone()
+    }
+
+    /// The proxy's rate limiter, which gets the tokens of shared limits from the agent.
+    pub fn rate_limiter(&self) -> RateLimiter {
+        self.limiter.clone()
     }
 
     /// Starts to send the agent what `take` returns: the traffic since its previous call.

@@ -3,9 +3,11 @@
 mod changes;
 mod encoded;
 mod incoming;
+mod rate_limits;
 mod responses;
 mod service;
 mod session;
+mod shared_limits;
 mod snapshot;
 mod standby;
 mod subscription;
@@ -14,8 +16,10 @@ pub use changes::Changes;
 pub use encoded::EncodedResource;
 pub(crate) use encoded::RESOURCE_BYTES_MAX;
 pub use incoming::{accept_anonymous, accept_mtls};
+pub use rate_limits::{BucketHolder, RateLimitServer};
 pub use service::{ClientState, ConnectedClients, Server};
 pub use session::{MAX_NAMES, Session, SyncProgress, Violation};
+pub use shared_limits::{Enforcer, SharedLimits};
 pub use snapshot::{AdmissionError, Peer, Snapshot};
 pub use standby::StandbyServer;
 

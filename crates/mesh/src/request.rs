@@ -77,9 +77,7 @@ pub use multiplexing::{
 };
 pub use outlier::{Detector, EJECTION_MAX, Outcome, Outliers};
 pub use path::{normalize_path, normalize_target};
-pub use rate_limit::{
-    ApplicableRateLimit, RateLimitStatus, TokenBucket, TokenBuckets, applicable_rate_limits, body_limit,
-};
+pub use rate_limit::{ApplicableRateLimit, applicable_rate_limits, body_limit, with_route_limits};
 pub use raw_target::{escape_target, restore_target};
 pub(crate) use resolve::ip_to_label;
 pub use resolve::{

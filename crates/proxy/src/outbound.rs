@@ -18,6 +18,7 @@ mod exchange;
 mod export;
 mod external_auth;
 mod forward;
+mod gateway_limits;
 mod hostnames;
 mod http;
 mod inspect;

@@ -7,13 +7,16 @@ use super::target;
 use super::traffic::{header_name, read_duration};
 use crate::error::FieldErrors;
 use crate::istio::virtual_service::StringMatch;
-use crate::rate_limit_policy::{DescriptorKey, Limit, LimitMatch, RateLimitPolicy};
+use crate::rate_limit_policy::{DescriptorKey, Limit, LimitMatch, ROUTE_TARGETS, RateLimitPolicy};
 
 /// More limits would slow down every request too much.
 const LIMITS_MAX: usize = 64;
 
 /// The shortest and the longest window.
 const WINDOW: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(24 * 3600));
+
+/// The shortest and the longest wait for the agent.
+const TIMEOUT: (Duration, Duration) = (Duration::from_millis(1), Duration::from_secs(10));
 
 /// The largest integer that every JSON parser preserves (RFC 8259 §6).
 const BODY_MAX: i64 = 1 << 53;
@@ -23,7 +26,7 @@ const REQUESTS_MAX: i64 = 1_000_000_000;
 
 pub(super) fn check(object: &RateLimitPolicy, errors: &mut FieldErrors) {
     let spec = &object.spec;
-    target::check(spec.selector.as_ref(), None, &spec.target_refs, errors);
+    target::check_with_kinds(&ROUTE_TARGETS, spec.selector.as_ref(), None, &spec.target_refs, errors);
     if (spec.limits.is_empty() && spec.max_body_bytes.is_none()) || spec.limits.len() > LIMITS_MAX {
         errors.add(
             "spec.limits",
@@ -39,10 +42,15 @@ pub(super) fn check(object: &RateLimitPolicy, errors: &mut FieldErrors) {
         );
     }
     let mut names = BTreeSet::new();
+    // A shared limit is identified by its name, which defaults to that of the policy.
+    let mut shared_names = BTreeSet::new();
     for (index, limit) in spec.limits.iter().enumerate() {
         let path = format!("spec.limits[{index}]");
         check_limit(limit, &path, errors);
-        if !names.insert(limit.name.as_deref()) {
+        check_scope(limit, &path, errors);
+        let name = limit.name.as_deref();
+        if !names.insert(name) || (limit.is_shared() && !shared_names.insert(name.or(object.metadata.name.as_deref())))
+        {
             errors.add(
                 format!("{path}.name"),
                 "duplicates the name of another limit",
@@ -92,6 +100,22 @@ fn check_limit(limit: &Limit, path: &str, errors: &mut FieldErrors) {
     }
     for (index, one) in limit.matches.iter().enumerate() {
         check_match(one, &format!("{path}.match[{index}]"), errors);
+    }
+}
+
+fn check_scope(limit: &Limit, path: &str, errors: &mut FieldErrors) {
+    if let Some(scope) = &limit.scope {
+        errors.check(format!("{path}.scope"), super::rules::one_of(scope, &["proxy", "cluster"]));
+    }
+    let Some(timeout) = &limit.timeout else { return };
+    let path = format!("{path}.timeout");
+    match read_duration(timeout) {
+        Err(mistake) => errors.note(path, mistake),
+        Ok(_) if !limit.is_shared() => {
+            errors.add(path, "applies only to a shared limit", "set scope: cluster, or remove timeout");
+        }
+        Ok(timeout) if (TIMEOUT.0..=TIMEOUT.1).contains(&timeout) => {}
+        Ok(_) => errors.add(path, "must be 1ms to 10s", "omit the field to wait for 20ms"),
     }
 }
 

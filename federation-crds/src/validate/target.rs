@@ -19,6 +19,18 @@ pub(super) fn check(
     target_refs: &[PolicyTargetReference],
     errors: &mut FieldErrors,
 ) {
+    check_with_kinds(&[], selector, target_ref, target_refs, errors);
+}
+
+/// As [`check`], for a policy that may also target `more` groups and kinds.
+pub(super) fn check_with_kinds(
+    more: &[(&str, &str)],
+    selector: Option<&WorkloadSelector>,
+    target_ref: Option<&PolicyTargetReference>,
+    target_refs: &[PolicyTargetReference],
+    errors: &mut FieldErrors,
+) {
+    let kinds = [&TARGETS, more].concat();
     let set =
         usize::from(selector.is_some()) + usize::from(target_ref.is_some()) + usize::from(!target_refs.is_empty());
     if set > 1 {
@@ -30,10 +42,10 @@ pub(super) fn check(
     }
     check_selector(selector, errors);
     if let Some(target) = target_ref {
-        check_target(target, "spec.targetRef", errors);
+        check_target(target, &kinds, "spec.targetRef", errors);
     }
     for (index, target) in target_refs.iter().enumerate() {
-        check_target(target, &format!("spec.targetRefs[{index}]"), errors);
+        check_target(target, &kinds, &format!("spec.targetRefs[{index}]"), errors);
     }
 }
 
@@ -55,7 +67,7 @@ pub(super) fn check_selector(selector: Option<&WorkloadSelector>, errors: &mut F
     }
 }
 
-fn check_target(target: &PolicyTargetReference, path: &str, errors: &mut FieldErrors) {
+fn check_target(target: &PolicyTargetReference, kinds: &[(&str, &str)], path: &str, errors: &mut FieldErrors) {
     if target.name.is_empty() {
         errors.add(format!("{path}.name"), "is required", "specify the name of the target");
     }
@@ -64,9 +76,11 @@ fn check_target(target: &PolicyTargetReference, path: &str, errors: &mut FieldEr
         errors.add(format!("{path}.namespace"), "must not be set: a target must be in the policy's namespace", hint);
     }
     let group = if target.group == "core" { "" } else { target.group.as_str() };
-    if !TARGETS.contains(&(group, target.kind.as_str())) {
-        let possible =
-            TARGETS.map(|(group, kind)| format!("{kind} ({})", if group.is_empty() { "core" } else { group }));
+    if !kinds.contains(&(group, target.kind.as_str())) {
+        let possible: Vec<_> = kinds
+            .iter()
+            .map(|(group, kind)| format!("{kind} ({})", if group.is_empty() { "core" } else { group }))
+            .collect();
         let message = format!("{} of group {:?} cannot be a target", target.kind, target.group);
         errors.add(format!("{path}.kind"), message, format!("valid values: {}", possible.join(", ")));
     }

@@ -243,7 +243,7 @@ impl Edge {
         let admitted = self.guard.admit_connection(&workload.config.inbound, &connection.facts(None)).await;
         match admitted {
             Ok(ConnectionAdmission { reasons, audit }) => {
-                let request_context = connection.request_context(None, PolicyVerdict { reasons, audit });
+                let request_context = connection.request_context(None, PolicyVerdict { reasons, audit, limits: None });
                 let flow = OpenFlow { downstream: connection.facts(None), port: None, content: FlowContent::Opaque };
                 self.outbound.gateway_stream(io, request_context, self.reauthorizer.until_denied(&view, flow)).await;
             }

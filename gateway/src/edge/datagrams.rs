@@ -90,7 +90,7 @@ impl Edge {
                 let flow = OpenFlow { downstream: client.facts(None), port: None, content: FlowContent::Opaque };
                 let denied = self.reauthorizer.until_denied(&view, flow);
                 drop(view);
-                let context = client.request_context(None, PolicyVerdict { reasons, audit });
+                let context = client.request_context(None, PolicyVerdict { reasons, audit, limits: None });
                 self.outbound.gateway_datagrams(ends, context, denied).await;
             }
             Err(refusal) => {

@@ -76,7 +76,8 @@ impl Edge {
         };
         let http = protocol.scheme.is_some();
         let decision = self.outbound.explain_at_gateway(&described.request, request_context, http).await;
-        let admission = Raw::new(&debug::describe_policy(&view, &workload, &described, port, scheme));
+        let limits = decision.rule.as_ref().and_then(|rule| rule.limits.as_deref());
+        let admission = Raw::new(&debug::describe_policy(&view, &workload, &described, port, scheme, limits));
         Ok(Explanation { admission: Some(admission), ..debug::describe_route(&described, &decision, http, None) })
     }
 }

@@ -127,9 +127,9 @@ impl Edge {
         }
         let downstream = DownstreamInfo { scheme, ..connection.facts(Some(client)) };
         let response = match self.guard.admit(&workload.config.inbound, &downstream, &mut request).await {
-            Ok(Admission { is_edited, response_headers, claims, reasons, audit }) => {
+            Ok(Admission { is_edited, response_headers, claims, reasons, audit, uncounted }) => {
                 self.reauthorize_upgrade(&mut request, &view, &downstream, claims.as_ref());
-                let verdict = PolicyVerdict { reasons, audit };
+                let verdict = PolicyVerdict { reasons, audit, limits: Some(self.guard.pending_limits(uncounted)) };
                 let context = RequestContext { claims, scheme, ..connection.request_context(Some(client), verdict) };
                 let mut response = self
                     .outbound

@@ -164,6 +164,7 @@ impl World {
         let edge = Edge::start(EdgeComponents {
             directory: Arc::new(watched.clone()),
             views: watched,
+            limiter: Default::default(),
             credentials: trust.credentials(&trust.east, "spiffe://east.demo/ns/istio-system/sa/edge"),
             resolver: Arc::new(SystemResolver),
             recorder: Recorder::new(Metrics::default(), move |record| sink.lock().unwrap().push(record.clone())),

@@ -82,6 +82,8 @@ pub struct GatewayComponents {
     pub namespace: Namespace,
     /// Provides certificates for unmeshed pods.
     pub identities: Arc<dyn IdentityProvider>,
+    /// Counts the requests to unmeshed pods.
+    pub limiter: proxy::policy::enforcer::RateLimiter,
 }
 
 /// A gateway that runs. Dropping it stops nothing: its shutdown does.
@@ -219,8 +221,9 @@ fn start_unmeshed_engines(
     let of = life.clone();
     let engine = outbound.clone();
     let identities = Arc::clone(&parts.identities);
+    let limiter = parts.limiter.clone();
     let listen_config =
-        unmeshed::servers::EngineContext { identities, views, recorder, life: of, outbound: engine, name };
+        unmeshed::servers::EngineContext { identities, limiter, views, recorder, life: of, outbound: engine, name };
     let views = parts.view.clone();
     let name = parts.name.clone();
     let drained = life.clone();
@@ -339,6 +342,7 @@ pub(super) async fn run(
         shares: shares_of_process(&registry).map_err(RunError::MemoryGuard)?,
         namespace: Namespace::new(SYSTEM_NAMESPACE)?,
         identities: Arc::new(client.unmeshed_identities()),
+        limiter: client.rate_limiter(),
     })?;
     let control = Control::start(config.admin, Some(running.live.tap_opener()), &shutdown);
     let admin = running.admin(control.announce_on(Admin::new(registry, readiness)));

@@ -59,6 +59,7 @@ pub(super) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         directory: Arc::new(DiscoveryDirectory(client.clone())),
         views: client.view(),
         credentials: client.credentials(),
+        limiter: client.rate_limiter(),
         resolver: resolver(listen_config.dns)?,
         recorder: Recorder::new(metrics, move |record| logs.record(record)).with_tracer(tracer),
         life: life.clone(),

@@ -291,6 +291,7 @@ pub(crate) async fn try_gateway_with(
         drain: Duration::from_secs(20),
         namespace: Namespace::new(mesh::model::SYSTEM_NAMESPACE).unwrap(),
         identities: Arc::new(FixedIdentities::default()),
+        limiter: Default::default(),
     };
     let dial = move |_: SocketAddr| crate::flows::context::dial_tcp(backend);
     let mut bounds = PeerQuotas::default();

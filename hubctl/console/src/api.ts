@@ -333,6 +333,8 @@ export type Target =
 export interface Verdict {
   error?: string;
   because?: string[];
+  /** The rate limits that count the request. */
+  counted?: string[];
   transport?: { outcome?: { Err?: string } } | null;
   /** `ask` has the external authorizers that must also allow the request. */
   authorization?: { outcome?: { Err?: string }; ask?: { name: string }[] } | null;

@@ -48,6 +48,9 @@ pub(crate) struct Arguments {
     /// build. For `pair`, `wan`, `zones`, `long`, `ingress` and `instructions`; the figures are not for publication.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) quick: bool,
+    /// Build the sidecar and the gateway as they are published, with link-time and profile-guided optimisation.
+    #[arg(long, conflicts_with_all = ["quick", "check"])]
+    pub(crate) published: bool,
     /// For `ingress`: let the kernel choose the CPUs. By default the proxy has its own, and clients and server share another.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) unpinned: bool,
@@ -83,6 +86,8 @@ pub(crate) enum Part {
     Ingress,
     /// A gateway with thousands of routes, and its agent on an API server.
     Routes,
+    /// Rate limits that 3 and 10 ingress gateways share.
+    Limits,
     /// An outbound-only cluster beside a reachable one, a machine member, and one gateway with 200 idle sites.
     Sites,
     /// Instructions and allocations of a proxy for one request, by callgrind; little depends on the machine's load.
@@ -101,6 +106,7 @@ impl Part {
             Self::Agent => "agent",
             Self::Ingress => "ingress",
             Self::Routes => "routes",
+            Self::Limits => "limits",
             Self::Sites => "sites",
             Self::Instructions => "instructions",
         }

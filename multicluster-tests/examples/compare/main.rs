@@ -11,6 +11,7 @@ mod envoy;
 mod fast_link;
 mod ingress;
 mod instructions;
+mod limits;
 mod load;
 mod open_loop;
 mod overview;
@@ -56,18 +57,18 @@ fn main() -> ExitCode {
     multicluster_tests::require_netns();
     step("tools");
     setup::install(&arguments);
-    let build = if arguments.quick { programs::build_quick } else { programs::build_release };
-    let programs = std::env::var_os(PROGRAMS_VARIABLE).map_or_else(build, PathBuf::from);
+    let programs = std::env::var_os(PROGRAMS_VARIABLE).map_or_else(|| programs::build_for(&arguments), PathBuf::from);
     for part in &arguments.parts {
         let wrapped = (*part == Part::Instructions).then(|| instructions::under_callgrind(&programs));
         // A process of its own, whose environment the fleet inherits. Fleets on loopback get a network without the machine's
         // firewall rules.
         let status = Command::new("unshare")
-            .args(matches!(part, Part::Ingress | Part::Routes).then_some("--net"))
+            .args(matches!(part, Part::Ingress | Part::Routes | Part::Limits).then_some("--net"))
             .arg(std::env::current_exe().expect("the path of this"))
             .args(std::env::args_os().skip(1))
             .env(PART_VARIABLE, part.name())
             .env(PROGRAMS_VARIABLE, wrapped.as_ref().map_or(programs.as_path(), |wrapped| wrapped.path()))
+            .env(programs::BUILD_VARIABLE, programs.file_name().unwrap_or_default())
             .env(WORKERS_VARIABLE, arguments.workers.to_string())
             .status();
         if !status.expect("it starts").success() {
@@ -83,6 +84,7 @@ fn measure(part: Part, arguments: &Arguments) {
     match part {
         Part::Ingress => runtime().block_on(ingress::measure(arguments)).publish(part, arguments),
         Part::Routes => runtime().block_on(routes::measure(arguments)).publish(part, arguments),
+        Part::Limits => runtime().block_on(limits::measure(arguments)).publish(part, arguments),
         Part::Sites => sites::measure(arguments).publish(part, arguments),
         _ => measure_on_common_fleet(part, arguments),
     }
@@ -105,7 +107,7 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
             Part::Dns => dns_shim::measure(scenario, arguments).await,
             Part::Agent => agent_load::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
-            Part::Ingress | Part::Routes | Part::Sites => unreachable!("they start their own fleets"),
+            Part::Ingress | Part::Routes | Part::Limits | Part::Sites => unreachable!("they start their own fleets"),
         };
         report.publish(part, arguments);
     };

@@ -5,23 +5,40 @@ use std::process::Command;
 
 use multicluster_tests::step;
 
+use crate::arguments::Arguments;
 use crate::{report, setup};
 
 pub(crate) const PROXIES: [&str; 2] = ["isthmus-sidecar", "isthmus-gateway"];
 
+/// Tells the process that measures a part the name of the build, which is that of the programs' directory.
+pub(crate) const BUILD_VARIABLE: &str = "ISTHMUS_COMPARE_BUILD";
+
+/// Builds the programs, and returns their directory.
+pub(crate) fn build_for(arguments: &Arguments) -> PathBuf {
+    if arguments.quick {
+        return build_quick();
+    }
+    let release = build_release();
+    if !arguments.published {
+        return release;
+    }
+    build(&mut Command::new(report::repository().join("deploy/build.sh")));
+    target().join("published")
+}
+
 /// Builds every program for release, and returns their directory.
-pub(crate) fn build_release() -> PathBuf {
+fn build_release() -> PathBuf {
     step("programs");
     build(cargo_build().args(["--release", "--bins"]).args(setup::EXAMPLES.map(|name| format!("--example={name}"))));
     target().join("release")
 }
 
 /// Builds the proxies with the profile `quick`, and returns a directory with them and the dev build's other programs.
-pub(crate) fn build_quick() -> PathBuf {
+fn build_quick() -> PathBuf {
     step("programs");
     build(cargo_build().arg("--bins"));
     build(cargo_build().arg("--profile=quick").args(PROXIES.map(|name| format!("--bin={name}"))));
-    let directory = target().join("quick/programs");
+    let directory = target().join("quick/quick");
     // It is missing in the first run.
     let _removed = std::fs::remove_dir_all(&directory);
     std::fs::create_dir(&directory).expect("a directory");

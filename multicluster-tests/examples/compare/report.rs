@@ -147,9 +147,12 @@ impl Report {
         let now = std::time::SystemTime::UNIX_EPOCH.elapsed().expect("the time");
         let date = &mesh::request::rfc3339(now)[..10];
         let shown: Vec<_> = self.tables.iter().filter(|table| !table.is_detail).map(Table::markdown).collect();
-        let markdown = format!("{date}; rounds: {rounds}, of {seconds} s; workers: {workers}.\n\n{}", shown.join("\n"));
+        let build = std::env::var(super::programs::BUILD_VARIABLE).expect("the name of the build");
+        let conditions = format!("{date}; build: {build}; rounds: {rounds}, of {seconds} s; workers: {workers}.");
+        let markdown = format!("{conditions}\n\n{}", shown.join("\n"));
         let json = json!({
             "date": date,
+            "build": build,
             "seconds": seconds,
             "workers": workers,
             "cpus": std::thread::available_parallelism().map_or(0, usize::from),

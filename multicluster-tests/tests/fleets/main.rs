@@ -35,6 +35,7 @@ mod response_policy;
 mod route_changes;
 mod security;
 mod shared_gateway;
+mod shared_limits;
 mod tasks;
 mod traffic;
 mod udp;

@@ -209,6 +209,11 @@ fn login_at_the_ingress() {
 }
 
 #[test]
+fn a_quota_for_each_api_key() {
+    run_page("tasks/api-quotas.md");
+}
+
+#[test]
 fn control_egress() {
     run_page("tasks/egress.md");
 }

@@ -19,6 +19,7 @@ mod platforms;
 mod rejoin;
 mod restricted;
 mod revocation;
+mod shared_limits;
 mod support;
 mod tenants;
 mod trust;

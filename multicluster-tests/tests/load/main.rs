@@ -13,6 +13,7 @@ mod floods;
 mod hang;
 mod isolation;
 mod routine;
+mod shared_limits;
 
 /// Each test holds this from its first line.
 static MACHINE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

@@ -15,6 +15,7 @@ tests:
       - {series: 'isthmus_metrics_overflows_total{pod="web-1"}', values: '0 7x30'}
       - {series: 'isthmus_spans_dropped_total{pod="web-1", reason="timeout"}', values: '0 7x30'}
       - {series: 'isthmus_discovery_refused_resources_total{pod="web-1"}', values: '0 1x30'}
+      - {series: 'isthmus_rate_limit_fallbacks_total{pod="web-1"}', values: '0 7x30'}
       # The target that is down is not Isthmus's.
       - {series: 'up{pod="web-1", instance="10.0.0.1:15020"}', values: '1x30'}
       - {series: 'up{pod="database-1", instance="10.0.0.2:9187"}', values: '0x30'}
@@ -55,6 +56,7 @@ tests:
       - {alertname: IsthmusScrapeFailing, eval_time: 25m}
       - {alertname: IsthmusProxyDisconnected, eval_time: 25m}
       - {alertname: IsthmusProxyRejectedConfiguration, eval_time: 25m}
+      - {alertname: IsthmusRateLimitNotShared, eval_time: 25m}
       - {alertname: IsthmusProxyCertificateExpiring, eval_time: 25m}
       - {alertname: IsthmusClusterUnreachable, eval_time: 25m}
       - {alertname: IsthmusClusterStale, eval_time: 25m}
@@ -147,6 +149,20 @@ tests:
             exp_annotations:
               summary: web-1 is not connected to an agent.
               runbook: docs/troubleshooting/alerts.md#isthmusproxydisconnected
+
+  - name: IsthmusRateLimitNotShared
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_rate_limit_fallbacks_total{pod="web-1"}', values: '0+5x30'}
+    alert_rule_test:
+      - {alertname: IsthmusRateLimitNotShared, eval_time: 4m}
+      - alertname: IsthmusRateLimitNotShared
+        eval_time: 8m
+        exp_alerts:
+          - exp_labels: {severity: warning, pod: web-1}
+            exp_annotations:
+              summary: web-1 counts shared rate limits locally.
+              runbook: docs/troubleshooting/alerts.md#isthmusratelimitnotshared
 
   - name: IsthmusProxyRejectedConfiguration
     interval: 1m

@@ -8,7 +8,7 @@ use syn::visit::{self, Visit};
 use syn::{Attribute, Item, UseTree};
 
 /// The files in the list. This number may only fall.
-const FILES_MAX: usize = 14;
+const FILES_MAX: usize = 11;
 
 /// A name for a path, brought into a module by `use`.
 #[derive(Debug, Clone)]

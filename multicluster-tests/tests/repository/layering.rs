@@ -127,7 +127,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 25] = [
+    let below: [(&str, &[&str]); 26] = [
         ("isthmus-mesh", &[]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh", "isthmus-quantity"]),
@@ -162,6 +162,7 @@ fn libraries_point_down_only() {
                 "isthmus-grpc-listener",
                 "isthmus-identity",
                 "isthmus-mesh",
+                "isthmus-rate-limit",
                 "isthmus-telemetry",
             ],
         ),
@@ -175,9 +176,12 @@ fn libraries_point_down_only() {
                 "isthmus-dial",
                 "isthmus-identity",
                 "isthmus-mesh",
+                "isthmus-rate-limit",
                 "isthmus-telemetry",
             ],
         ),
+        // ADR 37.
+        ("isthmus-rate-limit", &["isthmus-mesh", "isthmus-telemetry"]),
         // ADR 33.
         ("isthmus-settings", &["isthmus-mesh"]),
         // Usable alone.

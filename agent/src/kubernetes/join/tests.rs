@@ -80,6 +80,7 @@ async fn joined(server: &ApiServer, pod: &str, file: PathBuf, disk: &Path) -> Me
         .run(&AgentReplica::start(
             server.client(),
             pod.to_owned(),
+            None,
             crate::kubernetes::lease::LeaseRole::Candidate,
             &joiner.secrets,
             &telemetry::Shutdown::manual(),

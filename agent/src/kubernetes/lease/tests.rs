@@ -10,7 +10,7 @@ const LEASE: &str = "leases/isthmus-system/agent";
 
 fn candidate(server: &ApiServer, name: &str) -> (Standing, Shutdown) {
     let shutdown = Shutdown::manual();
-    (start(server.client(), name.to_owned(), LeaseRole::Candidate, &shutdown), shutdown)
+    (start(server.client(), name.to_owned(), None, LeaseRole::Candidate, &shutdown), shutdown)
 }
 
 /// How long it takes until an agent holds the Lease, or no longer does.
@@ -77,7 +77,7 @@ async fn a_lease_that_was_deleted_is_made_again() {
 #[tokio::test(start_paused = true)]
 async fn an_agent_of_a_further_revision_leaves_a_free_lease_alone() {
     let (server, shutdown) = (ApiServer::default(), Shutdown::manual());
-    let observer = start(server.client(), "canary".to_owned(), LeaseRole::Observer, &shutdown);
+    let observer = start(server.client(), "canary".to_owned(), None, LeaseRole::Observer, &shutdown);
     sleep(Duration::from_secs(60)).await;
     assert_eq!(server.object(LEASE), None);
     assert_eq!((*observer.holds.borrow(), *observer.away_since.borrow()), (false, None));
@@ -125,4 +125,14 @@ async fn an_agent_that_does_not_become_ready_gives_the_lease_up() {
     assert!(!stuck.holds.has_changed().expect("it runs"));
     stuck.health.send_modify(|health| health.phase = Phase::Serving);
     assert!(time_until(&mut stuck, true).await <= RENEW_INTERVAL);
+}
+
+#[test]
+fn the_lease_has_the_address_of_its_holder_but_not_of_an_earlier_one() {
+    let address = "[fd00::7]:15010".parse().expect("an address");
+    let mut lease = claimed(Lease::default(), "a", Some(address), Fitness::Impaired, Timestamp::now());
+    assert_eq!(bucket_holder(&lease, "a"), BucketHolder::This);
+    assert_eq!(bucket_holder(&lease, "b"), BucketHolder::Other(address));
+    lease.spec.get_or_insert_default().holder_identity = Some("older".to_owned());
+    assert_eq!(bucket_holder(&lease, "a"), BucketHolder::Unknown);
 }

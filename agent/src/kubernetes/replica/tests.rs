@@ -31,7 +31,8 @@ impl Agent {
     async fn start(server: &ApiServer, name: &str) -> Self {
         let (disk, shutdown) = (tempfile::tempdir().expect("a disk"), Shutdown::manual());
         let secrets = StateSecrets::restore(server.client(), disk.path()).await.expect("restored");
-        let replica = AgentReplica::start(server.client(), name.to_owned(), LeaseRole::Candidate, &secrets, &shutdown);
+        let replica =
+            AgentReplica::start(server.client(), name.to_owned(), None, LeaseRole::Candidate, &secrets, &shutdown);
         Self { replica, shutdown, mirror: watch::Sender::new(None), _state: replicate(disk.path(), secrets), disk }
     }
 

@@ -1,7 +1,7 @@
 //! Selectors that select nothing that their object applies to.
 
-use federation_crds::Kind;
-use mesh::model::{Labels, Workload};
+use federation_crds::{Kind, Manifest};
+use mesh::model::{Labels, ServiceName, Workload};
 
 use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
@@ -46,6 +46,24 @@ pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Finding
         let hint = "create the policy in the gateway's namespace and select the gateway; for the response headers of \
                     calls between workloads, use a VirtualService";
         findings.add_for(policy.manifest, codes::OBJECT_WITHOUT_EFFECT, FindingDetails { path: "spec", message, hint });
+    }
+    if !gaps.excerpt {
+        resolved.policies.iter().for_each(|policy| check_unmeshed_targets(resolved, policy.manifest, findings));
+    }
+}
+
+/// Reports the Services of a RateLimitPolicy whose pods have nothing that could count local requests.
+fn check_unmeshed_targets(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
+    let Manifest::RateLimitPolicy(policy) = manifest else { return };
+    for (index, target) in policy.spec.target_refs.iter().enumerate().filter(|(_, it)| it.kind == "Service") {
+        let Ok(name) = format!("{}/{}", manifest.namespace(), target.name).parse::<ServiceName>() else { continue };
+        let Some(service) = resolved.local.services.get(&name).filter(|it| !it.endpoints.is_empty()) else { continue };
+        if service.endpoints.iter().all(|endpoint| endpoint.identity.is_none()) {
+            let message = format!("no pod of {name} has a sidecar, so requests from this cluster are not limited");
+            let hint = "add sidecars, or target the HTTPRoute or Gateway in front of the Service";
+            let path = &format!("spec.targetRefs[{index}]");
+            findings.add_for(manifest, codes::NO_MATCHING_WORKLOADS, FindingDetails { path, message, hint });
+        }
     }
 }
 

@@ -144,6 +144,16 @@ fn a_response_policy_for_sidecars_is_found() {
 }
 
 #[test]
+fn a_rate_limit_for_a_service_without_sidecars_is_found() {
+    let policy = "{apiVersion: isthmus.dev/v1alpha1, kind: RateLimitPolicy, metadata: {name: a}, \
+                  spec: {targetRefs: [{kind: Service, name: reviews}], maxBodyBytes: 1}}";
+    check(policy, &[]);
+    let unmeshed = SERVICES.replace(r#"isthmus.dev/meshed: "true", "#, "");
+    let found = lines(&[cluster("east", &[&unmeshed, policy])], "east");
+    assert!(found.contains("IST0127 RateLimitPolicy default/a spec.targetRefs[0]"), "{found:?}");
+}
+
+#[test]
 fn selectors_without_workloads_are_found() {
     let strict = "apiVersion: security.istio.io/v1\nkind: PeerAuthentication\nmetadata: {name: pa, namespace: default}\nspec: {selector: {matchLabels: {app: X}}, mtls: {mode: STRICT}}\n";
     check(&strict.replace('X', "reviews"), &[]);

@@ -28,6 +28,7 @@ mod overlaps;
 mod problem;
 mod room;
 mod route;
+mod route_limits;
 mod rule;
 mod rules;
 mod servers;
@@ -51,6 +52,7 @@ use backend_tls::BackendPolicies;
 use gateway::Gateway;
 use problem::Problem;
 use route::Route;
+use route_limits::UnclaimedPolicies;
 
 pub use crate::gateway_status::{
     ClassStatus, Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, ParentStatus, Port, PresentedCertificate,
@@ -76,8 +78,10 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
     conflicts::find(resolved, &mut gateways, compiled);
     gateways.iter_mut().for_each(overlaps::mark);
 
+    let mut limits = UnclaimedPolicies::new(resolved);
     let mut routes: Vec<Route<'_>> =
-        resolved.manifests.iter().filter_map(|it| Route::new(resolved, &entries, it, memo)).collect();
+        resolved.manifests.iter().filter_map(|it| Route::new(resolved, &entries, it, &mut limits, memo)).collect();
+    limits.report(&mut compiled.findings);
     routes.sort_by_cached_key(|route| api_age(route.manifest));
     let policies = BackendPolicies::new(resolved, &mut compiled.findings);
     let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);

@@ -1,11 +1,12 @@
 //! Policy to pods. A policy applies only to workloads of its own namespace, unless it is in the root namespace.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::Manifest;
 use federation_crds::istio::{PolicyTargetReference, WorkloadSelector};
-use mesh::model::{Labels, Workload};
+use federation_crds::rate_limit_policy::{ROUTE_TARGETS, RateLimitPolicy};
+use mesh::model::{Labels, ObjectRef, Workload};
 
 use super::addresses::own_workload_key;
 use super::gateway_api::GATEWAY_NAME_LABEL;
@@ -38,6 +39,13 @@ pub(crate) struct Policies<'a>(Vec<Policy<'a>>);
 pub(crate) struct Policy<'a> {
     pub(crate) manifest: &'a Manifest,
     pub(crate) selection: Arc<Selection>,
+}
+
+/// A RateLimitPolicy's reference to a route.
+pub(crate) struct RouteTarget<'a> {
+    pub(crate) policy: &'a RateLimitPolicy,
+    /// The position in `targetRefs`.
+    pub(crate) index: usize,
 }
 
 /// The selector and targets of a policy, as they are written.
@@ -108,6 +116,24 @@ impl<'a> Policies<'a> {
         Self(all)
     }
 
+    /// The RateLimitPolicies of each route, oldest first. Even the root namespace can target only its own routes.
+    pub(crate) fn by_route(&self) -> BTreeMap<ObjectRef, Vec<RouteTarget<'a>>> {
+        let mut by_route = BTreeMap::<_, Vec<RouteTarget<'a>>>::new();
+        for &Policy { manifest, .. } in &self.0 {
+            let Manifest::RateLimitPolicy(policy) = manifest else { continue };
+            let targets = policy.spec.target_refs.iter().enumerate();
+            for (index, target) in targets.filter(|(_, it)| ROUTE_TARGETS.contains(&(&it.group, &it.kind))) {
+                let namespace = manifest.namespace().to_owned();
+                let route = ObjectRef { kind: target.kind.clone(), namespace, name: target.name.clone() };
+                let known = by_route.entry(route).or_default();
+                if known.last().is_none_or(|last| last.policy.metadata.name != policy.metadata.name) {
+                    known.push(RouteTarget { policy, index });
+                }
+            }
+        }
+        by_route
+    }
+
     /// All of them, oldest first.
     pub(crate) fn iter(&self) -> impl Iterator<Item = &Policy<'a>> {
         self.0.iter()
@@ -154,7 +180,7 @@ impl TargetResolver<'_, '_> {
     pub(crate) fn selection(
         &self,
         targets: &Targets<'_>,
-        origin: &mesh::model::ObjectRef,
+        origin: &ObjectRef,
         findings: &mut Vec<Finding>,
     ) -> Selection {
         let single = targets.target_ref.map(|target| ("spec.targetRef".to_owned(), target));
@@ -229,6 +255,8 @@ impl TargetResolver<'_, '_> {
             ("networking.istio.io", "Gateway") => {
                 self.gateways.get(&name).map(|gateway| gateway.pods.iter().map(|pod| (*pod).to_owned()).collect())
             }
+            // The policy becomes part of the route's rules.
+            route if ROUTE_TARGETS.contains(&route) => Some(Vec::new()),
             _ => {
                 let message = format!("{} is not supported as a policy target", target.kind);
                 let hint = "target a Service or a Gateway, or select workloads by their labels";

@@ -30,8 +30,16 @@ impl Changes {
             let [old, new] = [before, after].map(|snapshot| snapshot.resources.get(&kind).unwrap_or(&none));
             (kind, owned(changed_shared_keys(old, new)))
         };
-        let Snapshot { revision: _, resources: _, owners, shared_services, secret_readers, entry_readers, held } =
-            after;
+        let Snapshot {
+            revision: _,
+            resources: _,
+            shared_limits: _,
+            owners,
+            shared_services,
+            secret_readers,
+            entry_readers,
+            held,
+        } = after;
         Self {
             names: Kind::ALL.map(of_kind).into(),
             owners: owned(changed_shared_keys(&before.owners, owners)),

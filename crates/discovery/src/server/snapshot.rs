@@ -8,6 +8,7 @@ use mesh::model::{SpiffeId, Workload};
 use prost::Message;
 
 use super::encoded::EncodedResource;
+use super::shared_limits::SharedLimits;
 use crate::kind::Kind;
 use crate::routes::SplitWorkload;
 use crate::types::{NodeId, Role};
@@ -30,6 +31,8 @@ pub struct Snapshot {
     /// Of each kind, the names of which a client keeps the version that it has. One that has none gets this one.
     /// `<namespace>/` stands for all names of a namespace, and the empty name for all.
     pub held: BTreeMap<Kind, BTreeSet<String>>,
+    /// The shared rate limits in the configuration of workloads.
+    pub shared_limits: SharedLimits,
 }
 
 impl Snapshot {

@@ -1,35 +1,27 @@
-//! Rate limits: which of them apply to a request, and what is left in their buckets.
-//!
-//! [`applicable_rate_limits`] returns the limits that apply and their keys; [`TokenBuckets`] holds one token bucket per
-//! key, up to a fixed number. Time is an argument.
+//! Which limits apply to a request, and with which keys. The crate `rate-limit` has their buckets.
 
-mod bucket;
-
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use crate::model::{BodyLimit, Descriptor, HttpMatch, InboundPolicy, RateLimit, StringMatch};
+use crate::model::{BodyLimit, Descriptor, HttpMatch, InboundPolicy, RateLimit, RouteLimits, StringMatch};
 use crate::request::{AccessRequest, HttpRequest, query_parameter};
-
-pub use bucket::{RateLimitStatus, TokenBucket, TokenBuckets};
 
 /// A limit that applies to a request.
 #[derive(Debug, Clone, PartialEq)]
-pub struct ApplicableRateLimit<'a> {
+pub struct ApplicableRateLimit {
     /// The limit that applies.
-    pub limit: &'a Arc<RateLimit>,
+    pub limit: Arc<RateLimit>,
     /// Requests of the same key share a bucket.
     pub key: String,
 }
 
-/// The limits that apply to a request, in the policy's order. Opaque connections have none.
+/// The limits that apply to a request, in their order. Opaque connections have none.
 ///
 /// Applications read either the first or the last value of a repeated header or parameter. If they differ, the limit applies
 /// with both keys, so that an additional value does not give a client a full bucket.
 pub fn applicable_rate_limits<'a>(
-    policy: &'a InboundPolicy,
+    limits: &'a [Arc<RateLimit>],
     request: &AccessRequest<'_>,
-) -> Vec<ApplicableRateLimit<'a>> {
+) -> Vec<ApplicableRateLimit> {
     let Some(http) = request.http else { return Vec::new() };
     let about = |limit: &&Arc<RateLimit>| {
         limit.matches.is_empty() || limit.matches.iter().any(|condition| is_met(condition, http, request.port))
@@ -39,9 +31,20 @@ pub fn applicable_rate_limits<'a>(
         let of_first = key(values.iter().map(|all| all.first()));
         let differs = values.iter().any(|all| all.first() != all.last());
         let of_last = differs.then(|| key(values.iter().map(|all| all.last())));
-        std::iter::once(of_first).chain(of_last).map(move |key| ApplicableRateLimit { limit, key })
+        std::iter::once(of_first).chain(of_last).map(move |key| ApplicableRateLimit { limit: Arc::clone(limit), key })
     };
-    policy.rate_limits.iter().filter(about).flat_map(applied).collect()
+    limits.iter().filter(about).flat_map(applied).collect()
+}
+
+/// Adds the limits of a request's route to those of its gateway. A policy that targets both counts the request once.
+pub fn with_route_limits(
+    of_gateway: &[ApplicableRateLimit],
+    route: Option<&RouteLimits>,
+    request: &AccessRequest<'_>,
+) -> Vec<ApplicableRateLimit> {
+    let of_route = route.into_iter().flat_map(|route| applicable_rate_limits(&route.rates, request));
+    let is_new = |applied: &ApplicableRateLimit| of_gateway.iter().all(|it| it.limit.origin != applied.limit.origin);
+    of_gateway.iter().cloned().chain(of_route.filter(is_new)).collect()
 }
 
 /// The size limit of a request's body: of several the smallest, of equal ones the first.
@@ -49,23 +52,10 @@ pub fn body_limit(policy: &InboundPolicy) -> Option<&BodyLimit> {
     policy.body_limits.iter().map(Arc::as_ref).min_by_key(|limit| limit.max_bytes)
 }
 
-/// Longer keys are replaced by a digest: what a client sends must not fill the memory.
-const KEY_MAX: usize = 128;
-
 fn key<'a>(values: impl Iterator<Item = Option<&'a String>>) -> String {
     let values = values.map(|value| value.map_or("", String::as_str));
     // The lengths keep the values apart, whatever they contain.
-    let key = values.map(|value| format!("{}:{value}", value.len())).collect::<Vec<_>>().join("\u{1f}");
-    if key.len() > KEY_MAX { digest(&key) } else { key }
-}
-
-fn digest(key: &str) -> String {
-    let half = |seed: u8| {
-        let mut hasher = DefaultHasher::new();
-        (seed, key).hash(&mut hasher);
-        hasher.finish()
-    };
-    format!("#{:016x}{:016x}", half(0), half(1))
+    values.map(|value| format!("{}:{value}", value.len())).collect::<Vec<_>>().join("\u{1f}")
 }
 
 fn values(descriptor: &Descriptor, http: &HttpRequest<'_>, request: &AccessRequest<'_>) -> Vec<String> {

@@ -12,6 +12,7 @@ use mesh::request::{
 };
 
 use crate::overload::Source;
+use crate::policy::enforcer::PendingLimits;
 use crate::records::access::{Downstream, Record};
 
 /// What a gateway knows about a connection that it accepted.
@@ -61,6 +62,8 @@ pub struct PolicyVerdict {
     pub reasons: Vec<Reason>,
     /// An AUDIT policy matched.
     pub audit: bool,
+    /// The rate limits of a request; `None` for a connection.
+    pub limits: Option<PendingLimits>,
 }
 
 /// The request that [`super::Outbound::explain`] is asked about.

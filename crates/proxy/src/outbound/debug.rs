@@ -4,7 +4,7 @@
 use admin_api::Failure;
 use admin_api::proxy::{Authorization, Explanation, RequestQuery, TokenRule};
 use http::{HeaderMap, HeaderName, HeaderValue};
-use mesh::model::{PathNormalization, Protocol, Reason, SpiffeId, View, Workload};
+use mesh::model::{PathNormalization, Protocol, Reason, RouteLimits, SpiffeId, View, Workload};
 use mesh::request::{AccessRequest, Claims, InboundPeer, PortScope, RouteDecision};
 
 use crate::outbound::ExplainRequest;
@@ -94,7 +94,7 @@ pub fn describe_authorization(
         matches!(port.protocol, Protocol::Tcp | Protocol::TcpServerFirst | Protocol::Udp)
     };
     let http = (!transport.outcome.as_ref().is_ok_and(opaque)).then_some("http");
-    let answer = describe_policy(view, workload, debug_request, own_port, http);
+    let answer = describe_policy(view, workload, debug_request, own_port, http, None);
     // That no policy forbids the transport adds nothing to the policies' reasons on the request.
     let of_transport = transport.reasons.iter().filter(|reason| **reason != Reason::AllowedByDefault).cloned();
     let mut because = reason_texts(&of_transport.collect::<Vec<_>>());
@@ -112,6 +112,7 @@ pub fn describe_policy(
     debug_request: &DebugRequest,
     port: u16,
     scheme: Option<&'static str>,
+    route: Option<&RouteLimits>,
 ) -> Authorization {
     let http = scheme.map(|scheme| debug_request.request.http(scheme));
     let request = AccessRequest {
@@ -123,12 +124,9 @@ pub fn describe_policy(
     };
     let inbound = &*mesh::request::policy_for_peer(view, &workload.config.inbound, request.peer);
     let access = mesh::request::authorize(inbound, &request);
-    let counted = mesh::request::applicable_rate_limits(inbound, &request);
-    let counted = counted.iter().map(|applied| {
-        let limit = applied.limit;
-        let per = limit.per.as_millis();
-        format!("{}: {} requests in {per} ms, bursts of {}", limit.origin, limit.requests, limit.burst)
-    });
+    let counted = mesh::request::applicable_rate_limits(&inbound.rate_limits, &request);
+    let counted = mesh::request::with_route_limits(&counted, route, &request);
+    let counted = counted.iter().map(|applied| format!("{}: {}", applied.limit.origin, applied.limit));
     let tokens = inbound.tokens.iter();
     let tokens = tokens.map(|rule| TokenRule { rule: rule.origin.to_string(), issuer: rule.issuer.clone() });
     Authorization {

@@ -30,6 +30,8 @@ pub(super) struct ResponseEdits<'d> {
     preflight: Option<Box<HeaderMap>>,
     /// What the rule's authorizer adds.
     pub(super) of_authorizer: ResponseHeaders,
+    /// What rate limits add. They come last, so that a route cannot change those of its gateway.
+    pub(super) of_limits: ResponseHeaders,
 }
 
 /// The parts of a request that values of headers may refer to (`mesh::request::FormatFacts`).
@@ -109,7 +111,15 @@ impl<'d> ResponseEdits<'d> {
         let format_context = FormatContext::for_decision(decision, head, authority, ingress);
         let cookie = decision.affinity.as_ref().and_then(|affinity| affinity.set_cookie.as_ref());
         let cookie = cookie.and_then(|cookie| HeaderValue::from_bytes(cookie.value.as_bytes()).ok());
-        Self { decision, format_context, cookie, cors, preflight, of_authorizer: ResponseHeaders::default() }
+        Self {
+            decision,
+            format_context,
+            cookie,
+            cors,
+            preflight,
+            of_authorizer: ResponseHeaders::default(),
+            of_limits: ResponseHeaders::default(),
+        }
     }
 
     /// Header operations on the request, with format strings replaced by their values.
@@ -125,7 +135,13 @@ impl<'d> ResponseEdits<'d> {
         let headers = self.preflight.take()?;
         let mut response = Response::new(body::empty());
         mesh::request::apply_cors(&headers, response.headers_mut());
+        self.of_limits.apply(response.headers_mut());
         Some(response)
+    }
+
+    /// Whether [`Self::preflight`] will answer the request.
+    pub(super) fn has_preflight(&self) -> bool {
+        self.preflight.is_some()
     }
 
     /// Changes a response of a server, or a local reply.
@@ -146,6 +162,7 @@ impl<'d> ResponseEdits<'d> {
         if let Some(cors) = &self.cors {
             mesh::request::apply_cors(cors, headers);
         }
+        self.of_limits.apply(headers);
     }
 }
 

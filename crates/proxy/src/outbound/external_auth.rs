@@ -66,7 +66,7 @@ impl Outbound {
     }
 
     /// The route's owner does not know the gateway's trusted hops, so the authorizer gets the client behind them as the source.
-    fn downstream(&self, context: &RequestContext) -> DownstreamInfo {
+    pub(super) fn downstream(&self, context: &RequestContext) -> DownstreamInfo {
         let own = context.peer.as_ref().and_then(|_| self.0.config.credentials.svid());
         DownstreamInfo {
             peer: context.peer.clone(),

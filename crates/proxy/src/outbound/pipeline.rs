@@ -1,4 +1,4 @@
-//! The steps of one HTTP request: routed, authorized, edited, forwarded, answered.
+//! The steps of one HTTP request: routed, counted, authorized, edited, forwarded, answered.
 //!
 //! Steps that few requests take are boxed, because the future of every request would otherwise have room for them.
 
@@ -18,6 +18,7 @@ use super::edits::{self, ResponseEdits};
 use super::exchange::Exchange;
 use super::external_auth::GuardedRule;
 use super::forward::{ForwardError, ForwardedResponse};
+use super::gateway_limits::GatewayLimits;
 use super::outgoing::OutgoingRequest;
 use super::sessions::Tokens;
 use crate::error::{UpstreamError, flag};
@@ -48,6 +49,18 @@ impl Pipeline {
         });
         headers::strip_steering(&mut self.head.headers);
         let mut answers = ResponseEdits::of(&decision, &self.head, &self.authority, &self.ingress);
+        if let Some(limits) = GatewayLimits::of(&decision, &self.ingress, answers.has_preflight()) {
+            match Box::pin(limits.admit(&self.outbound, &mut self.head, &mut self.body)).await {
+                Ok(admission) => {
+                    record.update(|record| record.reasons.extend(admission.reasons));
+                    answers.of_limits = admission.response_headers;
+                }
+                Err(mut refusal) => {
+                    answers.apply(&mut refusal.response);
+                    return refusal.respond(record);
+                }
+            }
+        }
         if let Some(response) = answers.preflight() {
             return local_reply(response, record, flag::NONE);
         }

@@ -8,38 +8,43 @@
 mod authorizer;
 mod downstream;
 mod edits;
-mod rate_limit;
+mod evaluation;
+mod limits;
+mod outcome;
+mod rate_limit_headers;
 mod reauthorize;
 mod refusal_reason;
 mod responses;
 mod route_authorizer;
-mod size_limits;
 mod tokens;
 
-use std::borrow::Cow;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use http::{Request, Response};
+use http::Request;
 use mesh::model::{
     AuthorizationAction, AuthorizationRules, Denial, ExternalAuthorizer, ExternalAuthorizerProtocol, InboundPolicy,
     Reason,
 };
-use mesh::request::{AccessDecision, AccessRequest, Claims, ConnectionFacts, HttpRequest};
+use mesh::request::{AccessDecision, ApplicableRateLimit, Claims};
 
 use crate::calls::CallClient;
 use crate::error::flag;
 use crate::http::body::Body;
-use crate::http::headers;
-use crate::records::access::OpenRecord;
 
 use authorizer::{BodyPrefix, Verdict};
+use evaluation::describe_verdict;
+use outcome::PolicyEvaluation;
 use refusal_reason::RefusalReason;
 
 pub use downstream::DownstreamInfo;
+pub(crate) use downstream::with_access_request;
 pub use edits::ResponseHeaders;
+pub use limits::PendingLimits;
+pub use outcome::{Admission, ConnectionAdmission, ConnectionRefusal, Refusal};
+pub use rate_limit::RateLimiter;
 pub use reauthorize::{FlowContent, OpenFlow, Reauthorizer};
 pub(crate) use route_authorizer::{PendingChecks, RouteCheck};
 pub use tokens::is_valid_token;
@@ -51,101 +56,32 @@ pub struct PolicyEnforcer(Arc<Engine>);
 struct Engine {
     calls: CallClient,
     keys: tokens::KeyStore,
-    limiter: rate_limit::RateLimiter,
-}
-
-/// A request that is allowed.
-pub struct Admission {
-    /// Whether an authorizer or a token rule may have edited the request.
-    pub is_edited: bool,
-    /// Header changes for the response to the client.
-    pub response_headers: ResponseHeaders,
-    /// The claims of a verified token.
-    pub claims: Option<Arc<Claims>>,
-    /// The reasons of the decision; part of the access log.
-    pub reasons: Vec<Reason>,
-    /// An AUDIT policy matched.
-    pub audit: bool,
-}
-
-/// A request that is rejected.
-pub struct Refusal {
-    /// The response to the client, headers complete.
-    pub response: Response<Body>,
-    /// The reason for the denial.
-    pub denial: Denial,
-    /// The response flag of the access log.
-    pub flag: &'static str,
-    /// `response_code_details` of the access log.
-    pub details: Cow<'static, str>,
-    /// The reasons of the decision.
-    pub reasons: Vec<Reason>,
-    /// An AUDIT policy matched.
-    pub audit: bool,
-}
-
-impl Refusal {
-    /// Records the rejection and returns its response.
-    pub fn respond(self, mut record: OpenRecord) -> Response<Body> {
-        let Self { response, denial, flag, details, reasons, audit } = self;
-        record.update(|record| {
-            record.flags = flag;
-            record.response_code_details = details;
-            record.error = Some(denial.to_string());
-            record.retriable = denial.is_retriable();
-            record.reasons.extend(reasons);
-            record.audit = audit;
-        });
-        record.local_reply(response)
-    }
-}
-
-/// A connection that is allowed.
-#[derive(Debug, Clone, PartialEq)]
-pub struct ConnectionAdmission {
-    /// The reasons of the decision.
-    pub reasons: Vec<Reason>,
-    /// An AUDIT policy matched.
-    pub audit: bool,
-}
-
-/// A connection that is rejected.
-#[derive(Debug, Clone, PartialEq)]
-pub struct ConnectionRefusal {
-    /// The reason for the denial.
-    pub denial: Denial,
-    /// The response flag of the access log.
-    pub flag: &'static str,
-    /// The reasons of the decision.
-    pub reasons: Vec<Reason>,
-    /// An AUDIT policy matched.
-    pub audit: bool,
-}
-
-/// The decision on a request so far.
-#[derive(Default)]
-struct PolicyEvaluation {
-    is_edited: bool,
-    claims: Option<Arc<Claims>>,
-    reasons: Vec<Reason>,
-    audit: bool,
-    response: ResponseHeaders,
+    limiter: RateLimiter,
+    counts_after_routing: bool,
 }
 
 impl PolicyEnforcer {
     /// An enforcer that reaches key servers and authorizers with this client.
-    pub fn new(calls: CallClient) -> Self {
+    pub fn new(calls: CallClient, limiter: RateLimiter) -> Self {
+        Self::with_counting(calls, limiter, false)
+    }
+
+    /// An enforcer for an ingress or egress gateway, which leaves rate limits to [`Self::pending_limits`].
+    pub fn before_routes(calls: CallClient, limiter: RateLimiter) -> Self {
+        Self::with_counting(calls, limiter, true)
+    }
+
+    fn with_counting(calls: CallClient, limiter: RateLimiter, counts_after_routing: bool) -> Self {
         let fetching = calls.clone();
         let fetch: tokens::Fetch = Arc::new(move |url, fetch| {
             let calls = fetching.clone();
             Box::pin(async move { calls.fetch(&url, &fetch).await.map_err(|error| error.message) })
         });
-        let (keys, limiter) = (tokens::KeyStore::new(fetch), rate_limit::RateLimiter::default());
-        Self(Arc::new(Engine { calls, keys, limiter }))
+        Self(Arc::new(Engine { calls, keys: tokens::KeyStore::new(fetch), limiter, counts_after_routing }))
     }
 
     /// Decides on a request before any of it is forwarded: authorizers, tokens, policies, then limits, as in Istio.
-    /// The request has been admitted ([`headers::admit`]): policies match the path that is forwarded. Each step sees the
+    /// The request has been admitted ([`crate::http::headers::admit`]): policies match the path that is forwarded. Each step sees the
     /// headers that the steps before it added or removed.
     pub async fn admit(
         &self,
@@ -189,18 +125,20 @@ impl PolicyEnforcer {
         if !policy.authorization.is_empty() {
             evaluation.authorize(policy, downstream, request, claims)?;
         }
-        size_limits::limit_body(policy, request, evaluation)?;
+        limits::limit_body(mesh::request::body_limit(policy), request, evaluation)?;
         let applied = with_access_request(downstream, Some(&*request), claims, |access| {
-            let applied = mesh::request::applicable_rate_limits(policy, access);
-            (!applied.is_empty()).then(|| self.0.limiter.take(&applied))
+            mesh::request::applicable_rate_limits(&policy.rate_limits, access)
         });
-        let Some(limited) = applied else { return Ok(()) };
-        if let Some(origin) = limited.exceeded.clone() {
-            evaluation.reasons.push(Reason::Rule { origin });
-            return Err(RefusalReason::RateLimited(Box::new(limited)));
+        if self.0.counts_after_routing {
+            evaluation.uncounted = applied;
+            return Ok(());
         }
-        evaluation.response.set_all(limited.headers);
-        Ok(())
+        limits::limit_rate(&self.0.limiter, &applied, evaluation).await
+    }
+
+    /// What counts [`Admission::uncounted`] once the request's route is known.
+    pub fn pending_limits(&self, uncounted: Vec<ApplicableRateLimit>) -> PendingLimits {
+        PendingLimits { limiter: self.0.limiter.clone(), of_gateway: uncounted }
     }
 
     async fn authenticate(
@@ -285,55 +223,6 @@ impl PolicyEnforcer {
     }
 }
 
-impl PolicyEvaluation {
-    /// Edits or rejects a request as its authorizer decided.
-    fn follow_verdict(
-        &mut self,
-        authorizer: &ExternalAuthorizer,
-        verdict: Verdict,
-        request: &mut Request<Body>,
-    ) -> Result<(), RefusalReason> {
-        self.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
-        match verdict {
-            Verdict::Allowed(edits) => {
-                self.is_edited = true;
-                edits.apply(request).map_err(|why| {
-                    self.reasons.push(Reason::Note { text: why.to_owned() });
-                    RefusalReason::AuthorizerFailed(authorizer.status_on_error)
-                })?;
-                self.response.extend(edits.response);
-                Ok(())
-            }
-            Verdict::Denied(written) => Err(RefusalReason::DeniedByAuthorizer(written)),
-            Verdict::Failed(_) if authorizer.fail_open => Ok(()),
-            Verdict::Failed(_) | Verdict::Invalid(_) => {
-                Err(RefusalReason::AuthorizerFailed(authorizer.status_on_error))
-            }
-        }
-    }
-
-    /// Applies the AUDIT, DENY and ALLOW policies.
-    fn authorize(
-        &mut self,
-        policy: &InboundPolicy,
-        downstream: &DownstreamInfo,
-        request: &Request<Body>,
-        claims: Option<&Claims>,
-    ) -> Result<(), RefusalReason> {
-        let decision = with_access_request(downstream, Some(request), claims, |access| {
-            mesh::request::authorize_locally(policy, access)
-        });
-        self.reasons.extend(decision.reasons);
-        self.audit = decision.audit;
-        decision.outcome.map_err(RefusalReason::Policy)
-    }
-
-    fn admit(self) -> Admission {
-        let Self { is_edited, claims, reasons, audit, response } = self;
-        Admission { is_edited, response_headers: response, claims, reasons, audit }
-    }
-}
-
 /// The reason for a denial by [`evades_authorizer`].
 pub(crate) const EVADES_AUTHORIZER: &str =
     "an HTTP authorizer applies, and this is not an HTTP request; hint: declare the port's protocol";
@@ -358,37 +247,6 @@ pub(crate) fn evades_authorizer(policy: &InboundPolicy, downstream: &DownstreamI
     })
 }
 
-/// Builds the request attributes, for a request or for a connection without one.
-pub(crate) fn with_access_request<B, T>(
-    downstream: &DownstreamInfo,
-    request: Option<&Request<B>>,
-    claims: Option<&Claims>,
-    decide: impl FnOnce(&AccessRequest<'_>) -> T,
-) -> T {
-    let authority = request.and_then(headers::authority);
-    let http = request.map(|request| HttpRequest {
-        method: request.method().as_str(),
-        scheme: downstream.scheme,
-        authority: authority.as_ref().map_or("", |authority| authority.as_str()),
-        path_and_query: request.uri().path_and_query().map_or("/", |target| target.as_str()),
-        headers: request.headers(),
-    });
-    decide(&AccessRequest {
-        peer: downstream.peer.as_ref().map(|peer| &peer.id),
-        port: downstream.port,
-        http: http.as_ref(),
-        claims,
-        connection: ConnectionFacts {
-            source_ip: downstream.source.map(|source| source.ip()),
-            remote_ip: downstream.remote_ip,
-            destination_ip: downstream.destination_ip,
-            sni: downstream.sni.as_deref(),
-            scheme: None,
-            udp: false,
-        },
-    })
-}
-
 /// The head without the body, which cannot be shared.
 fn clone_head<B>(request: &Request<B>) -> Request<()> {
     let mut head = Request::new(());
@@ -397,12 +255,4 @@ fn clone_head<B>(request: &Request<B>) -> Request<()> {
     *head.version_mut() = request.version();
     *head.headers_mut() = request.headers().clone();
     head
-}
-
-fn describe_verdict(name: &str, verdict: &Verdict) -> String {
-    match verdict {
-        Verdict::Allowed(_) => format!("{name} allowed it"),
-        Verdict::Denied(response) => format!("{name} denied it with {}", response.status.as_u16()),
-        Verdict::Failed(why) | Verdict::Invalid(why) => format!("{name} failed: {why}"),
-    }
 }

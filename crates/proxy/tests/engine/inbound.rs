@@ -171,6 +171,7 @@ async fn a_rate_limit_counts_by_identity_and_reports_what_is_left() {
         requests: 2,
         per: Duration::from_secs(3600),
         burst: 2,
+        shared: None,
     };
     let policy = InboundPolicy { rate_limits: vec![Arc::new(limit)], ..InboundPolicy::default() };
     let server = server(&world, Protocol::Http, policy).await;
@@ -362,6 +363,7 @@ async fn a_rate_limit_of_a_path_counts_all_its_spellings() {
         requests: 1,
         per: Duration::from_secs(3600),
         burst: 1,
+        shared: None,
     };
     let policy = InboundPolicy { rate_limits: vec![Arc::new(limit)], ..InboundPolicy::default() };
     let server = server(&world, Protocol::Http, policy).await;

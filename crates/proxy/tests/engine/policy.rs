@@ -35,6 +35,7 @@ pub(crate) fn rule() -> HttpRule {
         mirrors: Vec::new(),
         cors: None,
         external_auth: None,
+        limits: None,
         sessions: None,
         unweighted: Vec::new(),
         headers: HeaderOperations::default(),

@@ -288,7 +288,7 @@ impl Server {
             directory: Arc::new(directory),
             credentials,
             recorder,
-            policy_enforcer: PolicyEnforcer::new(outbound.own_calls()),
+            policy_enforcer: PolicyEnforcer::new(outbound.own_calls(), Default::default()),
             life: life.clone(),
             limits,
             application: None,

@@ -15,7 +15,7 @@ use mesh::transport::EndpointCandidate;
 use proxy::inbound::{AppPort, Inbound, InboundConfig};
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Directory, Outbound};
-use proxy::policy::enforcer::PolicyEnforcer;
+use proxy::policy::enforcer::{PolicyEnforcer, RateLimiter};
 use proxy::records::access::{self, Recorder};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -44,6 +44,7 @@ impl IdentityProvider for discovery::UnmeshedIdentities {
 /// What all engines share.
 pub(crate) struct EngineContext {
     pub(crate) identities: Arc<dyn IdentityProvider>,
+    pub(crate) limiter: RateLimiter,
     pub(crate) views: watch::Receiver<Arc<View>>,
     pub(crate) recorder: Recorder,
     pub(crate) life: Lifecycle,
@@ -141,7 +142,7 @@ impl UnmeshedServers {
             limits: ListenerLimits { listener: "stand-in", ..ListenerLimits::default() },
             ports: ports.iter().map(port).collect(),
             application: None,
-            policy_enforcer: PolicyEnforcer::new(context.outbound.own_calls()),
+            policy_enforcer: PolicyEnforcer::new(context.outbound.own_calls(), context.limiter.for_pod(pod)),
             dialer: Dialer::unmarked(),
             unmeshed_server: Some(access::unmeshed(&gateway)),
         })

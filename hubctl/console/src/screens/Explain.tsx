@@ -195,6 +195,7 @@ function TargetRow({ target }: { target: Target }) {
 function Server({ name, verdict }: { name: string; verdict: Verdict }) {
   const denial = verdict.transport?.outcome?.Err ?? verdict.authorization?.outcome?.Err;
   const authorizers = verdict.authorization?.ask?.map((it) => it.name) ?? [];
+  const limits = verdict.counted?.map((limit) => `counted by ${limit}`) ?? [];
   return (
     <>
       <h3>
@@ -209,7 +210,7 @@ function Server({ name, verdict }: { name: string; verdict: Verdict }) {
           <Status tone="good">Allows</Status>
         )}
       </h3>
-      <Reasons reasons={verdict.error ? [verdict.error] : verdict.because} />
+      <Reasons reasons={verdict.error ? [verdict.error] : [...(verdict.because ?? []), ...limits]} />
     </>
   );
 }

@@ -1,9 +1,12 @@
 //! Policies of a view as text: requirements for clients, and what the workload may reach.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use admin_api::view::{View, WorkloadConfig};
 use mesh::model::{
-    AuthorizationAction, AuthorizationRules, InboundPolicy, JwksSource, MtlsMode, OutboundPolicy, ResponseRules,
-    UnknownHosts,
+    AuthorizationAction, AuthorizationRules, BodyLimit, GatewayConfig, InboundPolicy, JwksSource, MtlsMode, Origin,
+    OutboundPolicy, RateLimit, ResponseRules, UnknownHosts,
 };
 use serde::Serialize;
 
@@ -19,7 +22,7 @@ pub(in crate::commands) struct PolicyRow {
 
 pub(in crate::commands) fn rows(view: &View) -> Vec<PolicyRow> {
     let workload = view.workload.as_ref();
-    let WorkloadConfig { inbound, outbound, responses, .. } =
+    let WorkloadConfig { inbound, outbound, responses, gateway } =
         workload.and_then(|it| it.config.read().ok()).unwrap_or_default();
     let mut rows = mtls(&inbound, workload.and_then(|it| it.mtls.as_deref()));
     let mut add = |policy, object: String, says: String| rows.push(PolicyRow { policy, object, says });
@@ -35,19 +38,30 @@ pub(in crate::commands) fn rows(view: &View) -> Vec<PolicyRow> {
     for rules in &inbound.authorization {
         add("authorization", rules.origin.to_string(), authorization(rules));
     }
-    for limit in &inbound.rate_limits {
-        let by: Vec<String> = limit.descriptors.iter().map(|by| format!("{by:?}").to_lowercase()).collect();
-        let by = if by.is_empty() { String::new() } else { format!(" by {}", by.join(", ")) };
-        let says =
-            format!("{} requests in {} ms{by}, bursts of {}", limit.requests, limit.per.as_millis(), limit.burst);
-        add("limit", limit.origin.to_string(), says);
+    for (origin, says) in limits(&inbound.rate_limits, &inbound.body_limits) {
+        add("limit", origin.to_string(), says);
     }
-    for limit in &inbound.body_limits {
-        add("limit", limit.origin.to_string(), format!("bodies of at most {} bytes", limit.max_bytes));
+    let of_rules = gateway.iter().flat_map(GatewayConfig::route_limits);
+    for (route, its) in BTreeMap::from_iter(of_rules.map(|(rule, its)| (&rule.object, its))) {
+        for (origin, says) in limits(&its.rates, its.body.as_slice()) {
+            add("limit", origin.to_string(), format!("{says}, for {route}"));
+        }
     }
     rows.extend(responses.as_ref().map(response_rules));
     rows.push(reach(&outbound));
     rows
+}
+
+fn limits<'a>(rates: &'a [Arc<RateLimit>], bodies: &'a [Arc<BodyLimit>]) -> impl Iterator<Item = (&'a Origin, String)> {
+    let bodies = bodies.iter().map(|limit| (&limit.origin, format!("bodies of at most {} bytes", limit.max_bytes)));
+    rates.iter().map(|limit| (&limit.origin, rate_limit(limit))).chain(bodies)
+}
+
+fn rate_limit(limit: &RateLimit) -> String {
+    let by: Vec<String> = limit.descriptors.iter().map(|by| format!("{by:?}").to_lowercase()).collect();
+    let by = if by.is_empty() { String::new() } else { format!(" by {}", by.join(", ")) };
+    let shared = limit.shared.map(|shared| format!(", {shared}")).unwrap_or_default();
+    format!("{} requests in {} ms{by}, bursts of {}{shared}", limit.requests, limit.per.as_millis(), limit.burst)
 }
 
 fn response_rules(rules: &ResponseRules) -> PolicyRow {

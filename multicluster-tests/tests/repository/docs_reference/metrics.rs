@@ -53,6 +53,7 @@ const SECTIONS: [Section; 10] = [
             "crates/proxy/src/records/trace/tracer.rs",
             "crates/proxy/src/records/access/logs.rs",
             "crates/proxy/src/records/export.rs",
+            "crates/rate-limit/src/limiter.rs",
             "crates/telemetry/src/access_log.rs",
         ],
     },
@@ -89,7 +90,11 @@ const SECTIONS: [Section; 10] = [
     Section {
         title: "Agents",
         introduction: "",
-        files: &["agent/src/metrics.rs", "agent/src/trust/rotation/status.rs"],
+        files: &[
+            "agent/src/metrics.rs",
+            "agent/src/trust/rotation/status.rs",
+            "crates/discovery/src/server/rate_limits.rs",
+        ],
     },
     Section { title: "Hub", introduction: "", files: &["hub/src/metrics.rs", "hub/src/trust/metrics.rs"] },
 ];

@@ -177,7 +177,7 @@ fn sidecar(host: TestHost, setup: SidecarSetup, records: Records) -> watch::Send
             reserved: [15001, 15006, 15008, 15020, 15021].into(),
             mode: setup.interception,
         }),
-        policy_enforcer: PolicyEnforcer::new(outbound.own_calls()),
+        policy_enforcer: PolicyEnforcer::new(outbound.own_calls(), Default::default()),
         dialer,
     });
     let transparent = TransparentProxy::new(outbound, inbound.clone(), life);

@@ -30,6 +30,7 @@ async fn start(server: &ApiServer, pod: &str) -> Agent {
     let replica = AgentReplica::start(
         server.client(),
         pod.to_owned(),
+        None,
         crate::kubernetes::lease::LeaseRole::Candidate,
         &secrets,
         &shutdown,

@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use federation_crds::gateway_api::{ConnectionRule, GrpcRouteRule, HttpRouteRule, ParentReference, RouteSpec};
 use federation_crds::{CostlyPattern, Manifest, ManifestKey, costly_pattern};
-use mesh::model::{HostPattern, HttpAction, HttpMatch, HttpRule, Origin};
+use mesh::model::{HostPattern, HttpAction, HttpMatch, HttpRule, Origin, RouteLimits};
 
 use super::backends::{Backends, Caller};
 use super::hostnames::Entries;
 use super::matches::{self, Rank, hostname};
 use super::problem::{Problem, without_effect};
 use super::room::NAMESPACE_BYTES_MAX;
+use super::route_limits::{RoutePolicies, UnclaimedPolicies};
 use super::rule::{self, RuleSpec};
 use super::rules::{RankedRule, Rules};
 use crate::compile::json_size::json_size;
@@ -31,6 +32,7 @@ pub(super) struct Route<'a> {
     pub(super) manifest: &'a Manifest,
     pub(super) parents: &'a [ParentReference],
     compiled: BTreeMap<Caller<'a>, Arc<CompiledRoute>>,
+    policies: RoutePolicies<'a>,
     remembered: Remembered,
     /// With the index of the reference. Most routes have one, and a map would allocate room for eleven.
     statuses: Vec<(usize, ParentStatus)>,
@@ -62,6 +64,7 @@ impl<'a> Route<'a> {
         resolved: &'a Resolved<'a>,
         entries: &'a Entries,
         manifest: &'a Manifest,
+        policies: &mut UnclaimedPolicies<'a>,
         memo: &mut Memo<Remembered>,
     ) -> Option<Self> {
         let parents = match manifest {
@@ -75,7 +78,8 @@ impl<'a> Route<'a> {
         let statuses = Vec::with_capacity(parents.len());
         let rejections = Vec::new();
         let remembered = memo.take(manifest).unwrap_or_default();
-        Some(Self { resolved, entries, manifest, parents, compiled, remembered, statuses, rejections })
+        let policies = policies.claim(manifest);
+        Some(Self { resolved, entries, manifest, parents, compiled, policies, remembered, statuses, rejections })
     }
 
     /// The route as a caller runs it.
@@ -90,7 +94,7 @@ impl<'a> Route<'a> {
         let namespace = if let Caller::Gateway(namespace) = caller { Some(namespace) } else { None };
         let known = self.remembered.0.iter().find(|(of, _)| of.as_deref() == namespace).map(|(_, it)| Arc::clone(it));
         let route = known.unwrap_or_else(|| {
-            let route = Arc::new(compile(backends));
+            let route = Arc::new(compile(backends, namespace.and_then(|_| self.policies.limits())));
             self.remembered.0.push((namespace.map(str::to_owned), Arc::clone(&route)));
             route
         });
@@ -124,6 +128,8 @@ impl<'a> Route<'a> {
         findings: &mut Vec<Finding>,
     ) -> Option<(ManifestKey, RouteStatus)> {
         memo.keep(self.manifest, self.remembered);
+        let has_gateway = self.compiled.keys().any(|caller| *caller != Caller::Sidecars);
+        self.policies.report(has_gateway, self.compiled.contains_key(&Caller::Sidecars), findings);
         let problems = self.compiled.values().flat_map(|it| it.unresolved.iter().chain(&it.invalid_rules));
         findings.extend(problems.chain(&self.rejections).map(|problem| problem.finding(self.manifest)));
         findings.extend(self.compiled.values().flat_map(|it| &it.ignored).cloned());
@@ -182,15 +188,15 @@ impl Rule for GrpcRouteRule {
     }
 }
 
-fn compile(mut backends: Backends<'_>) -> CompiledRoute {
+fn compile(mut backends: Backends<'_>, limits: Option<Arc<RouteLimits>>) -> CompiledRoute {
     let manifest = backends.route;
     let mut route = CompiledRoute::default();
     let (defaults, hostnames, outcome) = match manifest {
         Manifest::HttpRoute(it) => {
-            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, &mut backends, &mut route))
+            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, limits, &mut backends, &mut route))
         }
         Manifest::GrpcRoute(it) => {
-            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, &mut backends, &mut route))
+            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, limits, &mut backends, &mut route))
         }
         Manifest::TlsRoute(it) => (
             &it.spec.use_default_gateways,
@@ -227,7 +233,12 @@ fn read_first(rules: &[ConnectionRule], backends: &mut Backends<'_>, route: &mut
 }
 
 /// Makes one rule for each match.
-fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut CompiledRoute) -> Result<(), Problem> {
+fn read<R: Rule>(
+    spec: &RouteSpec<R>,
+    limits: Option<Arc<RouteLimits>>,
+    backends: &mut Backends<'_>,
+    route: &mut CompiledRoute,
+) -> Result<(), Problem> {
     if let Some(CostlyPattern { path, message }) = costly_pattern(backends.route) {
         return Err(Problem::unsupported(path, message, CostlyPattern::HINT));
     }
@@ -259,6 +270,7 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
             let hint = "add the parent to backendRefs";
             route.ignored.push(Problem::unsupported(&rule.origin.path, message, hint).finding(backends.route));
         }
+        let rule = HttpRule { limits: limits.clone(), ..rule };
         let size = json_size(&rule);
         let has_login = spec.filters.iter().any(|it| it.kind == "ExternalAuth" || it.external_auth.is_some());
         for (rank, condition) in conditions {

@@ -46,6 +46,7 @@ pub(super) fn failing(origin: Origin, why: &str) -> HttpRule {
         mirrors: Vec::new(),
         cors: None,
         external_auth: None,
+        limits: None,
         sessions: None,
         unweighted: Vec::new(),
         headers: HeaderOperations::default(),

@@ -5,6 +5,7 @@ mod connections;
 mod external_auth;
 mod listener_certificates;
 mod listener_sets;
+mod route_limits;
 mod routing;
 mod service_parents;
 mod status;
@@ -47,6 +48,7 @@ fn manifest(object: &str) -> String {
         }
         "IstioGateway" => ("networking.istio.io/v1", "Gateway", "spec"),
         "VirtualService" => ("networking.istio.io/v1", kind, "spec"),
+        "RateLimitPolicy" => ("isthmus.dev/v1alpha1", kind, "spec"),
         "AuthorizationPolicy" => ("security.istio.io/v1", kind, "spec"),
         _ => ("gateway.networking.k8s.io/v1", kind, "spec"),
     };

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use serde::{Deserialize, Serialize};
 
 use super::host_index::HostIndex;
-use super::{HostPattern, HostRoutes, Origin, TlsMaterial};
+use super::{HostPattern, HostRoutes, Origin, RouteLimits, TlsMaterial};
 use crate::model::{Derived, Namespace};
 
 /// All listeners of one gateway workload.
@@ -22,6 +22,12 @@ pub struct GatewayConfig {
 }
 
 impl GatewayConfig {
+    /// The limits of a gateway's routes, once for each rule.
+    pub fn route_limits(&self) -> impl Iterator<Item = (&Origin, &RouteLimits)> {
+        let hosts = self.servers().flat_map(|server| &server.routes);
+        hosts.flat_map(|host| &host.routes.http).filter_map(|rule| Some((&rule.origin, rule.limits.as_deref()?)))
+    }
+
     /// The listener whose service port this is, or else the one that binds it.
     pub fn listener(&self, port: u16) -> Option<&Listener> {
         let bound = || self.listeners.iter().find(|listener| listener.target_port == port);

@@ -1,16 +1,16 @@
 //! HTTP routes of a host: VirtualService `http`.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ClaimMatch, Destination, HeaderEdits, HeaderOperations, ObjectRef, Origin, Pattern, SessionPersistence,
+    Destination, HeaderEdits, HeaderOperations, HttpMatch, ObjectRef, Origin, Pattern, RouteLimits, SessionPersistence,
     StringMatch, TcpRule, TlsRule, Visibility, WeightedDestination,
 };
-use crate::model::{Labels, Namespace, RetryPolicy};
+use crate::model::{Namespace, RetryPolicy};
 
 /// The gateway name for sidecars.
 pub const MESH_GATEWAY: &str = "mesh";
@@ -100,6 +100,9 @@ pub struct HttpRule {
     /// Keeps each session at one pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sessions: Option<Arc<SessionPersistence>>,
+    /// What a gateway enforces for the rule's route.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limits: Option<Arc<RouteLimits>>,
 }
 
 impl HttpRule {
@@ -142,65 +145,6 @@ pub struct ExternalAuth {
     /// The edits of a filter that precedes this one. Values are plain text.
     #[serde(default, skip_serializing_if = "HeaderEdits::is_empty")]
     pub earlier_edits: HeaderEdits,
-}
-
-/// Conditions that must all hold.
-#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct HttpMatch {
-    /// Its name, for explain.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// The path without its query, as Envoy matches paths.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub uri: Option<StringMatch>,
-    /// `exact` and `prefix` of [`Self::uri`] ignore case.
-    #[serde(default)]
-    pub ignore_uri_case: bool,
-    /// `http` or `https`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub scheme: Option<StringMatch>,
-    /// Match on the HTTP method.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub method: Option<StringMatch>,
-    /// The authority as the client wrote it, port included.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub authority: Option<StringMatch>,
-    /// By lower-case name. A match that is `Present` requires the header with any value.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub headers: BTreeMap<String, StringMatch>,
-    /// Like `headers`, for the names in [`Self::IGNORED_HEADERS`].
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub literal_headers: BTreeMap<String, StringMatch>,
-    /// Headers that must not match.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub without_headers: BTreeMap<String, StringMatch>,
-    /// Claims of the verified token (`@request.auth.claims…` among the headers); only gateways see any.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub claims: Vec<ClaimMatch>,
-    /// Claims that must not match (among `withoutHeaders`).
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub without_claims: Vec<ClaimMatch>,
-    /// Query parameters by name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub query_params: BTreeMap<String, StringMatch>,
-    /// The destination port.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub port: Option<u16>,
-    /// Labels of the client's workload.
-    #[serde(default, skip_serializing_if = "Labels::is_empty")]
-    pub source_labels: Labels,
-    /// Namespace of the client's workload.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub source_namespace: Option<Namespace>,
-    /// Gateways that it is for; empty = those of [`HostRoutes::gateways`].
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub gateways: BTreeSet<String>,
-}
-
-impl HttpMatch {
-    /// Keys of `headers` that every request meets. Istio ignores them, because it has fields of the same names.
-    pub const IGNORED_HEADERS: [&str; 4] = ["uri", "scheme", "method", "authority"];
 }
 
 /// What an HTTP rule does with a request.

@@ -1,5 +1,7 @@
 //! Rate limits (RateLimitPolicy, ours: Istio has none), and how durations are written.
 
+use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -25,6 +27,52 @@ pub struct RateLimit {
     pub per: Duration,
     /// The bucket's size; at least [`Self::requests`] unless configured otherwise.
     pub burst: u32,
+    /// Set if all proxies of the cluster that have this limit share its buckets.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared: Option<SharedLimit>,
+}
+
+/// The settings of a limit with `scope: cluster`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SharedLimit {
+    /// How long a request waits for the agent before a local bucket decides.
+    #[serde(with = "millis")]
+    pub timeout: Duration,
+}
+
+/// The limits of the policies that target a route.
+#[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
+pub struct RouteLimits {
+    /// The rate limits. All rules of the route count in the same buckets.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rates: Vec<Arc<RateLimit>>,
+    /// The smallest body limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub body: Option<Arc<BodyLimit>>,
+}
+
+impl RateLimit {
+    /// Names the limit's buckets, beginning with `<namespace>/<policy>/`. The position of a shared limit is no part of
+    /// it, because proxies and agents learn of a new order at different times.
+    pub fn id(&self) -> String {
+        let Origin { object, path, name } = &self.origin;
+        let position = if self.shared.is_some() { "" } else { path };
+        [&object.namespace, "/", &object.name, "/", name.as_deref().unwrap_or_default(), position].concat()
+    }
+}
+
+/// The size of the limit, and who shares it.
+impl fmt::Display for RateLimit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} requests in {} ms, bursts of {}", self.requests, self.per.as_millis(), self.burst)?;
+        self.shared.map_or(Ok(()), |shared| write!(f, ", {shared}"))
+    }
+}
+
+impl fmt::Display for SharedLimit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "shared in the cluster (local if the agent takes over {} ms)", self.timeout.as_millis())
+    }
 }
 
 /// A request body size limit.

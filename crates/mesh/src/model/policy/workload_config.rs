@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{GatewayConfig, InboundPolicy, OutboundPolicy, PathNormalization, ResponseRules, Telemetry};
+use super::{GatewayConfig, InboundPolicy, OutboundPolicy, PathNormalization, RateLimit, ResponseRules, Telemetry};
 
 /// The configuration of one workload: who may reach it, and what it may reach. For a gateway also its listeners.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -36,4 +36,12 @@ pub struct WorkloadConfig {
     /// What a newer agent configured and this version does not know.
     #[serde(skip)]
     pub not_understood: Vec<String>,
+}
+
+impl WorkloadConfig {
+    /// The shared limits of the workload and of its routes, with repetitions.
+    pub fn shared_limits(&self) -> impl Iterator<Item = &Arc<RateLimit>> {
+        let of_routes = self.gateway.iter().flat_map(GatewayConfig::route_limits).flat_map(|(_, limits)| &limits.rates);
+        self.inbound.rate_limits.iter().chain(of_routes).filter(|limit| limit.shared.is_some())
+    }
 }

@@ -1,8 +1,7 @@
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use http::{HeaderMap, HeaderName, HeaderValue};
-use proptest::prelude::*;
 
 use super::*;
 use crate::fixture::identity;
@@ -12,7 +11,7 @@ use crate::request::{Claims, ConnectionFacts};
 fn limit(requests: u32, per: Duration, burst: u32) -> RateLimit {
     let object = ObjectRef { kind: "RateLimitPolicy".into(), namespace: "default".into(), name: "x".into() };
     let origin = Origin { object: Arc::new(object), path: "spec.limits[0]".into(), name: None };
-    RateLimit { origin, matches: Vec::new(), descriptors: Vec::new(), requests, per, burst }
+    RateLimit { origin, matches: Vec::new(), descriptors: Vec::new(), requests, per, burst, shared: None }
 }
 
 /// A request to `/api?user=ann` of web with a token, from 1.1.1.1 behind 2.2.2.2.
@@ -55,7 +54,7 @@ fn every_combination_of_values_has_a_key_of_its_own() {
             rate_limits: vec![Arc::new(RateLimit { descriptors, ..limit(1, Duration::from_secs(1), 1) })],
             ..InboundPolicy::default()
         };
-        let key = with_access_request(|request| applicable_rate_limits(&policy, request)[0].key.clone());
+        let key = with_access_request(|request| applicable_rate_limits(&policy.rate_limits, request)[0].key.clone());
         assert_eq!(key, expected);
     }
 }
@@ -98,74 +97,10 @@ fn a_limit_is_about_the_requests_that_it_matches() {
         let limits_of = vec![Arc::new(RateLimit { matches, ..limit(1, Duration::from_secs(1), 1) })];
         let policy = InboundPolicy { rate_limits: limits_of, ..InboundPolicy::default() };
         assert_eq!(
-            with_access_request(|request| applicable_rate_limits(&policy, request).len()),
+            with_access_request(|request| applicable_rate_limits(&policy.rate_limits, request).len()),
             usize::from(expected),
             "{name}"
         );
-    }
-}
-
-#[test]
-fn tokens_come_back_over_time() {
-    let limit = limit(2, Duration::from_secs(1), 3);
-    let start = Instant::now();
-    let mut bucket = TokenBucket::full(&limit, start);
-    let allowed: Vec<bool> = (0..4).map(|_| bucket.take(&limit, start).allowed).collect();
-    assert_eq!(allowed, [true, true, true, false], "the burst");
-    let empty = bucket.take(&limit, start);
-    assert_eq!(
-        (empty.remaining, empty.retry_after, empty.reset),
-        (0, Duration::from_millis(500), Duration::from_millis(1500))
-    );
-    assert!(bucket.take(&limit, start + Duration::from_millis(500)).allowed, "one is back");
-    assert!(!bucket.take(&limit, start + Duration::from_millis(600)).allowed);
-    let later = bucket.take(&limit, start + Duration::from_secs(60));
-    assert_eq!((later.allowed, later.remaining), (true, 2), "no more than the burst");
-    assert!(bucket.take(&limit, start).allowed, "a clock that goes back takes nothing away");
-}
-
-#[test]
-fn a_limit_of_nothing_allows_nothing() {
-    let limit = limit(0, Duration::from_secs(1), 0);
-    let now = Instant::now();
-    let allowance = TokenBucket::full(&limit, now).take(&limit, now + Duration::from_secs(9));
-    assert_eq!((allowance.allowed, allowance.retry_after), (false, Duration::MAX));
-}
-
-#[test]
-fn the_number_of_buckets_is_bounded() {
-    let limit = limit(1, Duration::from_secs(3600), 1);
-    let now = Instant::now();
-    let mut buckets = TokenBuckets::new(2);
-    for key in ["a", "b", "a", "c"] {
-        buckets.bucket(key, &limit, now).take(&limit, now);
-    }
-    assert_eq!(buckets.len(), 2);
-    assert!(!buckets.bucket("a", &limit, now).take(&limit, now).allowed, "it was used lately");
-    assert!(buckets.bucket("b", &limit, now).take(&limit, now).allowed, "it was forgotten");
-}
-
-#[test]
-fn long_keys_become_short() {
-    let value = "x".repeat(10_000);
-    assert!(digest(&value).len() < 64 && digest(&value) != digest(&"y".repeat(10_000)));
-}
-
-proptest! {
-    #[test]
-    fn never_more_than_the_burst_and_the_rate(requests in 1u32..50, per_ms in 1u64..5000, burst in 1u32..60, steps in prop::collection::vec(0u64..400, 1..200)) {
-        let limit = limit(requests, Duration::from_millis(per_ms), burst);
-        let start = Instant::now();
-        let mut bucket = TokenBucket::full(&limit, start);
-        let (mut passed, mut allowed) = (0u64, 0u32);
-        for step in steps {
-            passed += step;
-            let taken = bucket.take(&limit, start + Duration::from_millis(passed));
-            allowed += u32::from(taken.allowed);
-            prop_assert!(taken.remaining <= burst);
-        }
-        let most = f64::from(burst) + f64::from(requests) * passed as f64 / per_ms as f64;
-        prop_assert!(f64::from(allowed) <= most + 1e-6, "{} of {}", allowed, most);
     }
 }
 
@@ -190,7 +125,7 @@ fn encoding_or_repeating_a_value_evades_no_limit() {
             &fields.iter().map(|it| (HeaderName::from_static("user"), HeaderValue::from_static(it))).collect();
         let http = HttpRequest { method: "GET", scheme: "http", authority: "a", path_and_query, headers };
         let request = AccessRequest { http: Some(&http), ..AccessRequest::default() };
-        applicable_rate_limits(&policy, &request).into_iter().map(|applied| applied.key).collect()
+        applicable_rate_limits(&policy.rate_limits, &request).into_iter().map(|applied| applied.key).collect()
     };
     assert_eq!(keys("/?%75ser=%61nn", &[]), ["3:ann"]);
     assert_eq!(keys("/?user=x&user=ann", &[]), ["1:x", "3:ann"]);
@@ -206,5 +141,15 @@ fn the_host_header_of_an_http2_request_is_its_authority() {
     let headers = &http::HeaderMap::new();
     let http = HttpRequest { method: "GET", scheme: "http", authority: "shop", path_and_query: "/", headers };
     let request = AccessRequest { http: Some(&http), ..AccessRequest::default() };
-    assert_eq!(applicable_rate_limits(&policy, &request)[0].key, "4:shop");
+    assert_eq!(applicable_rate_limits(&policy.rate_limits, &request)[0].key, "4:shop");
+}
+
+#[test]
+fn a_limit_of_both_the_gateway_and_the_route_counts_once() {
+    let route = RouteLimits { rates: vec![Arc::new(limit(1, Duration::from_secs(1), 1))], body: None };
+    with_access_request(|request| {
+        let once = with_route_limits(&[], Some(&route), request);
+        assert_eq!(once.len(), 1);
+        assert_eq!(with_route_limits(&once, Some(&route), request), once);
+    });
 }

@@ -37,10 +37,11 @@ pub struct LimitedBody {
 }
 
 impl LimitedBody {
-    /// Wraps `inner`, which ends with [`BodyError::TooLarge`] in the place of the byte after `most`.
-    pub fn wrap(inner: Body, most: u64) -> (Body, Oversize) {
-        let oversize = Oversize::default();
-        (Self { inner, left: most, oversize: oversize.clone() }.boxed_unsync(), oversize)
+    /// Wraps `inner`, which ends with [`BodyError::TooLarge`] in the place of the byte after `most`. All limits
+    /// of a request signal the one [`Oversize`] in its extensions.
+    pub fn wrap(inner: Body, most: u64, extensions: &mut Extensions) -> Body {
+        let oversize = extensions.get_or_insert_default::<Oversize>().clone();
+        Self { inner, left: most, oversize }.boxed_unsync()
     }
 }
 
@@ -93,11 +94,11 @@ mod tests {
 
     #[tokio::test]
     async fn a_body_within_the_limit_passes_and_the_byte_after_it_is_signalled() {
-        let (whole, _oversize) = LimitedBody::wrap(body(&["abc", "", "de"]), 5);
+        let whole = LimitedBody::wrap(body(&["abc", "", "de"]), 5, &mut Extensions::new());
         assert_eq!(whole.collect().await.unwrap().to_bytes(), "abcde");
-        let (broken, oversize) = LimitedBody::wrap(body(&["abc", "def"]), 5);
         let mut extensions = Extensions::new();
-        extensions.insert(oversize);
+        let broken = LimitedBody::wrap(body(&["abc", "def"]), 5, &mut extensions);
+        let broken = LimitedBody::wrap(broken, 100, &mut extensions);
         assert!(!is_signalled(&extensions).await);
         assert!(matches!(broken.collect().await, Err(BodyError::TooLarge)));
         assert!(is_signalled(&extensions).await);
@@ -106,8 +107,11 @@ mod tests {
 
     #[tokio::test]
     async fn the_length_stays_known() {
-        let (limited, _oversize) =
-            LimitedBody::wrap(Full::from("abc").map_err(|never| match never {}).boxed_unsync(), 5);
+        let limited = LimitedBody::wrap(
+            Full::from("abc").map_err(|never| match never {}).boxed_unsync(),
+            5,
+            &mut Extensions::new(),
+        );
         assert_eq!(limited.size_hint().exact(), Some(3));
     }
 }

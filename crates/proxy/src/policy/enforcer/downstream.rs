@@ -3,10 +3,12 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use http::HeaderMap;
+use http::{HeaderMap, Request};
 use identity::PeerIdentity;
 use mesh::model::{InboundPolicy, SpiffeId};
-use mesh::request::ClientCertificate;
+use mesh::request::{AccessRequest, Claims, ClientCertificate, ConnectionFacts, HttpRequest};
+
+use crate::http::headers;
 
 /// What is known about the downstream connection of a request or flow.
 #[derive(Debug, Clone)]
@@ -54,4 +56,35 @@ impl DownstreamInfo {
         let (uris, fingerprint) = (vec![peer.id.to_string()], identity::hex(&peer.fingerprint));
         Some(Arc::new(ClientCertificate { uris, fingerprint, ..ClientCertificate::default() }))
     }
+}
+
+/// Builds the request attributes, for a request or for a connection without one.
+pub(crate) fn with_access_request<B, T>(
+    downstream: &DownstreamInfo,
+    request: Option<&Request<B>>,
+    claims: Option<&Claims>,
+    decide: impl FnOnce(&AccessRequest<'_>) -> T,
+) -> T {
+    let authority = request.and_then(headers::authority);
+    let http = request.map(|request| HttpRequest {
+        method: request.method().as_str(),
+        scheme: downstream.scheme,
+        authority: authority.as_ref().map_or("", |authority| authority.as_str()),
+        path_and_query: request.uri().path_and_query().map_or("/", |target| target.as_str()),
+        headers: request.headers(),
+    });
+    decide(&AccessRequest {
+        peer: downstream.peer.as_ref().map(|peer| &peer.id),
+        port: downstream.port,
+        http: http.as_ref(),
+        claims,
+        connection: ConnectionFacts {
+            source_ip: downstream.source.map(|source| source.ip()),
+            remote_ip: downstream.remote_ip,
+            destination_ip: downstream.destination_ip,
+            sni: downstream.sni.as_deref(),
+            scheme: None,
+            udp: false,
+        },
+    })
 }

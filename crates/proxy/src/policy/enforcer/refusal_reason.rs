@@ -6,10 +6,10 @@ use http::{Request, StatusCode};
 use mesh::model::{Denial, Reason};
 
 use super::authorizer::{BodyPrefixError, DeniedResponse};
-use super::rate_limit::{RateLimitDecision, too_many_requests};
+use super::downstream::DownstreamInfo;
+use super::outcome::{PolicyEvaluation, Refusal};
 use super::responses::{authorizer_response, invalid_token_response, refusal_response};
 use super::tokens::TokenError;
-use super::{DownstreamInfo, PolicyEvaluation, Refusal};
 use crate::error::flag;
 use crate::http::headers;
 
@@ -31,7 +31,7 @@ pub(super) enum RefusalReason {
     /// The body is larger than a policy allows.
     TooLarge,
     /// A rate limit is exceeded.
-    RateLimited(Box<RateLimitDecision>),
+    RateLimited,
 }
 
 impl RefusalReason {
@@ -77,7 +77,9 @@ impl RefusalReason {
             Self::TooLarge => {
                 plain(StatusCode::PAYLOAD_TOO_LARGE, Denial::PayloadTooLarge, "Payload Too Large", flag::NONE)
             }
-            Self::RateLimited(limited) => (too_many_requests(&limited, grpc), Denial::RateLimited, flag::RATE_LIMITED),
+            Self::RateLimited => {
+                plain(StatusCode::TOO_MANY_REQUESTS, Denial::RateLimited, "local_rate_limited", flag::RATE_LIMITED)
+            }
         };
         // An authorizer may have renewed the session, and the old cookie may no longer be valid.
         evaluation.response.apply(response.headers_mut());
@@ -95,7 +97,7 @@ impl RefusalReason {
             Self::AuthorizerFailed(_) => "ext_authz_error",
             Self::BodyUnavailable(BodyPrefixError::TooLarge) | Self::TooLarge => "request_payload_too_large",
             Self::BodyUnavailable(BodyPrefixError::Broken(_)) => "downstream_remote_disconnect",
-            Self::RateLimited(_) => "local_rate_limited",
+            Self::RateLimited => "local_rate_limited",
         })
     }
 }

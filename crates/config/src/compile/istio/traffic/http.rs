@@ -41,6 +41,7 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
         fault: route.fault.as_ref().map(|found| faults::fault(found, &format!("{path}.fault"), scope.notes)),
         mirrors: faults::mirrors(route, &path, scope),
         external_auth: None,
+        limits: None,
         sessions: None,
         unweighted,
         cors: route

@@ -244,6 +244,7 @@ fn http_rule(origin: Origin, matches: &str, action: &str, options: &str) -> Http
         mirrors: mirror.into_iter().collect(),
         cors: None,
         external_auth: None,
+        limits: None,
         sessions: None,
         unweighted: Vec::new(),
         headers,

@@ -1,0 +1,97 @@
+//! The limits of one RateLimitPolicy, for workloads and for routes.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use federation_crds::Kind;
+use federation_crds::istio::parse_duration;
+use federation_crds::istio::virtual_service::StringMatch as RawMatch;
+use federation_crds::rate_limit_policy::{DescriptorKey, Limit, LimitMatch, RateLimitPolicy};
+use mesh::model::{BodyLimit, Descriptor, HttpMatch, ObjectRef, Origin, Pattern, RateLimit, SharedLimit, StringMatch};
+
+use crate::finding::{Finding, codes};
+use crate::object;
+
+/// How long a request waits for tokens of a shared limit. An answer within a cluster takes a few milliseconds.
+const DEFAULT_TIMEOUT: &str = "20ms";
+
+/// Each rate limit, or why it has no effect.
+pub(super) fn rate_limits(policy: &RateLimitPolicy) -> impl Iterator<Item = Result<Arc<RateLimit>, Box<Finding>>> {
+    let origin = reference(policy);
+    policy.spec.limits.iter().enumerate().map(move |(index, limit)| {
+        let path = format!("spec.limits[{index}]");
+        let compiled = rate_limit(&origin, &path, limit).map(Arc::new);
+        compiled.map_err(|why| Box::new(object::finding(&origin, path, codes::NOT_COMPILED, why)))
+    })
+}
+
+pub(super) fn body_limit(policy: &RateLimitPolicy) -> Option<Arc<BodyLimit>> {
+    let max_bytes = u64::try_from(policy.spec.max_body_bytes?).ok()?;
+    let origin = Origin { object: reference(policy), path: "spec.maxBodyBytes".to_owned(), name: None };
+    Some(Arc::new(BodyLimit { origin, max_bytes }))
+}
+
+fn reference(policy: &RateLimitPolicy) -> Arc<ObjectRef> {
+    Arc::new(object::reference(Kind::RateLimitPolicy, &policy.metadata))
+}
+
+fn rate_limit(origin: &Arc<ObjectRef>, path: &str, limit: &Limit) -> Result<RateLimit, String> {
+    let name = limit.name.clone().unwrap_or_else(|| origin.name.clone());
+    let count = |number: i64| u32::try_from(number).map_err(|_| format!("invalid number of requests: {number}"));
+    let matches = limit.matches.iter().map(http_match).collect::<Result<_, _>>()?;
+    let by = limit.by.iter().map(|descriptor| descriptor.read().map(self::by)).collect::<Result<_, _>>()?;
+    let timeout = parse_duration(limit.timeout.as_deref().unwrap_or(DEFAULT_TIMEOUT))?;
+    Ok(RateLimit {
+        origin: Origin { object: origin.clone(), path: path.to_owned(), name: Some(name) },
+        matches,
+        descriptors: by,
+        requests: count(limit.requests)?,
+        per: parse_duration(&limit.per)?,
+        burst: count(limit.burst.unwrap_or(limit.requests))?,
+        shared: limit.is_shared().then_some(SharedLimit { timeout }),
+    })
+}
+
+fn by(by: DescriptorKey) -> Descriptor {
+    match by {
+        DescriptorKey::Path => Descriptor::Path,
+        DescriptorKey::Method => Descriptor::Method,
+        DescriptorKey::Host => Descriptor::Host,
+        DescriptorKey::Identity => Descriptor::Identity,
+        DescriptorKey::RemoteIp => Descriptor::RemoteIp,
+        DescriptorKey::Header(name) => Descriptor::Header(name),
+        DescriptorKey::QueryParameter(name) => Descriptor::QueryParameter(name),
+        DescriptorKey::Claim(name) => Descriptor::Claim(name),
+    }
+}
+
+fn http_match(raw: &LimitMatch) -> Result<HttpMatch, String> {
+    let text = |raw: &Option<RawMatch>| raw.as_ref().map(string_match).transpose();
+    Ok(HttpMatch {
+        uri: text(&raw.uri)?,
+        ignore_uri_case: raw.ignore_uri_case.unwrap_or(false),
+        method: text(&raw.method)?,
+        authority: text(&raw.authority)?,
+        headers: by_name(&raw.headers, |name| name.to_ascii_lowercase())?,
+        without_headers: by_name(&raw.without_headers, |name| name.to_ascii_lowercase())?,
+        query_params: by_name(&raw.query_params, str::to_owned)?,
+        ..HttpMatch::default()
+    })
+}
+
+fn by_name(
+    raw: &BTreeMap<String, RawMatch>,
+    written: impl Fn(&str) -> String,
+) -> Result<BTreeMap<String, StringMatch>, String> {
+    raw.iter().map(|(name, text)| Ok((written(name), string_match(text)?))).collect()
+}
+
+/// Without `exact`, `prefix` and `regex` it matches any present value.
+fn string_match(raw: &RawMatch) -> Result<StringMatch, String> {
+    Ok(match (&raw.exact, &raw.prefix, &raw.regex) {
+        (Some(text), ..) => StringMatch::Exact(text.clone()),
+        (_, Some(text), _) => StringMatch::Prefix(text.clone()),
+        (.., Some(source)) => StringMatch::Regex(Pattern::new(source.as_str()).map_err(|error| error.to_string())?),
+        (None, None, None) => StringMatch::Present,
+    })
+}

@@ -1,0 +1,119 @@
+//! The buckets of a proxy for all its threads, with the clock and the waiting.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use mesh::request::ApplicableRateLimit;
+use prometheus_client::metrics::counter::Counter;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, timeout_at};
+
+use crate::messages::{BucketId, Grant, TokenRequest};
+use crate::proxy_buckets::{Charge, Decision, ProxyBuckets, Step};
+
+/// A request wakes when all its waiters are dropped, so it also wakes if its bucket is evicted.
+type Waiter = watch::Receiver<()>;
+
+/// Counts the requests of a process; clones share it.
+#[derive(Debug, Clone, Default)]
+pub struct RateLimiter {
+    shared: Arc<Shared>,
+    pod: Option<Arc<str>>,
+}
+
+#[derive(Debug, Default)]
+struct Shared {
+    buckets: Mutex<ProxyBuckets<Waiter>>,
+    has_call: Notify,
+    fallbacks: Counter,
+    evictions: Counter,
+}
+
+impl RateLimiter {
+    /// A limiter with its metrics.
+    pub fn new(registry: &telemetry::Registry) -> Self {
+        let help = "Requests under a shared rate limit that a local bucket decided in place of the agent";
+        let fallbacks: Counter = registry.make("isthmus_rate_limit_fallbacks", help);
+        let help = "Rate limit buckets that the proxy dropped for lack of room";
+        let evictions: Counter = registry.make("isthmus_rate_limit_evictions", help);
+        Self { shared: Arc::new(Shared { fallbacks, evictions, ..Shared::default() }), pod: None }
+    }
+
+    /// The limiter for an unmeshed pod at a gateway. Its local buckets are its own, as in a sidecar.
+    #[must_use]
+    pub fn for_pod(&self, pod: &str) -> Self {
+        Self { shared: Arc::clone(&self.shared), pod: Some(pod.into()) }
+    }
+
+    /// Takes a token of every limit, or of none if one is exceeded.
+    pub async fn take(&self, limits: &[ApplicableRateLimit]) -> Decision {
+        let charges: Vec<Charge> = limits.iter().map(|applied| self.charge(applied)).collect();
+        let arrived = Instant::now();
+        let mut now = arrived;
+        loop {
+            let mut waiters = None;
+            match self.step(&charges, arrived, now, || waiters.get_or_insert_with(watch::Sender::default).subscribe()) {
+                Step::Decided(decision) => {
+                    self.shared.fallbacks.inc_by(decision.is_fallback.into());
+                    return decision;
+                }
+                Step::Wait(deadline) => {
+                    let _in_time = timeout_at(deadline.into(), waiters.unwrap_or_default().closed()).await;
+                    now = Instant::now();
+                }
+            }
+        }
+    }
+
+    fn charge(&self, ApplicableRateLimit { limit, key }: &ApplicableRateLimit) -> Charge {
+        let bucket = match &self.pod {
+            Some(pod) if limit.shared.is_none() => BucketId::new(limit.id(), &[pod, key]),
+            _ => BucketId::new(limit.id(), &[key]),
+        };
+        Charge { bucket, rate: limit.as_ref().into(), timeout: limit.shared.map(|shared| shared.timeout) }
+    }
+
+    fn step(&self, charges: &[Charge], arrived: Instant, now: Instant, waiter: impl FnMut() -> Waiter) -> Step {
+        let mut buckets = self.buckets();
+        let step = buckets.take(charges, arrived.into(), now.into(), waiter);
+        self.shared.evictions.inc_by(buckets.take_evictions());
+        let has_call = buckets.has_call();
+        drop(buckets);
+        if has_call {
+            self.shared.has_call.notify_one();
+        }
+        step
+    }
+
+    /// Waits until there is something to ask the agent. [`Self::answered`] or [`Self::disconnected`] must follow.
+    pub async fn next_call(&self) -> Vec<TokenRequest> {
+        loop {
+            let call = self.buckets().next_call(Instant::now().into());
+            if !call.is_empty() {
+                return call;
+            }
+            let next_return = self.buckets().next_return();
+            match next_return {
+                Some(due) => timeout_at(due.into(), self.shared.has_call.notified()).await.unwrap_or_default(),
+                None => self.shared.has_call.notified().await,
+            }
+        }
+    }
+
+    /// Takes the answers to the last call, with `None` for a limit that the agent does not know. A new connection
+    /// begins with an empty answer.
+    pub fn answered(&self, grants: &[Option<Grant>]) {
+        let _woken_after_unlocking = self.buckets().answered(grants, Instant::now().into());
+    }
+
+    /// There is no connection to the agent.
+    pub fn disconnected(&self) {
+        let _woken_after_unlocking = self.buckets().disconnected(Instant::now().into());
+    }
+
+    fn buckets(&self) -> MutexGuard<'_, ProxyBuckets<Waiter>> {
+        self.shared.buckets.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests;
