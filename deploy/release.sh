@@ -10,7 +10,7 @@ usage() {
   cat <<'END'
 usage: deploy/release.sh [--programs DIR] [--cross-programs DIR] [--image NAME] [--repository NAME] [--output DIR] [--fast]
 
-  --programs DIR  use the binaries in DIR; they must be built from this commit [default: cargo build --release]
+  --programs DIR  use the binaries in DIR; they must be built from this commit [default: deploy/build.sh]
   --cross-programs DIR
                   the same for the other of amd64 and arm64 [default: without --programs, build them if the tools are there]
   --image NAME    the image's name and tag [default: isthmus:<version>]
@@ -150,8 +150,8 @@ done
 
 if [ -z "$built" ]; then
   step "building the programs"
-  cargo build --release --locked --bins "${packages[@]/#/--package=}"
-  built=$(<"$work/inventory/target-directory")/release
+  deploy/build.sh "${packages[@]/#/--package=}"
+  built=$(<"$work/inventory/target-directory")/published
 fi
 
 if [ -n "$builds_cross" ]; then

@@ -42,6 +42,7 @@ jobs:
           sudo apt-get update
           sudo apt-get install -y crossbuild-essential-arm64 qemu-user-static
           rustup toolchain install
+          rustup component add llvm-tools
           rustup target add aarch64-unknown-linux-gnu
       # Image names must be lower-case.
       - run: deploy/release.sh --repository "ghcr.io/${GITHUB_REPOSITORY,,}"
