@@ -13,8 +13,9 @@ use crate::log_level;
 /// The environment variable that sets what is logged, such as `info,gateway=debug`; `info` by default.
 pub const LOG_VARIABLE: &str = "ISTHMUS_LOG";
 
-/// What is logged by default. hickory logs every DNS query at info: metrics count them.
-const DEFAULT_FILTER: &str = "info,hickory_server=warn";
+/// What is logged by default. hickory logs every DNS query at info: metrics count them. rustls warns about
+/// every client that sends an address as its server name, so any client could fill the log.
+const DEFAULT_FILTER: &str = "info,hickory_server=warn,rustls::msgs::handshake=error";
 
 /// Logs from here on, one JSON object a line, each with the component's name. A second call changes nothing, so that
 /// several components can run in the process of one test.
