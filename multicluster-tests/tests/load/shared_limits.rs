@@ -11,7 +11,7 @@ use tokio::time::sleep;
 const PATIENT: &str = "timeout: 10s";
 /// An hour, so that no token is added during a slow run.
 const SMALL: &str = "scope: cluster, requests: 10, per: 1h, timeout: 10s";
-const RUN: Duration = Duration::from_secs(4);
+const RUN: Duration = Duration::from_secs(6);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn limits_hold_for_three_and_ten_replicas_and_while_scaling() {
