@@ -309,6 +309,10 @@ impl Supervisor {
     fn publish_state(&self) {
         let Self { context, peer, slot, .. } = self;
         let usable = slot.is_usable();
+        // Over TCP, a GOAWAY can arrive before the report of the departure. Clients must not take it for a lost path.
+        if let Some(leaving) = slot.current().filter(|it| it.wire.is_going_away() && !it.wire.is_closed()) {
+            context.reports.publish_departure(&leaving, None);
+        }
         let near = context.tunnel.sharing && slot.current().is_some_and(|it| it.is_near(Instant::now()));
         let superseded = usable && slot.transport == Transport::Tcp && peer.uses_quic();
         let state = PathState {
