@@ -153,7 +153,9 @@ fn conversation(seed: u64) -> [Script; 2] {
     }
     let pause = |random: &mut StdRng| Duration::from_millis(random.random_range(0..60_u64).saturating_sub(40));
     endings.map(|ending| {
-        let writes = (0..random.random_range(0..4)).map(|_| {
+        // A reset before any byte has passed can reach a busy sidecar as the failure of its connect, which is retried.
+        let fewest = usize::from(ending == Reset);
+        let writes = (0..random.random_range(fewest..4)).map(|_| {
             let most = [10, 20_000, 1_200_000][random.random_range(0..3)];
             (pause(&mut random), random.random_range(1..most))
         });
