@@ -18,7 +18,7 @@ const CALL_LIFETIME: Duration = Duration::from_secs(15);
 /// `W` stands for a request that waits.
 #[derive(Debug)]
 pub(crate) struct Allowance<W> {
-    /// Of a shared limit, this copies the agent's bucket at each answer. A short outage therefore gives no second burst.
+    /// Of a shared limit, this copies the agent's bucket at each answer, so an outage begins at that level.
     local: TokenBucket,
     /// Granted tokens.
     held: u32,

@@ -30,7 +30,7 @@ pub(super) struct ResponseEdits<'d> {
     preflight: Option<Box<HeaderMap>>,
     /// What the rule's authorizer adds.
     pub(super) of_authorizer: ResponseHeaders,
-    /// What rate limits add. They come last, so that a route cannot change those of its gateway.
+    /// What rate limits add to the response to an admitted request. It is applied after the route's edits.
     pub(super) of_limits: ResponseHeaders,
 }
 
