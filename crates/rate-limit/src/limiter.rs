@@ -1,17 +1,19 @@
 //! The buckets of a proxy for all its threads, with the clock and the waiting.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
+use futures_util::future::join_all;
 use mesh::request::ApplicableRateLimit;
 use prometheus_client::metrics::counter::Counter;
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, timeout_at};
 
 use crate::messages::{BucketId, Grant, TokenRequest};
 use crate::proxy_buckets::{Charge, Decision, ProxyBuckets, Step};
 
 /// A request wakes when all its waiters are dropped, so it also wakes if its bucket is evicted.
-type Waiter = watch::Receiver<()>;
+type Waiter = oneshot::Sender<()>;
 
 /// Counts the requests of a process; clones share it.
 #[derive(Debug, Clone, Default)]
@@ -46,20 +48,22 @@ impl RateLimiter {
 
     /// Takes a token of every limit, or of none if one is exceeded.
     pub async fn take(&self, limits: &[ApplicableRateLimit]) -> Decision {
-        let charges: Vec<Charge> = limits.iter().map(|applied| self.charge(applied)).collect();
+        let mut charges: Vec<Charge> = limits.iter().map(|applied| self.charge(applied)).collect();
         let arrived = Instant::now();
         let mut now = arrived;
         loop {
-            let mut waiters = None;
-            match self.step(&charges, arrived, now, || waiters.get_or_insert_with(watch::Sender::default).subscribe()) {
+            let mut answers = Vec::new();
+            let waiter = |index: usize| {
+                let (waiter, answer) = oneshot::channel();
+                answers.push((index, answer));
+                waiter
+            };
+            match self.step(&charges, arrived, now, waiter) {
                 Step::Decided(decision) => {
                     self.shared.fallbacks.inc_by(decision.is_fallback.into());
                     return decision;
                 }
-                Step::Wait(deadline) => {
-                    let _in_time = timeout_at(deadline.into(), waiters.unwrap_or_default().closed()).await;
-                    now = Instant::now();
-                }
+                Step::Wait(deadline) => now = Box::pin(wait(&mut charges, answers, now, deadline.into())).await,
             }
         }
     }
@@ -69,10 +73,11 @@ impl RateLimiter {
             Some(pod) if limit.shared.is_none() => BucketId::new(limit.id(), &[pod, key]),
             _ => BucketId::new(limit.id(), &[key]),
         };
-        Charge { bucket, rate: limit.as_ref().into(), timeout: limit.shared.map(|shared| shared.timeout) }
+        let timeout = limit.shared.map(|shared| shared.timeout);
+        Charge { bucket, rate: limit.as_ref().into(), timeout, waited_for_others: Duration::ZERO }
     }
 
-    fn step(&self, charges: &[Charge], arrived: Instant, now: Instant, waiter: impl FnMut() -> Waiter) -> Step {
+    fn step(&self, charges: &[Charge], arrived: Instant, now: Instant, waiter: impl FnMut(usize) -> Waiter) -> Step {
         let mut buckets = self.buckets();
         let step = buckets.take(charges, arrived.into(), now.into(), waiter);
         self.shared.evictions.inc_by(buckets.take_evictions());
@@ -113,6 +118,29 @@ impl RateLimiter {
     fn buckets(&self) -> MutexGuard<'_, ProxyBuckets<Waiter>> {
         self.shared.buckets.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// Waits for the answers about the charges with these indexes, and returns the time. A flooded limit must not use up the
+/// timeout of another, whose token other requests may take meanwhile.
+async fn wait(
+    charges: &mut [Charge],
+    answers: Vec<(usize, oneshot::Receiver<()>)>,
+    began: Instant,
+    deadline: Instant,
+) -> Instant {
+    let timed = answers.into_iter().map(|(index, answer)| async move {
+        let _in_time = timeout_at(deadline, answer).await;
+        (index, Instant::now())
+    });
+    let mut ends = vec![began; charges.len()];
+    for (index, end) in join_all(timed).await {
+        ends[index] = end;
+    }
+    let now = Instant::now();
+    for (charge, end) in charges.iter_mut().zip(ends) {
+        charge.waited_for_others += now - end;
+    }
+    now
 }
 
 #[cfg(test)]

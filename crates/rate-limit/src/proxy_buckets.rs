@@ -18,6 +18,8 @@ pub(crate) struct Charge {
     pub(crate) rate: Rate,
     /// How long the request may wait for the agent; `None` for a local limit.
     pub(crate) timeout: Option<Duration>,
+    /// How long the request has waited only for its other buckets. This time does not count towards the timeout.
+    pub(crate) waited_for_others: Duration,
 }
 
 /// The decision on a request. It is admitted if all its buckets allow it.
@@ -61,13 +63,13 @@ impl<W> Default for ProxyBuckets<W> {
 }
 
 impl<W> ProxyBuckets<W> {
-    /// Takes a token from every bucket or from none. `waiter` is called for each bucket that the request waits for.
+    /// Takes a token from every bucket or from none. `waiter` gets the index of each bucket that the request waits for.
     pub(crate) fn take(
         &mut self,
         charges: &[Charge],
         arrived: Instant,
         now: Instant,
-        mut waiter: impl FnMut() -> W,
+        mut waiter: impl FnMut(usize) -> W,
     ) -> Step {
         self.table.sweep(now);
         let (sources, mut statuses): (Vec<Source>, Vec<BucketStatus>) =
@@ -78,10 +80,10 @@ impl<W> ProxyBuckets<W> {
             return Step::Decided(Decision { statuses, is_fallback });
         }
         let mut first_deadline = None;
-        for (charge, source) in sourced() {
+        for (index, (charge, source)) in sourced().enumerate() {
             let Source::Agent(deadline) = source else { continue };
             first_deadline = Some(deadline.min(first_deadline.unwrap_or(deadline)));
-            self.change(charge, now, |allowance| allowance.wait(waiter(), now));
+            self.change(charge, now, |allowance| allowance.wait(waiter(index), now));
         }
         if let Some(deadline) = first_deadline {
             return Step::Wait(deadline);
@@ -109,8 +111,9 @@ impl<W> ProxyBuckets<W> {
     /// one namespace does not make the others fall back.
     fn deadline(&self, charge: &Charge, arrived: Instant, now: Instant) -> Option<Instant> {
         let timeout = charge.timeout?;
-        let since = self.silent_since.map_or(arrived, |since| since.min(arrived));
-        (now < since + timeout && self.queue.has_room_for(&charge.bucket)).then(|| arrived + timeout)
+        let began = arrived + charge.waited_for_others;
+        let since = self.silent_since.map_or(began, |since| since.min(began));
+        (now < since + timeout && self.queue.has_room_for(&charge.bucket)).then(|| arrived.max(since) + timeout)
     }
 
     /// Queues the bucket if `change` returns true.

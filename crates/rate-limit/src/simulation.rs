@@ -66,7 +66,12 @@ impl Simulation {
         let start = Instant::now();
         Self {
             random: StdRng::seed_from_u64(seed),
-            charge: Charge { bucket: BucketId::new("a/b/c".into(), &[]), rate, timeout: Some(TIMEOUT) },
+            charge: Charge {
+                bucket: BucketId::new("a/b/c".into(), &[]),
+                rate,
+                timeout: Some(TIMEOUT),
+                waited_for_others: Duration::ZERO,
+            },
             delay_max: MILLISECOND,
             loss: 0.0,
             start,
@@ -147,7 +152,7 @@ impl Simulation {
     fn decide(&mut self, proxy: usize, number: usize) {
         let Some(arrived) = self.arrivals[number] else { return };
         assert!(self.now - arrived <= TIMEOUT, "a request waited for {:?}", self.now - arrived);
-        match self.proxies[proxy].buckets.take(std::slice::from_ref(&self.charge), arrived, self.now, || number) {
+        match self.proxies[proxy].buckets.take(std::slice::from_ref(&self.charge), arrived, self.now, |_| number) {
             Step::Wait(deadline) => {
                 self.totals.waits += 1;
                 self.schedule(deadline - self.now, proxy, Event::Request(number));

@@ -100,6 +100,12 @@ async fn a_limit_that_the_agent_does_not_know_is_counted_locally() {
     limiter.answered(&[None]);
     assert_eq!(request.await.unwrap(), (true, Duration::ZERO));
     assert_eq!(limiter.shared.fallbacks.get(), 1);
+
+    tokio::time::advance(Duration::from_millis(50)).await;
+    let request = send(&limiter, &[&limit("a", Some(TIMEOUT), "")]);
+    timeout_at(Instant::now() + TIMEOUT, limiter.next_call()).await.expect("the proxy asks again");
+    limiter.answered(&[grant(0, 0.0)]);
+    assert!(!request.await.unwrap().0);
 }
 
 #[test]
@@ -123,4 +129,49 @@ async fn a_lowered_limit_voids_the_tokens_of_the_old_one() {
     limiter.next_call().await;
     limiter.answered(&[grant(0, 0.0)]);
     assert!(!request.await.unwrap().0);
+}
+
+/// A request under a gateway's limit that has one token, and under a route's limit whose namespace has a backlog.
+/// Another request takes the token meanwhile. The agent answers every 5 ms, until the route's limit has timed out.
+async fn delayed_by_a_flood(limiter: &RateLimiter) -> JoinHandle<(bool, Duration)> {
+    let gateway = limit("owner", Some(TIMEOUT), "");
+    let route = |key: u32| limit("loud", Some(TIMEOUT), &key.to_string());
+    (1..3000).for_each(|key| drop(send(limiter, &[&route(key)])));
+    let delayed = send(limiter, &[&gateway, &route(0)]);
+    for call in 0..4 {
+        tokio::time::sleep(TIMEOUT / 4).await;
+        let asked = limiter.next_call().await.len();
+        limiter.answered(&vec![grant(1, 1.0); asked]);
+        if call == 0 {
+            assert_eq!(send(limiter, &[&gateway]).await.unwrap(), (true, Duration::ZERO));
+        }
+    }
+    delayed
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_wait_for_a_flooded_limit_does_not_use_up_the_timeout_of_another() {
+    let limiter = RateLimiter::default();
+    let delayed = delayed_by_a_flood(&limiter).await;
+    tokio::time::sleep(TIMEOUT / 4).await;
+    let asked = limiter.next_call().await.len();
+    limiter.answered(&vec![grant(0, 0.0); asked]);
+    assert!(!delayed.await.unwrap().0, "other proxies have emptied the gateway's bucket");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_request_with_two_limits_waits_only_once_for_a_frozen_agent() {
+    let limiter = RateLimiter::default();
+    let gateway = limit("owner", Some(TIMEOUT), "");
+    let first = send(&limiter, &[&gateway]);
+    limiter.next_call().await;
+    limiter.answered(&[grant(2, 2.0)]);
+    first.await.unwrap();
+    let both = send(&limiter, &[&gateway, &limit("team", Some(TIMEOUT), "")]);
+    let until_the_call = Duration::from_millis(1);
+    tokio::time::sleep(until_the_call).await;
+    limiter.next_call().await;
+    send(&limiter, &[&gateway]).await.unwrap();
+    let (is_admitted, waited) = both.await.unwrap();
+    assert!(is_admitted && waited <= until_the_call + TIMEOUT, "{waited:?}");
 }
