@@ -130,11 +130,8 @@ pub fn strip_trusted_headers(headers: &mut HeaderMap) {
 
 /// Removes the request overrides for the first proxy (`mesh::request::REQUEST_OVERRIDE_HEADERS`).
 pub fn strip_steering(headers: &mut HeaderMap) {
-    if headers.keys().any(|name| name.as_str().starts_with(mesh::request::ENVOY_HEADER_PREFIX)) {
-        for name in mesh::request::REQUEST_OVERRIDE_HEADERS {
-            headers.remove(name);
-        }
-    }
+    use mesh::request::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
+    strip_where(headers, |name| name.starts_with(ENVOY_HEADER_PREFIX) && REQUEST_OVERRIDE_HEADERS.contains(&name));
 }
 
 /// Removes headers that only proxies set (`mesh::request::ENVOY_HEADER_PREFIX`).

@@ -1,7 +1,9 @@
 //! A record as a line of the access log. `Serialize` defines the line; this writes the same bytes without scanning keys and
 //! both parties for characters to escape.
 
-use std::io::Write;
+use std::cell::RefCell;
+use std::fmt::Write as _;
+use std::net::SocketAddr;
 
 use serde::Serialize;
 
@@ -67,7 +69,7 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
     line.text(br#","flags":"#, flags)?;
     line.text_if_any(br#","response_code_details":"#, response_code_details)?;
     if let Some(address) = downstream_remote_address {
-        write!(line.0, r#","downstream_remote_address":"{address}""#).map_err(serde_json::Error::io)?;
+        line.raw(br#","downstream_remote_address":""#).address(*address).raw(b"\"");
     }
     line.text_if_any(br#","x_forwarded_for":"#, x_forwarded_for)?;
     line.text_if_any(br#","user_agent":"#, user_agent)?;
@@ -105,6 +107,27 @@ impl Line<'_> {
     fn raw(&mut self, bytes: &[u8]) -> &mut Self {
         self.0.extend_from_slice(bytes);
         self
+    }
+
+    /// `Display` takes about 1,500 instructions, and the clients of a sidecar mostly differ only in their port.
+    fn address(&mut self, address: SocketAddr) -> &mut Self {
+        thread_local! {
+            /// An address with port 0, and its text without that digit.
+            static LAST: RefCell<(Option<SocketAddr>, String)> = const { RefCell::new((None, String::new())) };
+        }
+        let mut host = address;
+        host.set_port(0);
+        let written = LAST.try_with(|last| {
+            let (known, text) = &mut *last.borrow_mut();
+            if known.replace(host) != Some(host) {
+                text.clear();
+                let _infallible = write!(text, "{host}");
+                text.pop();
+            }
+            self.raw(text.as_bytes()).raw(itoa::Buffer::new().format(address.port()).as_bytes());
+        });
+        // A runtime drops its requests while its thread ends.
+        if written.is_ok() { self } else { self.raw(address.to_string().as_bytes()) }
     }
 
     fn value(&mut self, key: &[u8], value: &(impl Serialize + ?Sized)) -> serde_json::Result<()> {
