@@ -7,6 +7,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "hub",
         "hub_backup",
         "hub_certificates",
+        "hub_credentials",
         "tunnel",
         "agent",
         "discovery",

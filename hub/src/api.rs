@@ -1,4 +1,4 @@
-//! The API for operators and agents. Every RPC begins with the role of its caller.
+//! The API for operators and agents. Every RPC begins by authorizing its caller.
 
 mod membership;
 mod nodes;
@@ -10,12 +10,12 @@ use std::sync::Arc;
 
 use api::hub as pb;
 use api::hub::hub_server::Hub;
-use hub_state::{Action, Role, Viewer};
+use hub_state::{Action, Permission};
 use mesh::model::ClusterName;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
-use crate::node::{Caller, Node};
+use crate::node::Node;
 use crate::peer::NodeRequest;
 use crate::signed_facts;
 use crate::trust::NodeTrust;
@@ -46,41 +46,13 @@ pub(crate) fn negotiate(min: u32, max: u32) -> Result<u32, Status> {
     )))
 }
 
-impl HubService {
-    fn require_operator<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
-        let caller = self.node.caller(request)?;
-        match caller.role {
-            Role::Operator => Ok(caller),
-            Role::Agent(_) | Role::Hub => Err(Status::permission_denied("only operators may do this")),
-        }
-    }
-
-    fn require_agent<T>(&self, request: &Request<T>) -> Result<ClusterName, Status> {
-        match self.node.caller(request)?.role {
-            Role::Agent(cluster) => Ok(cluster),
-            Role::Operator | Role::Hub => Err(Status::permission_denied("only cluster agents may do this")),
-        }
-    }
-
-    fn viewer<T>(&self, request: &Request<T>) -> Result<Viewer, Status> {
-        match self.node.caller(request)?.role {
-            Role::Operator => Ok(Viewer::Operator),
-            Role::Agent(cluster) => Ok(Viewer::Cluster(cluster)),
-            Role::Hub => Err(Status::permission_denied("hub nodes are not allowed to read through this API")),
-        }
-    }
-}
-
 #[tonic::async_trait]
 impl Hub for HubService {
     type WatchStream = WatchStream;
     type ReadPagesStream = tonic::codegen::BoxStream<pb::ReadResponse>;
 
     async fn transact(&self, request: Request<pb::TransactRequest>) -> Result<Response<pb::TransactResponse>, Status> {
-        let caller = self.node.caller(&request)?;
-        if caller.role == Role::Hub {
-            return Err(Status::permission_denied("hub nodes are not allowed to write through this API"));
-        }
+        let caller = self.node.authorize(&request, Permission::WriteResources).await?;
         let request = request.into_inner();
         let compares = request.compare.into_iter().map(wire::compare).collect::<Result<_, _>>()?;
         let bundle_of = |cluster: &ClusterName| self.trust.member_bundle(cluster);
@@ -101,8 +73,8 @@ impl Hub for HubService {
     }
 
     async fn watch(&self, request: Request<pb::WatchRequest>) -> Result<Response<WatchStream>, Status> {
-        let viewer = self.viewer(&request)?;
-        watch::start(&self.node, &self.feed, viewer, request.into_inner(), self.draining.clone())
+        let caller = self.node.authorize(&request, Permission::ReadResources).await?;
+        watch::start(&self.node, &self.feed, caller, request.into_inner(), self.draining.clone())
             .await
             .map(Response::new)
     }
@@ -111,7 +83,7 @@ impl Hub for HubService {
         &self,
         request: Request<pb::RenewLeaseRequest>,
     ) -> Result<Response<pb::RenewLeaseResponse>, Status> {
-        let cluster = self.require_agent(&request)?;
+        let cluster = self.node.authorize(&request, Permission::ActAsAgent).await?.cluster()?;
         let request = request.into_inner();
         let version = negotiate(request.min_version, request.max_version)?;
         self.node.consensus().execute(NodeRequest::RenewLease { cluster: cluster.clone() }).await?;
@@ -148,7 +120,9 @@ impl Hub for HubService {
         &self,
         request: Request<pb::CreateTokenRequest>,
     ) -> Result<Response<pb::CreateTokenResponse>, Status> {
-        let caller = self.require_operator(&request)?;
+        // A reused name gets everything that is still exported to the former cluster.
+        let permission = if request.get_ref().reuse_name { Permission::Administer } else { Permission::CreateToken };
+        let caller = self.node.authorize(&request, permission).await?;
         self.create(&caller, request.into_inner()).await.map(Response::new)
     }
 
@@ -156,7 +130,7 @@ impl Hub for HubService {
         &self,
         request: Request<pb::ListTokensRequest>,
     ) -> Result<Response<pb::ListTokensResponse>, Status> {
-        self.require_operator(&request)?;
+        self.node.authorize(&request, Permission::Inspect).await?;
         self.node.barrier().await?;
         Ok(Response::new(pb::ListTokensResponse { tokens: self.tokens() }))
     }
@@ -165,14 +139,14 @@ impl Hub for HubService {
         &self,
         request: Request<pb::RevokeTokenRequest>,
     ) -> Result<Response<pb::RevokeTokenResponse>, Status> {
-        let caller = self.require_operator(&request)?;
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
         let action = Action::RevokeToken { id: request.into_inner().id };
         self.node.propose(caller.id.to_string(), action).await?;
         Ok(Response::new(pb::RevokeTokenResponse {}))
     }
 
     async fn status(&self, request: Request<pb::StatusRequest>) -> Result<Response<pb::StatusResponse>, Status> {
-        self.require_operator(&request)?;
+        self.node.authorize(&request, Permission::Inspect).await?;
         self.node_status(request.into_inner()).await.map(Response::new)
     }
 
@@ -180,7 +154,7 @@ impl Hub for HubService {
         &self,
         request: Request<pb::ListAuditRequest>,
     ) -> Result<Response<pb::ListAuditResponse>, Status> {
-        self.require_operator(&request)?;
+        self.node.authorize(&request, Permission::Inspect).await?;
         self.node.barrier().await?;
         let limit = match request.into_inner().limit {
             0 => AUDIT_DEFAULT,
@@ -200,7 +174,7 @@ impl Hub for HubService {
         &self,
         request: Request<pb::AddMemberRequest>,
     ) -> Result<Response<pb::MembershipResponse>, Status> {
-        let caller = self.require_operator(&request)?;
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
         self.add_node(&caller, request.into_inner()).await.map(Response::new)
     }
 
@@ -208,7 +182,7 @@ impl Hub for HubService {
         &self,
         request: Request<pb::RemoveMemberRequest>,
     ) -> Result<Response<pb::MembershipResponse>, Status> {
-        let caller = self.require_operator(&request)?;
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
         self.remove_node(&caller, request.into_inner()).await.map(Response::new)
     }
 
@@ -216,7 +190,7 @@ impl Hub for HubService {
         &self,
         request: Request<pb::RaiseFeatureLevelRequest>,
     ) -> Result<Response<pb::RaiseFeatureLevelResponse>, Status> {
-        let caller = self.require_operator(&request)?;
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
         self.raise_level(&caller, request.into_inner()).await.map(Response::new)
     }
 
@@ -224,12 +198,12 @@ impl Hub for HubService {
         &self,
         request: Request<pb::ListQuotasRequest>,
     ) -> Result<Response<pb::ListQuotasResponse>, Status> {
-        self.require_operator(&request)?;
+        self.node.authorize(&request, Permission::Inspect).await?;
         self.quotas().await.map(Response::new)
     }
 
     async fn set_quota(&self, request: Request<pb::SetQuotaRequest>) -> Result<Response<pb::ClusterQuota>, Status> {
-        let caller = self.require_operator(&request)?;
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
         self.change_quota(&caller, request.into_inner()).await.map(Response::new)
     }
 }

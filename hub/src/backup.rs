@@ -1,4 +1,4 @@
-//! Serves backups to operators.
+//! Serves backups to administrators.
 
 use std::collections::BTreeMap;
 use std::pin::Pin;
@@ -7,7 +7,7 @@ use api::hub::hub_backup_server::HubBackup;
 use api::hub::{BackupChunk, BackupRequest};
 use hub_client::Advertised;
 use hub_state::backup::{self, Addresses, Backup, Metadata, Source};
-use hub_state::{Role, State};
+use hub_state::{Permission, State};
 use tokio_stream::Stream;
 use tonic::{Request, Response, Status};
 
@@ -27,10 +27,7 @@ impl HubBackup for BackupService {
     type BackupStream = Pin<Box<dyn Stream<Item = Result<BackupChunk, Status>> + Send>>;
 
     async fn backup(&self, request: Request<BackupRequest>) -> Result<Response<Self::BackupStream>, Status> {
-        let caller = self.node.caller(&request)?;
-        if caller.role != Role::Operator {
-            return Err(Status::permission_denied("only operators may do this"));
-        }
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
         let source = match request.into_inner().stale {
             true => Source::Stale,
             false => self.node.barrier().await.map(|()| Source::Linearizable)?,

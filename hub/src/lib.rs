@@ -13,6 +13,7 @@
 //!
 //! Start reading at [`serve`](serve()), then `consensus.rs` (Raft), `api.rs` (the RPCs), `watch.rs` and `storage.rs`.
 
+mod access;
 mod address_sweeps;
 mod api;
 mod backup;

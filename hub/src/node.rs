@@ -1,24 +1,16 @@
-//! One node as the rest of the hub uses it: sends requests to the leader and identifies callers.
+//! One node as the rest of the hub uses it.
 
 use std::sync::Arc;
 
-use grpc_listener::ClientIdentity;
-use hub_state::{Action, Outcome, Role};
+use hub_state::{Action, Outcome};
 use identity::Credentials;
-use mesh::model::{MeshId, SpiffeId};
+use mesh::model::MeshId;
 use tonic::Status;
 
 use crate::consensus::Consensus;
 use crate::metrics::Metrics;
 use crate::raft_types::{HubNode, NodeId, Raft};
 use crate::storage::Replica;
-
-/// The authenticated caller and its role.
-#[derive(Debug, Clone)]
-pub(crate) struct Caller {
-    pub(crate) id: SpiffeId,
-    pub(crate) role: Role,
-}
 
 /// A node; clones are the same node.
 #[derive(Clone)]
@@ -50,19 +42,17 @@ impl Node {
         &self.consensus().replica
     }
 
-    /// The authenticated caller of a request.
-    pub(crate) fn caller<T>(&self, request: &tonic::Request<T>) -> Result<Caller, Status> {
-        let peer = request.extensions().get::<ClientIdentity>().and_then(|peer| peer.0.clone());
-        let peer = peer.ok_or_else(|| Status::unauthenticated("a client certificate is required"))?;
-        let cluster_of = |trust_domain: &_| self.replica().read(|state| state.cluster_of(trust_domain).cloned());
-        let role = Role::of(&peer.id, &self.inner.mesh, cluster_of)
-            .ok_or_else(|| Status::permission_denied(format!("{} has no role at the hub", peer.id)))?;
-        Ok(Caller { id: peer.id.clone(), role })
-    }
-
     /// See [`Consensus::propose`].
     pub(crate) async fn propose(&self, actor: String, action: Action) -> Result<Outcome, Status> {
         self.consensus().propose(actor, action).await
+    }
+
+    /// The leader checks the feature level too, but one of an older release could not even read the action.
+    pub(crate) async fn propose_if_supported(&self, actor: String, action: Action) -> Result<Outcome, Status> {
+        self.barrier().await?;
+        let checked = self.replica().read(|state| state.check_before_proposing(&action));
+        checked.map_err(|refusal| crate::wire::refusal_status(&refusal))?;
+        self.propose(actor, action).await
     }
 
     /// See [`Consensus::barrier`].

@@ -22,7 +22,7 @@ pub(crate) struct PeerService {
 
 impl PeerService {
     fn require_hub_role<T>(&self, request: &Request<T>) -> Result<(), Status> {
-        match self.node.caller(request)?.role {
+        match self.node.role_of(request)? {
             Role::Hub => Ok(()),
             Role::Operator | Role::Agent(_) => Err(Status::permission_denied("only hub nodes may do this")),
         }

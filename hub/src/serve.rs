@@ -34,7 +34,7 @@ use crate::node::{Inner, Node};
 use crate::peer::{self, PeerChannels};
 use crate::peer_service::PeerService;
 use crate::restore;
-use crate::trust::{CertificateService, NodeTrust};
+use crate::trust::{CertificateService, CredentialService, NodeTrust};
 
 /// How long open calls may take after the drain began.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
@@ -169,6 +169,10 @@ async fn serve_listeners(
             CertificateService::server(node.clone(), Arc::clone(trust)),
             require_role(node, trust, |_| true),
         ))
+        .add_service(InterceptedService::new(
+            CredentialService::server(node.clone(), Arc::clone(trust)),
+            require_role(node, trust, |role| *role == Role::Operator),
+        ))
         .serve_with_incoming_shutdown(api, draining.clone().cancelled_owned());
     let join = server()
         .add_service(JoinServer::new(join_service).max_decoding_message_size(256 * 1024))
@@ -198,7 +202,7 @@ fn require_role(
     admits: fn(&Role) -> bool,
 ) -> impl Interceptor + Clone + Send + Sync + 'static {
     let (node, trust) = (node.clone(), Arc::clone(trust));
-    move |request: Request<()>| match admits(&node.caller(&request)?.role) {
+    move |request: Request<()>| match admits(&node.role_of(&request)?) {
         true => {
             trust.observe_caller(&request);
             Ok(request)

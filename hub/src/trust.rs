@@ -3,6 +3,8 @@
 //! The roots are not part of the replicated state: a node needs them before it can talk to any other, and their key must
 //! be in no backup. Start reading at `roots.rs`, which has the rules.
 
+mod certify;
+mod credential_service;
 mod files;
 mod members;
 mod metrics;
@@ -13,6 +15,7 @@ mod reports;
 mod roots;
 mod service;
 
+pub(crate) use credential_service::CredentialService;
 pub(crate) use node_trust::NodeTrust;
 pub(crate) use service::CertificateService;
 

@@ -11,13 +11,13 @@ use std::convert::Infallible;
 use std::time::Duration;
 
 use api::hub as pb;
-use hub_state::Viewer;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
+use crate::access::Caller;
 use crate::node::Node;
 pub(crate) use cursor::read;
 use cursor::{Cursor, Occasion};
@@ -44,7 +44,7 @@ struct Watcher {
 pub(crate) async fn start(
     node: &Node,
     feed: &Feed,
-    viewer: Viewer,
+    caller: Caller,
     request: pb::WatchRequest,
     draining: CancellationToken,
 ) -> Result<WatchStream, Status> {
@@ -54,6 +54,7 @@ pub(crate) async fn start(
         () = node.quorum_lost() => return Err(no_quorum()),
         () = std::future::ready(()) => {}
     }
+    let viewer = caller.viewer()?;
     let cursor = Cursor::new(viewer.clone(), request);
     feed.catch_up();
     if feed.read(|published| cursor.is_beyond(published)) {
@@ -63,12 +64,12 @@ pub(crate) async fn start(
     }
     let (sender, receiver) = mpsc::channel(2);
     let watcher = Watcher { node: node.clone(), feed: feed.clone(), cursor, news: feed.subscribe(viewer) };
-    tokio::spawn(watcher.run(sender, draining));
+    tokio::spawn(watcher.run(caller, sender, draining));
     Ok(ReceiverStream::new(receiver))
 }
 
 impl Watcher {
-    async fn run(self, sender: Sender, draining: CancellationToken) {
+    async fn run(self, caller: Caller, sender: Sender, draining: CancellationToken) {
         // One permit of the channel is reserved for the final message.
         let Ok(final_permit) = sender.reserve().await else { return };
         let node = self.node.clone();
@@ -79,6 +80,7 @@ impl Watcher {
                 Status::unavailable("this node is stopping; hint: resume the watch on another node")
             }
             () = node.quorum_lost() => no_quorum(),
+            status = node.access_lost(&caller) => status,
             () = sender.closed() => client_gone(),
             Err(status) = self.deliver(&sender) => status,
         };

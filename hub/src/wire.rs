@@ -98,6 +98,7 @@ pub(crate) fn refusal_status(refusal: &Refusal) -> Status {
     let code = match refusal {
         Refusal::Conflict { .. } => Code::Aborted,
         Refusal::Forbidden { .. }
+        | Refusal::CredentialRevoked
         | Refusal::TokenUnknown
         | Refusal::TokenUsed
         | Refusal::TokenExpired
@@ -107,12 +108,15 @@ pub(crate) fn refusal_status(refusal: &Refusal) -> Status {
         | Refusal::Serial { .. }
         | Refusal::NotMember { .. }
         | Refusal::Leaving { .. }
+        | Refusal::LastAdministrator { .. }
         | Refusal::LastExporter { .. } => Code::FailedPrecondition,
+        Refusal::CredentialUnknown { .. } => Code::NotFound,
         Refusal::Quota { .. } | Refusal::AddressesExhausted => Code::ResourceExhausted,
         Refusal::Mismatch { .. } | Refusal::Invalid { .. } | Refusal::Reserved { .. } => Code::InvalidArgument,
-        Refusal::AlreadyMember { .. } | Refusal::FormerMember { .. } | Refusal::TrustDomainTaken { .. } => {
-            Code::AlreadyExists
-        }
+        Refusal::AlreadyMember { .. }
+        | Refusal::CredentialExists { .. }
+        | Refusal::FormerMember { .. }
+        | Refusal::TrustDomainTaken { .. } => Code::AlreadyExists,
     };
     let mut status = Status::new(code, refusal.to_string());
     if let Ok(reason) = refusal.code().parse() {

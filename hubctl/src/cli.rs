@@ -2,9 +2,11 @@
 
 mod audit;
 mod certificates;
+mod credential;
 mod dashboard;
 mod duration;
 mod examples;
+mod explain;
 mod fleets;
 mod help;
 mod hub;
@@ -26,8 +28,10 @@ use crate::context::Context;
 
 pub(crate) use audit::Audit;
 pub(crate) use certificates::*;
+pub(crate) use credential::{CreateCredential, CredentialCommand};
 pub(crate) use dashboard::{Addon, Dashboard};
 use duration::parse_duration;
+pub(crate) use explain::Explain;
 pub(crate) use fleets::*;
 pub(crate) use hub::*;
 pub(crate) use hub_nodes::*;
@@ -81,6 +85,9 @@ pub(crate) enum Command {
     /// Manage hub nodes, backups and certificates
     #[command(subcommand)]
     Hub(HubCommand),
+    /// Create, list and revoke the credentials of operators
+    #[command(subcommand)]
+    Credential(CredentialCommand),
     /// Show the hub's audit log, newest entry first
     Audit(Audit),
     /// Manage how much each cluster may store in the hub
@@ -344,36 +351,6 @@ pub(crate) struct Analyze {
 pub(crate) struct Proxy {
     /// `<cluster>/<workload>`, `<cluster>/<pod>` or `<cluster>/<gateway>`
     pub(crate) workload: String,
-}
-
-#[derive(Debug, Default, Args)]
-pub(crate) struct Explain {
-    /// Source of the request: `<cluster>/<workload>`, `<cluster>/<pod>` or `<cluster>/<ingress or egress gateway>`
-    #[arg(long, required_unless_present = "name")]
-    pub(crate) from: Option<String>,
-    /// Destination as the workload or the gateway's client would write it: a URL, `<host>:<port>`, or
-    /// `udp://<host>:<port>` for UDP. Without a scheme, `<service>.<namespace>:<port>` is short for the multi-cluster
-    /// service `<service>.<namespace>.svc.clusterset.local`
-    #[arg(long, required_unless_present = "name")]
-    pub(crate) to: Option<String>,
-    /// Explain how the DNS shim answers this name, in the cluster of `--from` or otherwise in every cluster
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["to", "method", "path", "headers", "sni"])]
-    pub(crate) name: Option<String>,
-    /// DNS record type: A, AAAA, SRV, TXT, CNAME, PTR, SOA or ANY
-    #[arg(long = "type", value_name = "TYPE", default_value = "A", requires = "name")]
-    pub(crate) kind: String,
-    /// HTTP method
-    #[arg(short = 'X', long = "request", value_name = "METHOD")]
-    pub(crate) method: Option<String>,
-    /// Request path, including the query string
-    #[arg(long)]
-    pub(crate) path: Option<String>,
-    /// Request header `name: value`
-    #[arg(short = 'H', long = "header")]
-    pub(crate) headers: Vec<String>,
-    /// Explain a TLS connection with this server name (SNI), which the proxy does not decrypt
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["method", "path", "headers"])]
-    pub(crate) sni: Option<String>,
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ mod certificates;
 mod check;
 mod cluster;
 mod completions;
+mod credentials;
 mod dashboard;
 mod explain;
 mod fleet;
@@ -66,6 +67,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::VerifyInstall(options) => verify_install::run(context, options).await,
         Command::BugReport(options) => bug_report::run(options).await,
         Command::Hub(command) => hub::run(context, command).await,
+        Command::Credential(command) => credentials::run(context, command).await,
         Command::Audit(options) => audit::run(context, &options).await,
         Command::Quota(command) => quota::run(context, command).await,
         Command::Token(command) => token::run(context, command).await,

@@ -12,6 +12,7 @@ use hint::Hint;
 use hub_client::{HubClient, OperatorCredential};
 use mesh::model::{Namespace, SYSTEM_NAMESPACE};
 
+use crate::credential;
 use crate::installation::{Installation, NamedContext, kind_contexts, recorded};
 use crate::kubernetes::home;
 use crate::output::Format;
@@ -31,8 +32,8 @@ const GLOBAL: &str = "Global options";
 /// The options that every command has.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Context {
-    /// Operator credential file, as written by `hub init` [default: the fleet's credential, otherwise the credential
-    /// from `install hub`]
+    /// Operator credential file, or the hub directory to act with its root key [default: the fleet's credential,
+    /// otherwise the credential from `install hub`]
     #[arg(long, global = true, help_heading = GLOBAL, env = ENV_OPERATOR, value_name = "FILE")]
     pub(crate) operator: Option<PathBuf>,
     /// Fleet directory [default: the only running fleet]
@@ -166,13 +167,33 @@ impl Context {
 
     /// The operator's credential.
     pub(crate) fn operator(&self) -> Result<OperatorCredential> {
+        if self.hub_directory().is_none() {
+            let path = self.operator_file()?;
+            self.used_credential.get_or_init(|| path);
+        }
+        self.read_operator()
+    }
+
+    /// Like `operator`, but the credential is not renewed after the command.
+    pub(crate) fn read_operator(&self) -> Result<OperatorCredential> {
         let path = self.operator_file()?;
-        self.used_credential.get_or_init(|| path.clone());
-        crate::credential::load(&path)
+        match self.hub_directory() {
+            Some(directory) => {
+                credential::of_root_holder(directory.original()?.path(), &OperatorCredential::load(&path)?)
+            }
+            None => credential::load(&path),
+        }
+    }
+
+    fn hub_directory(&self) -> Option<home::Home> {
+        self.operator.clone().filter(|path| path.is_dir()).map(home::Home::at)
     }
 
     /// The file of the operator's credential.
     pub(crate) fn operator_file(&self) -> Result<PathBuf> {
+        if let Some(directory) = self.hub_directory() {
+            return Ok(directory.operator());
+        }
         if let Some(path) = &self.operator {
             return Ok(path.clone());
         }

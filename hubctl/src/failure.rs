@@ -2,7 +2,7 @@
 
 use admin_api::Failure;
 use hint::Hint;
-use hub_client::HubError;
+use hub_client::{Code, HubError};
 
 /// `error: <what>: <why>` and, if some cause has one, `hint: <what to do>` on a line of its own.
 pub(crate) fn describe(error: &anyhow::Error) -> String {
@@ -30,7 +30,7 @@ pub(crate) fn of(error: &anyhow::Error) -> Failure {
             // The transport keeps only the words of a failed handshake.
             if error.chain().any(|cause| cause.to_string().contains("no root of the trust domain")) {
                 hint =
-                    Some("if the hub's root was rotated, create a new credential with `hubctl hub reissue`".to_owned());
+                    Some("if the hub's root was rotated, create a new credential with `hubctl hub reissue` or `hubctl credential create`".to_owned());
             }
             // Deeper causes repeat the message in the words of the transport.
             causes.extend([text, source.message().to_owned()]);
@@ -42,6 +42,16 @@ pub(crate) fn of(error: &anyhow::Error) -> Failure {
         }
     }
     Failure { error: causes.join(": "), hint }
+}
+
+/// For a call that older nodes do not have.
+pub(crate) fn explain_old_node(error: HubError) -> anyhow::Error {
+    match error.code() {
+        Some(Code::Unimplemented) => {
+            Hint::error("a hub node is too old to support this command", "upgrade all nodes first")
+        }
+        _ => error.into(),
+    }
 }
 
 /// Why one hub node did not respond, on one line.

@@ -69,6 +69,17 @@ impl HubError {
         }
     }
 
+    /// Whether a running node has sent this error.
+    pub fn is_from_node(&self) -> bool {
+        match self {
+            Self::Refused { .. } => true,
+            Self::Unreachable { source, .. } => {
+                source.code() == Code::Unavailable && std::error::Error::source(&**source).is_none()
+            }
+            _ => false,
+        }
+    }
+
     pub(crate) fn refused(status: &Status) -> Self {
         Self::Refused { code: status.code(), message: status.message().to_owned() }
     }

@@ -17,6 +17,7 @@
 mod certificates;
 mod client;
 mod connection;
+mod credentials;
 mod error;
 mod init;
 mod join;

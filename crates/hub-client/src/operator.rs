@@ -2,11 +2,12 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
+use api::hub::CreateCredentialRequest;
 use identity::versioned::{self, FormatError, VersionedError};
 use identity::{Credentials, KeyRequest, Svid, TrustBundle, TrustBundles, files};
-use mesh::model::{MeshId, TrustDomain};
+use mesh::model::{MeshId, SpiffeId, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::client::HubClient;
@@ -85,6 +86,11 @@ impl OperatorCredential {
         Ok(versioned::write(path, self)?)
     }
 
+    /// The identity in the certificate.
+    pub fn id(&self) -> Result<SpiffeId, OperatorError> {
+        Ok(Svid::from_pem(&self.cert_pem, &self.key_pem)?.id().clone())
+    }
+
     /// When the certificate expires.
     pub fn not_after(&self) -> Result<SystemTime, OperatorError> {
         Ok(Svid::from_pem(&self.cert_pem, &self.key_pem)?.not_after())
@@ -94,6 +100,19 @@ impl OperatorCredential {
     pub async fn renewed(&self, hub: &HubClient) -> Result<Self, OperatorClientError> {
         let key = KeyRequest::generate().map_err(OperatorError::Svid)?;
         let chain = hub.renew_operator(key.csr_der()).await?;
+        Ok(self.with_svid(&key.complete(chain).map_err(OperatorError::Svid)?))
+    }
+
+    /// Has the hub create a named credential, which gets the addresses of this one. The hub never sees its key.
+    pub async fn create_named(&self, name: &str, role: &str, ttl: Duration) -> Result<Self, OperatorClientError> {
+        let key = KeyRequest::generate().map_err(OperatorError::Svid)?;
+        let request = CreateCredentialRequest {
+            name: name.to_owned(),
+            role: role.to_owned(),
+            ttl_seconds: ttl.as_secs(),
+            csr: key.csr_der().to_vec(),
+        };
+        let chain = self.client()?.create_credential(request).await?;
         Ok(self.with_svid(&key.complete(chain).map_err(OperatorError::Svid)?))
     }
 

@@ -177,8 +177,13 @@ impl RootDirectory {
 
     /// A credential with a new key and the addresses of another, which may have expired.
     pub fn issue_operator(&self, like: &OperatorCredential) -> Result<OperatorCredential, RootError> {
+        self.issue_as(OPERATOR_ACCOUNT, like)
+    }
+
+    /// Like `issue_operator`, for another system account.
+    pub fn issue_as(&self, account: &str, like: &OperatorCredential) -> Result<OperatorCredential, RootError> {
         let issuer = self.issuer()?;
-        let credential = like.with_svid(&issuer.issue(OPERATOR_ACCOUNT)?);
+        let credential = like.with_svid(&issuer.issue(account)?);
         Ok(OperatorCredential { hub_roots_pem: self.roots_pem(&issuer)?, ..credential })
     }
 

@@ -77,7 +77,7 @@ pub use policy::PeerPolicy;
 pub use renewal::{Renewal, RenewalOutbox};
 pub use renewal_inbox::{RENEWAL_PROOF_MAX, RenewalInbox, Side};
 pub use renewal_proof::RenewalError;
-pub use rotation::{is_from_other_ca, is_issued_by, not_after};
+pub use rotation::{is_from_other_ca, is_issued_by, not_after, public_key_hash};
 pub use signed::{SIGNED_CONTEXT, SignatureError, SignedPayload, verify_proof, verify_signed};
 pub use svid::{KeyRequest, Svid, SvidError};
 pub use tls::{

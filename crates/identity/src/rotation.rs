@@ -10,7 +10,7 @@ use webpki::EndEntityCert;
 use crate::bundle::TrustBundles;
 use crate::chain::PeerIdentity;
 use crate::credentials::Credentials;
-use crate::crypto::algorithms;
+use crate::crypto::{algorithms, sha256};
 use crate::leaf;
 
 impl Credentials {
@@ -41,6 +41,11 @@ pub fn is_from_other_ca(id: &SpiffeId, chain: &[CertificateDer<'_>], bundles: &T
 /// When a certificate (DER) ends; `None` if it is none.
 pub fn not_after(certificate: &[u8]) -> Option<SystemTime> {
     Some(leaf::validity(&leaf::parse(&certificate.into()).ok()?).1)
+}
+
+/// SHA-256 of the public key in a certificate (DER); `None` if it is none.
+pub fn public_key_hash(certificate: &[u8]) -> Option<[u8; 32]> {
+    Some(sha256(leaf::parse(&certificate.into()).ok()?.public_key().raw))
 }
 
 /// Whether `issuer` has signed `certificate` (both DER). Nothing else is checked: this authenticates nobody.

@@ -1,19 +1,19 @@
 //! Drains and removals of clusters, requested by operators or by the cluster itself. The state authorizes them.
 
 use api::hub as pb;
-use hub_state::{Action, Leave, LeaveStep};
+use hub_state::{Action, Leave, LeaveStep, Permission};
 use mesh::model::ClusterName;
 use tonic::{Request, Response, Status};
 
 use super::HubService;
-use crate::node::Caller;
+use crate::access::Caller;
 use crate::wire::invalid;
 
 type MembershipResult = Result<Response<pb::MembershipChange>, Status>;
 
 impl HubService {
     pub(super) async fn drain(&self, request: Request<pb::DrainClusterRequest>) -> MembershipResult {
-        let caller = self.node.caller(&request)?;
+        let caller = self.node.authorize(&request, Permission::WriteResources).await?;
         let pb::DrainClusterRequest { cluster, over_ms } = request.into_inner();
         let cluster = ClusterName::new(cluster).map_err(invalid)?;
         let action = Action::Drain { cluster, role: caller.role.clone(), over_ms };
@@ -21,14 +21,14 @@ impl HubService {
     }
 
     pub(super) async fn undrain(&self, request: Request<pb::UndrainClusterRequest>) -> MembershipResult {
-        let caller = self.node.caller(&request)?;
+        let caller = self.node.authorize(&request, Permission::WriteResources).await?;
         let cluster = ClusterName::new(request.into_inner().cluster).map_err(invalid)?;
         let action = Action::Undrain { cluster, role: caller.role.clone() };
         self.change(&caller, action).await
     }
 
     pub(super) async fn leave(&self, request: Request<pb::LeaveClusterRequest>) -> MembershipResult {
-        let caller = self.node.caller(&request)?;
+        let caller = self.node.authorize(&request, Permission::WriteResources).await?;
         let pb::LeaveClusterRequest { cluster, force, remove } = request.into_inner();
         let cluster = ClusterName::new(cluster).map_err(invalid)?;
         let step = if remove { LeaveStep::Remove } else { LeaveStep::Withdraw };

@@ -5,8 +5,8 @@ use hub_state::{FeatureLevel, State};
 use tonic::Status;
 
 use super::HubService;
+use crate::access::Caller;
 use crate::consensus::MemberChange;
-use crate::node::Caller;
 use crate::raft_types::HubNode;
 use crate::timing::millis;
 use crate::wire;

@@ -6,7 +6,7 @@ use mesh::model::ClusterName;
 use tonic::Status;
 
 use super::HubService;
-use crate::node::Caller;
+use crate::access::Caller;
 use crate::wire::{invalid, to_quota};
 
 impl HubService {
@@ -28,16 +28,8 @@ impl HubService {
         let cluster = ClusterName::new(cluster).map_err(invalid)?;
         let overrides = QuotaOverrides { exports, bytes, addresses };
         let action = Action::SetQuota { cluster: cluster.clone(), overrides, reset };
-        self.propose_if_supported(caller, action).await?;
+        self.node.propose_if_supported(caller.id.to_string(), action).await?;
         self.node.barrier().await?;
         Ok(self.node.replica().read(|state| to_quota(state, &cluster)))
-    }
-
-    /// The leader checks the feature level too, but one of an older release could not even read the action.
-    async fn propose_if_supported(&self, caller: &Caller, action: Action) -> Result<(), Status> {
-        self.node.barrier().await?;
-        let checked = self.node.replica().read(|state| state.check_before_proposing(&action));
-        checked.map_err(|refusal| crate::wire::refusal_status(&refusal))?;
-        self.node.propose(caller.id.to_string(), action).await.map(drop)
     }
 }

@@ -1,7 +1,7 @@
 //! Reads of the caller's projection.
 
 use api::hub as pb;
-use hub_state::{Filter, Update};
+use hub_state::{Filter, Permission, Update};
 use mesh::model::ClusterName;
 use tonic::{Request, Status};
 
@@ -16,7 +16,7 @@ impl HubService {
         request: Request<pb::ReadRequest>,
         page_bytes: usize,
     ) -> Result<impl Iterator<Item = pb::ReadResponse> + use<>, Status> {
-        let viewer = self.viewer(&request)?;
+        let viewer = self.node.authorize(&request, Permission::ReadResources).await?.viewer()?;
         let request = request.into_inner();
         let kind = wire::kind(request.kind)?;
         let cluster = (!request.cluster.is_empty()).then(|| ClusterName::new(request.cluster)).transpose();

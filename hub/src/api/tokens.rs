@@ -9,8 +9,8 @@ use mesh::model::{ClusterName, TrustDomain};
 use tonic::Status;
 
 use super::HubService;
+use crate::access::Caller;
 use crate::environment::now_ms;
-use crate::node::Caller;
 use crate::wire::invalid;
 
 const TTL_DEFAULT_SECONDS: u64 = 15 * 60;

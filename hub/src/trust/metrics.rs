@@ -47,6 +47,9 @@ impl CertificateMetrics {
     }
 
     pub(super) fn update(&self, own: &Identity, operator: Option<SystemTime>) {
+        if operator.is_none() {
+            self.expiry.remove(&CertificateLabels { certificate: "operator" });
+        }
         for Watched { name, not_after, .. } in watched(own, operator) {
             self.expiry.get_or_create(&CertificateLabels { certificate: name }).set(unix_ms(not_after) / 1000);
         }

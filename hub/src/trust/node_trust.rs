@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime};
 use api::hub as pb;
 use grpc_listener::ClientIdentity;
 use hub_client::{OPERATOR_ACCOUNT, unix_ms};
+use hub_state::State;
 use identity::{Credentials, Svid, TrustBundle, TrustBundles, root_hash};
 use mesh::model::{ClusterName, TrustDomain};
 use telemetry::Registry;
@@ -117,7 +118,8 @@ impl NodeTrust {
 
     pub(super) fn operator_not_after(&self) -> Option<SystemTime> {
         let ms = self.operator_expires_at_ms.load(Ordering::Relaxed);
-        (ms > 0).then(|| SystemTime::UNIX_EPOCH + Duration::from_millis(ms))
+        let is_in_use = ms > 0 && !self.replica.read(State::is_shared_credential_revoked);
+        is_in_use.then(|| SystemTime::UNIX_EPOCH + Duration::from_millis(ms))
     }
 
     pub(super) fn identity(&self) -> Identity {

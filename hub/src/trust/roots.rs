@@ -89,6 +89,10 @@ impl Roots {
         is_issuer(self.bundle.trust_domain(), &self.issuer, chain, now)
     }
 
+    pub(super) fn hashes(&self) -> Vec<String> {
+        self.public.roots.iter().map(|root| root_hash(root)).collect()
+    }
+
     /// When the issuing root ends.
     pub(super) fn not_after(&self) -> SystemTime {
         identity::not_after(&self.issuer).unwrap_or(SystemTime::UNIX_EPOCH)

@@ -1,21 +1,21 @@
-//! The service `HubCertificates`. Every RPC begins with the role of its caller.
+//! The service `HubCertificates`. Every RPC begins by authorizing its caller.
 
 use std::sync::Arc;
 use std::time::SystemTime;
 
 use api::hub as pb;
 use api::hub::hub_certificates_server::{HubCertificates, HubCertificatesServer};
-use grpc_listener::ClientIdentity;
 use hub_client::{NODE_TTL, unix_ms};
-use hub_state::{Kind, Role, State, TokenState};
+use hub_state::{Kind, Operator, Permission, State, TokenState};
 use identity::root_hash;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
+use super::certify::certify;
 use super::node_trust::NodeTrust;
 use super::reports;
 use super::roots::{Roots, RootsRefusal};
-use crate::node::{Caller, Node};
+use crate::node::Node;
 
 /// Room for two roots, a key, and the hashes of 3,000 rotations.
 const REQUEST_MAX: usize = 256 * 1024;
@@ -31,11 +31,6 @@ pub(crate) struct CertificateService {
 impl CertificateService {
     pub(crate) fn server(node: Node, trust: Arc<NodeTrust>) -> HubCertificatesServer<Self> {
         HubCertificatesServer::new(Self { node, trust }).max_decoding_message_size(REQUEST_MAX)
-    }
-
-    fn require<T>(&self, request: &Request<T>, roles: &[Role]) -> Result<Caller, Status> {
-        let caller = self.node.caller(request)?;
-        if roles.contains(&caller.role) { Ok(caller) } else { Err(wrong_role()) }
     }
 
     fn own_certificate(&self) -> pb::NodeCertificate {
@@ -76,7 +71,7 @@ impl CertificateService {
 #[tonic::async_trait]
 impl HubCertificates for CertificateService {
     async fn sync_roots(&self, request: Request<pb::SyncRootsRequest>) -> Answer<pb::SyncRootsResponse> {
-        let Role::Agent(cluster) = self.node.caller(&request)?.role else { return Err(wrong_role()) };
+        let cluster = self.node.authorize(&request, Permission::ActAsAgent).await?.cluster()?;
         let (mut report, roots) = (request.into_inner(), self.trust.roots());
         // Only known roots are kept, which bounds what an agent can make a node store and an operator read.
         let known = roots.roots.iter().map(|root| root_hash(root)).chain(roots.former_issuers.last().cloned());
@@ -87,30 +82,23 @@ impl HubCertificates for CertificateService {
     }
 
     async fn renew_operator(&self, request: Request<pb::RenewOperatorRequest>) -> Answer<pb::RenewOperatorResponse> {
-        let caller = self.require(&request, &[Role::Operator])?;
-        let (roots, now) = (self.trust.identity().roots, SystemTime::now());
-        let peer = request.extensions().get::<ClientIdentity>().and_then(|peer| peer.0.as_ref());
-        // Otherwise a leaked credential would outlive the rotation that is meant to end it.
-        if !peer.is_some_and(|peer| roots.issued(peer.chain(), now)) {
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
+        if caller.operator != Some(Operator::Shared) {
             return Err(Status::permission_denied(
-                "the credential was not issued by the current root\nhint: run `hubctl hub reissue` to create a new \
-                 credential",
+                "only the shared credential can be renewed\nhint: create a new one with `hubctl credential create`",
             ));
         }
-        let no_key = "the node does not have the root's key\nhint: run `hubctl hub enable-renewal`";
-        let key = roots.key.as_ref().ok_or_else(|| Status::failed_precondition(no_key))?;
-        let chain = key.ca.issue(&request.get_ref().csr, &caller.id, NODE_TTL, now);
-        let chain = chain.map_err(|error| Status::invalid_argument(format!("csr: {error}")))?;
-        self.trust.observe_operator(unix_ms(roots.not_after().min(now + NODE_TTL)));
+        let issued = certify(&self.trust.identity().roots, &caller, &request.get_ref().csr, &caller.id, NODE_TTL)?;
+        self.trust.observe_operator(issued.expires_at_ms);
         tracing::info!(target: "audit", actor = %caller.id, action = "renew-operator", "certificate issued");
-        Ok(Response::new(pb::RenewOperatorResponse { chain: chain.iter().map(|der| der.to_vec()).collect() }))
+        Ok(Response::new(pb::RenewOperatorResponse { chain: issued.chain }))
     }
 
     async fn list_certificates(
         &self,
         request: Request<pb::ListCertificatesRequest>,
     ) -> Answer<pb::ListCertificatesResponse> {
-        self.require(&request, &[Role::Operator])?;
+        self.node.authorize(&request, Permission::Inspect).await?;
         if !request.get_ref().stale {
             self.node.barrier().await?;
         }
@@ -118,11 +106,11 @@ impl HubCertificates for CertificateService {
     }
 
     async fn set_roots(&self, request: Request<pb::SetRootsRequest>) -> Answer<pb::SetRootsResponse> {
-        let caller = self.require(&request, &[Role::Operator, Role::Hub])?;
+        let caller = self.node.authorize(&request, Permission::SetRoots).await?;
         let pb::SetRootsRequest { roots, key_pem } = request.into_inner();
         let next = Roots::new(&self.trust.hub, roots.unwrap_or_default(), Some(key_pem));
         let next = next.map_err(|error| Status::invalid_argument(format!("roots: {error:#}")))?;
-        let roots: Vec<String> = next.public.roots.iter().map(|root| root_hash(root)).collect();
+        let roots = next.hashes();
         self.trust.change(|own, now| own.set_roots(next, now)).await.map_err(|error| match error.downcast_ref() {
             Some(RootsRefusal::NotAuthorized) => Status::permission_denied(error.to_string()),
             Some(RootsRefusal::Outdated(_)) => Status::aborted(error.to_string()),
@@ -137,7 +125,7 @@ impl HubCertificates for CertificateService {
         &self,
         request: Request<pb::ReportCertificatesRequest>,
     ) -> Answer<pb::ReportCertificatesResponse> {
-        self.require(&request, &[Role::Hub])?;
+        self.node.authorize(&request, Permission::ActAsNode).await?;
         let with_clusters = request.get_ref().with_clusters;
         Ok(Response::new(pb::ReportCertificatesResponse {
             node: Some(self.own_certificate()),
@@ -145,10 +133,6 @@ impl HubCertificates for CertificateService {
             operator_expires_at_ms: self.trust.operator_not_after().map_or(0, unix_ms),
         }))
     }
-}
-
-fn wrong_role() -> Status {
-    Status::permission_denied("the caller's role is not allowed to make this call")
 }
 
 fn members(state: &State) -> Vec<String> {

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 
 use crate::command::AuditEntry;
+use crate::credential::OPERATORS_NAMESPACE;
 use crate::feature_level::FeatureLevel;
 use crate::quota::AUDIT_KEPT;
 
-/// The position of the entry to evict, if there are too many. From feature level 2 on routine entries are counted
-/// apart, so that they displace only each other.
+/// The position of the entry to evict, if there are too many. From feature level 2 on, an entry displaces only
+/// those of its own class.
 pub(crate) fn excess(log: &BTreeMap<u64, AuditEntry>, level: FeatureLevel) -> Option<u64> {
     if log.len() <= AUDIT_KEPT {
         return None;
@@ -15,10 +16,32 @@ pub(crate) fn excess(log: &BTreeMap<u64, AuditEntry>, level: FeatureLevel) -> Op
     if level == FeatureLevel::INITIAL {
         return log.keys().next().copied();
     }
-    [true, false].into_iter().find_map(|routine| {
-        let mut newest_first = log.iter().rev().filter(|(_, entry)| is_routine(entry) == routine);
+    [Class::Routine, Class::Administrative, Class::TokenOfNamedCredential].into_iter().find_map(|class| {
+        let mut newest_first = log.iter().rev().filter(|(_, entry)| Class::of(entry) == class);
         newest_first.nth(AUDIT_KEPT).map(|(position, _)| *position)
     })
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Class {
+    Routine,
+    Administrative,
+    /// Automation may create any number of them. There are none before feature level 3.
+    TokenOfNamedCredential,
+}
+
+impl Class {
+    fn of(entry: &AuditEntry) -> Self {
+        if is_routine(entry) {
+            return Self::Routine;
+        }
+        let is_named = || entry.actor.rsplit('/').nth(2) == Some(OPERATORS_NAMESPACE);
+        if entry.action.starts_with("create token") && is_named() {
+            Self::TokenOfNamedCredential
+        } else {
+            Self::Administrative
+        }
+    }
 }
 
 /// What happens any number of times without an operator. Told by the text, which entries of level 1 have too.

@@ -1,15 +1,16 @@
-//! Authorization: roles follow from the SPIFFE id that TLS authenticated, and nothing else.
+//! Authorization: which kind of caller a SPIFFE id is, and which keys it may change.
 
 use mesh::model::{ClusterName, MeshId, SpiffeId, TrustDomain};
 use serde::{Deserialize, Serialize};
 
+use crate::credential::Operator;
 use crate::key::{Key, Kind};
 use crate::refusal::Refusal;
 
 /// The role of a caller.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Role {
-    /// A person or tool that administers the mesh.
+    /// A person or tool with an operator's credential. In a command, it is an administrator.
     Operator,
     /// The agent of one cluster.
     Agent(ClusterName),
@@ -34,11 +35,7 @@ impl Role {
         cluster_of: impl FnOnce(&TrustDomain) -> Option<ClusterName>,
     ) -> Option<Self> {
         if *id.trust_domain() == TrustDomain::of_hub(mesh) {
-            return match () {
-                () if id.is_system("hub") => Some(Self::Hub),
-                () if id.is_system("operator") => Some(Self::Operator),
-                () => None,
-            };
+            return if id.is_system("hub") { Some(Self::Hub) } else { Operator::of(id, mesh).map(|_| Self::Operator) };
         }
         if id.is_system("agent") { cluster_of(id.trust_domain()).map(Self::Agent) } else { None }
     }

@@ -1,9 +1,10 @@
 //! The commands in the log, and the results of applying them.
 
-use mesh::model::{ClusterName, TrustDomain};
+use mesh::model::{ClusterName, CredentialName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::authorize::Role;
+use crate::credential::IssuedCredential;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
@@ -105,6 +106,20 @@ pub enum Action {
     },
     /// Stores a token that admits another CA under the name or trust domain of a cluster that left.
     CreateTokenReusingName(NewToken),
+    /// Stores a credential whose certificate the shell has issued.
+    CreateCredential {
+        /// The new credential.
+        credential: IssuedCredential,
+        /// The hashes of the hub's roots, which are not in the state.
+        roots: Vec<String>,
+    },
+    /// Revokes a named credential, or the shared one.
+    RevokeCredential {
+        /// The credential's name.
+        name: CredentialName,
+        /// The hashes of the hub's roots.
+        roots: Vec<String>,
+    },
 }
 
 impl Action {
@@ -125,6 +140,7 @@ impl Action {
             | Self::SetQuota { .. }
             | Self::SweepAddresses { .. }
             | Self::CreateTokenReusingName(_) => FeatureLevel::VERSIONED,
+            Self::CreateCredential { .. } | Self::RevokeCredential { .. } => FeatureLevel::CREDENTIALS,
         }
     }
 
@@ -145,6 +161,8 @@ impl Action {
             Self::SetQuota { .. } => "set-quota",
             Self::SweepAddresses { .. } => "sweep-addresses",
             Self::CreateTokenReusingName(_) => "create-token-reusing-name",
+            Self::CreateCredential { .. } => "create-credential",
+            Self::RevokeCredential { .. } => "revoke-credential",
         }
     }
 }

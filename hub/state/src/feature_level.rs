@@ -13,8 +13,10 @@ impl FeatureLevel {
     pub const INITIAL: Self = Self(1);
     /// Every row and message has a version, and the state has a history id.
     pub const VERSIONED: Self = Self(2);
+    /// Operators have named credentials with roles.
+    pub const CREDENTIALS: Self = Self(3);
     /// The highest level that this build supports.
-    pub const LATEST: Self = Self::VERSIONED;
+    pub const LATEST: Self = Self::CREDENTIALS;
 
     /// The level of this number, which this build need not support.
     pub const fn new(level: u32) -> Self {

@@ -17,12 +17,14 @@
 //!
 //! Start reading at [`Command`], then `state/dispatch.rs`, `state/transact.rs` and `projection.rs`.
 
+mod access;
 mod address;
 mod audit;
 mod authorize;
 pub mod backup;
 mod bytes;
 mod command;
+mod credential;
 mod drain;
 mod feature_level;
 pub mod format;
@@ -43,11 +45,15 @@ mod state;
 mod token;
 mod validate;
 
+pub use access::{AccessDenied, Permission};
 pub use address::{AddressRecord, SWEEP_INTERVAL, SWEEPS_UNTIL_RELEASE};
 pub use authorize::{Role, Verb, authorize};
 pub use command::{
     Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, NewToken, Operation, Outcome,
     RowChange,
+};
+pub use credential::{
+    Credential, CredentialState, IssuedCredential, Operator, OperatorRole, ROOT_HOLDER, SHARED_CREDENTIAL,
 };
 pub use drain::DrainRecord;
 pub use feature_level::{FeatureLevel, HistoryId};
@@ -58,7 +64,7 @@ pub use lease::LeaseRecord;
 pub use lease_clock::LeaseClock;
 pub use projection::{Delta, Viewer, diff, patch, projection};
 pub use projections::{Audience, Entry, Filter, Projections, Update};
-pub use quota::{AUDIT_KEPT, ClusterQuota, QuotaOverrides, REQUESTS_KEPT, TOKENS_KEPT, Usage};
+pub use quota::{AUDIT_KEPT, CREDENTIALS_KEPT, ClusterQuota, QuotaOverrides, REQUESTS_KEPT, TOKENS_KEPT, Usage};
 pub use record::NodeChange;
 pub use refusal::Refusal;
 pub use resource::{ClusterRecord, FactContent, Resource, Resources, SignedFact, Statement, Value};

@@ -12,6 +12,8 @@ pub const REQUESTS_KEPT: usize = 4096;
 pub const AUDIT_KEPT: usize = 1000;
 /// Tokens that exist at one time, used, revoked and expired ones included; the oldest of those are evicted.
 pub const TOKENS_KEPT: usize = 4096;
+/// The most named credentials of operators, including those that have ended.
+pub const CREDENTIALS_KEPT: usize = 1000;
 
 /// Bounds per cluster. Replicas must agree on them, so they are changed by a command, not by configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

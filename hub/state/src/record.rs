@@ -2,9 +2,10 @@
 //!
 //! New data needs a variant at the end of both enums; `ApplyContext::put_record` sees to rows and rollback.
 
-use mesh::model::{ClusterName, ServiceName, TrustDomain};
+use mesh::model::{ClusterName, CredentialName, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
+use crate::credential::Credential;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
@@ -33,6 +34,8 @@ pub(crate) enum RecordKey {
     FormerMember(ClusterName),
     FormerTrustDomain(TrustDomain),
     NameReuse(String),
+    SharedCredentialRevoked,
+    Credential(CredentialName),
 }
 
 /// One record.
@@ -56,6 +59,10 @@ pub(crate) enum Record {
     FormerTrustDomain { trust_domain: TrustDomain },
     /// The token admits another CA under the name or trust domain of a cluster that left.
     NameReuse { token_id: String },
+    /// The shared credential of operators is revoked.
+    SharedCredentialRevoked,
+    /// A named credential.
+    Credential(Credential),
 }
 
 impl Record {
@@ -70,6 +77,8 @@ impl Record {
             Self::FormerMember { cluster, .. } => RecordKey::FormerMember(cluster.clone()),
             Self::FormerTrustDomain { trust_domain } => RecordKey::FormerTrustDomain(trust_domain.clone()),
             Self::NameReuse { token_id } => RecordKey::NameReuse(token_id.clone()),
+            Self::SharedCredentialRevoked => RecordKey::SharedCredentialRevoked,
+            Self::Credential(credential) => RecordKey::Credential(credential.issued.name.clone()),
         }
     }
 }

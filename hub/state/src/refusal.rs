@@ -1,6 +1,6 @@
 //! Why commands are rejected. Rejections travel between nodes, so new variants go at the end.
 
-use mesh::model::{ClusterName, TrustDomain};
+use mesh::model::{ClusterName, CredentialName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::feature_level::FeatureLevel;
@@ -144,6 +144,29 @@ pub enum Refusal {
         /// The name or trust domain.
         name: String,
     },
+    /// An active credential has this name.
+    #[error("the credential {name} exists\nhint: choose another name, or run `hubctl credential revoke {name}` first")]
+    CredentialExists {
+        /// The name in the command.
+        name: CredentialName,
+    },
+    /// No credential has this name.
+    #[error("there is no credential {name}\nhint: `hubctl credential list` shows the names")]
+    CredentialUnknown {
+        /// The name in the command.
+        name: CredentialName,
+    },
+    /// No administrator would be left.
+    #[error(
+        "{name} is the last administrator\nhint: first run `hubctl credential create NAME --role admin --out FILE`"
+    )]
+    LastAdministrator {
+        /// The name in the command.
+        name: CredentialName,
+    },
+    /// The actor's credential is revoked.
+    #[error("the caller's credential is revoked\nhint: use another credential with --operator")]
+    CredentialRevoked,
 }
 
 impl Refusal {
@@ -170,6 +193,10 @@ impl Refusal {
             Self::LastExporter { .. } => "last-exporter",
             Self::FeatureLevel { .. } => "feature-level",
             Self::FormerMember { .. } => "former-member",
+            Self::CredentialExists { .. } => "credential-exists",
+            Self::CredentialUnknown { .. } => "credential-unknown",
+            Self::LastAdministrator { .. } => "last-administrator",
+            Self::CredentialRevoked => "credential-revoked",
         }
     }
 }

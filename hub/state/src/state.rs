@@ -2,6 +2,7 @@
 
 mod addresses;
 mod apply_context;
+mod credentials;
 mod dispatch;
 pub(crate) mod former_members;
 mod join;

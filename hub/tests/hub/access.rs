@@ -1,4 +1,4 @@
-//! Authentication, and what each role may call.
+//! Authentication, and what agents may write.
 
 use std::io;
 use std::time::{Duration, SystemTime};
@@ -38,7 +38,7 @@ pub(crate) fn channel(address: &str, credentials: &Credentials) -> Channel {
     channel_with(address, credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap())
 }
 
-fn id(trust_domain: &str, account: &str) -> SpiffeId {
+pub(crate) fn id(trust_domain: &str, account: &str) -> SpiffeId {
     SpiffeId::system(TrustDomain::new(trust_domain).unwrap(), account).unwrap()
 }
 
@@ -48,70 +48,6 @@ async fn one_node() -> Hub {
 
 fn code<T>(result: Result<Response<T>, Status>) -> Code {
     result.map(|_| ()).map_or_else(|status| status.code(), |()| Code::Ok)
-}
-
-/// The status codes of each RPC of `Hub` for a caller, and those of `HubPeer` last.
-async fn codes(address: &str, credentials: &Credentials) -> Vec<(&'static str, Code)> {
-    let channel = channel(address, credentials);
-    let mut hub = Rpc::new(channel.clone());
-    let mut peer = HubPeerClient::new(channel);
-    let blob = || pb::Blob { data: vec![1, 2, 3] };
-    let renew = pb::RenewLeaseRequest { min_version: 1, max_version: 1 };
-    let create = pb::CreateTokenRequest { cluster: "new".to_owned(), ..Default::default() };
-    vec![
-        ("transact", code(hub.transact(pb::TransactRequest::default()).await)),
-        ("read", code(hub.read(pb::ReadRequest::default()).await)),
-        ("watch", code(hub.watch(pb::WatchRequest::default()).await)),
-        ("renew_lease", code(hub.renew_lease(renew).await)),
-        ("create_token", code(hub.create_token(create).await)),
-        ("list_tokens", code(hub.list_tokens(pb::ListTokensRequest {}).await)),
-        ("revoke_token", code(hub.revoke_token(pb::RevokeTokenRequest { id: "none".to_owned() }).await)),
-        ("status", code(hub.status(pb::StatusRequest::default()).await)),
-        ("list_audit", code(hub.list_audit(pb::ListAuditRequest::default()).await)),
-        ("add_member", code(hub.add_member(pb::AddMemberRequest::default()).await)),
-        ("remove_member", code(hub.remove_member(pb::RemoveMemberRequest { id: 77 }).await)),
-        ("append", code(peer.append(blob()).await)),
-        ("vote", code(peer.vote(blob()).await)),
-        ("install_snapshot", code(peer.install_snapshot(tokio_stream::empty()).await)),
-        ("forward", code(peer.forward(blob()).await)),
-    ]
-}
-
-fn denied(codes: &[(&'static str, Code)]) -> Vec<&'static str> {
-    codes.iter().filter(|(_, code)| *code == Code::PermissionDenied).map(|(name, _)| *name).collect()
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn every_rpc_has_a_role() {
-    let hub = one_node().await;
-    let east = hub.join("east").await;
-    let address = hub.api(1);
-    let peers = ["append", "vote", "install_snapshot", "forward"];
-    let operators =
-        ["create_token", "list_tokens", "revoke_token", "status", "list_audit", "add_member", "remove_member"];
-
-    let agent = codes(&address, &east.credentials).await;
-    assert_eq!(denied(&agent), [&operators[..], &peers[..]].concat());
-
-    let operator = codes(&address, &hub.operator.to_credentials().unwrap()).await;
-    // The unknown token is a rejection of the state, not of the role.
-    assert_eq!(denied(&operator), [&["renew_lease", "revoke_token"][..], &peers[..]].concat());
-
-    let node = hub.root().issue_with_new_key(&id("hub.demo", "hub"), HOUR, SystemTime::now()).unwrap();
-    let node = codes(&address, &Credentials::fixed(node, hub.hub_bundles())).await;
-    assert_eq!(denied(&node), [&["transact", "read", "watch", "renew_lease"][..], &operators[..]].concat());
-
-    // Known trust domains, but no role: a workload, a gateway, and a cluster that calls itself operator.
-    for (ca, other) in [
-        (&east.ca, id("east.demo", "gateway")),
-        (&east.ca, id("east.demo", "operator")),
-        (&east.ca, id("east.demo", "hub")),
-        (&hub.root(), id("hub.demo", "agent")),
-    ] {
-        let svid = ca.issue_with_new_key(&other, HOUR, SystemTime::now()).unwrap();
-        let codes = codes(&address, &Credentials::fixed(svid, hub.hub_bundles())).await;
-        assert_eq!(denied(&codes).len(), codes.len(), "{other}");
-    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]

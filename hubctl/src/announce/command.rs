@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use crate::cli::{
-    CertificateCommand, ClusterCommand, Command, CredentialArgs, FleetCommand, HubCommand, Install, InstallCommand,
-    InstallOptions, OwnCluster, PeerTrustCommand, QuotaCommand, RootOptions, TokenCommand, TrustCommand, WanCommand,
+    CertificateCommand, ClusterCommand, Command, CredentialArgs, CredentialCommand, FleetCommand, HubCommand, Install,
+    InstallCommand, InstallOptions, OwnCluster, PeerTrustCommand, QuotaCommand, RootOptions, TokenCommand,
+    TrustCommand, WanCommand,
 };
 
 /// How a command finds what it changes.
@@ -36,6 +37,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         Command::Hub(command) => of_hub_command(command),
         Command::Trust(command) => of_trust_command(command),
         Command::Token(TokenCommand::Create { .. } | TokenCommand::Revoke { .. })
+        | Command::Credential(CredentialCommand::Create(_) | CredentialCommand::Revoke { .. })
         | Command::Quota(QuotaCommand::Set { .. } | QuotaCommand::Reset { .. }) => Some(Target::Hub),
         Command::Cluster(ClusterCommand::Leave(options)) => Some(of_credential(&options.credential)),
         Command::Drain(options) => Some(of_credential(&options.credential)),
@@ -62,6 +64,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         Command::Demo(_)
         | Command::Machine(_)
         | Command::Token(TokenCommand::List)
+        | Command::Credential(CredentialCommand::List)
         | Command::Quota(QuotaCommand::List)
         | Command::Preflight(_)
         | Command::VerifyInstall(_)

@@ -48,7 +48,8 @@ pub(super) async fn enable_renewal(directory: &Path) {
 }
 
 async fn share_key(authority: &Authority, timeout: Duration) -> Result<()> {
-    let (hub, root) = (authority.client()?, authority.directory.issuer()?);
+    let hub = authority.client().await?;
+    let root = authority.directory.issuer()?;
     if !progress::unknown_roots(&rollout::observe(&hub).await?, &[root.der()]).is_empty() {
         let hint = "finish it with `hubctl hub rotate-root`, which enables renewal too";
         return Err(Hint::error("a rotation of the hub's root is in progress", hint));

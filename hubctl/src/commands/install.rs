@@ -87,8 +87,8 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
     apply::apply(&client, &objects).await?;
     wait::until_ready(&client, &["hub"], deadline).await?;
     let operator = hub_move::operator_at(&home, &installation)?;
-    hub_move::until_it_answers(&operator, deadline).await?;
-    if hub_move::advertise(&operator, &installation).await? {
+    let running = hub_move::until_it_answers(&home, &operator, deadline).await?;
+    if hub_move::advertise(&running, &installation).await? {
         note(&format!(
             "the hub has moved, and connected agents have its new addresses. For a cluster that can no longer reach the \
              old ones, run `hubctl install --context <context> --hub-address {}`",
@@ -230,7 +230,7 @@ async fn adopt_addresses(
     let operator = hub_move::operator_at(home, installation)?;
     if !options.install.helm_values && wait::states(client, &["hub"]).await?.iter().all(|state| state.ready) {
         hub_plan::apply_services(client, installation, installation.voters.len() as u64).await?;
-        hub_move::until_it_answers(&operator, deadline).await.context("the hub keeps its addresses")?;
+        hub_move::until_it_answers(home, &operator, deadline).await.context("the hub keeps its addresses")?;
     }
     Ok(operator.save(&home.operator())?)
 }

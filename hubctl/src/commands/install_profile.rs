@@ -331,7 +331,9 @@ async fn start_mesh(
     Box::pin(super::install::hub(&Context { output: Format::Table, ..context.clone() }, hub, of_hub)).await?;
     let cluster = member.cluster.to_string();
     let token = CreateTokenRequest { cluster: cluster.clone(), ttl_seconds: TOKEN_TTL_SECONDS, ..Default::default() };
-    let token = OperatorCredential::load(&home.operator())?.client()?.create_token(token).await?;
+    let hub =
+        crate::credential::client_or_root_holder(&OperatorCredential::load(&home.operator())?, home.path()).await?;
+    let token = hub.create_token(token).await?;
     let join = JoinCluster {
         name: cluster,
         hub: token.join_addresses,

@@ -87,8 +87,16 @@ impl Admin {
 
     /// The id of a node that was started at these addresses and waits to be added.
     pub(crate) async fn waiting_at(&self, node: &Node) -> Option<u64> {
-        let status = self.hub.status_of(&for_clients(node).api).await.ok()?;
+        let hub = self.root_holder_if_named().unwrap_or_else(|| self.hub.clone());
+        let status = hub.status_of(&for_clients(node).api).await.ok()?;
         status.members.is_empty().then_some(status.node_id)
+    }
+
+    /// A node that is not a member yet knows no named credential.
+    fn root_holder_if_named(&self) -> Option<HubClient> {
+        let own = OperatorCredential::load(&self.credential).ok()?;
+        crate::credential::name_of(&own)?;
+        crate::credential::of_root_holder(self.credential.parent()?, &own).ok()?.client().ok()
     }
 
     /// Adds a node that need not run yet.

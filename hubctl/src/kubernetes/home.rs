@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::manifests::ServiceType;
 use super::settings::{HubSettings, PlatformDefaults};
 
-const OPERATOR: &str = "operator.json";
+pub(crate) const OPERATOR: &str = "operator.json";
 const RECORD: &str = "installation.json";
 
 /// How a hub was installed. Together with the files beside it, it gives the same manifests again.

@@ -5,10 +5,11 @@ use std::time::Duration;
 use anyhow::Result;
 use api::hub::AddMemberRequest;
 use hint::Hint;
-use hub_client::OperatorCredential;
+use hub_client::{HubClient, HubError, OperatorCredential};
 use tokio::time::Instant;
 
 use super::home::{Home, HubInstallation};
+use crate::credential;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 
@@ -20,17 +21,21 @@ pub(crate) fn operator_at(home: &Home, installation: &HubInstallation) -> Result
 }
 
 /// Pods that are ready are not enough: operators and other clusters must reach them.
-pub(crate) async fn until_it_answers(operator: &OperatorCredential, deadline: Instant) -> Result<()> {
-    let hub = operator.client()?;
+pub(crate) async fn until_it_answers(
+    home: &Home,
+    operator: &OperatorCredential,
+    deadline: Instant,
+) -> Result<HubClient> {
     let mut interval = tokio::time::interval(INTERVAL);
     loop {
         interval.tick().await;
-        match hub.status().await {
-            Ok(_) => return Ok(()),
+        match credential::client_or_root_holder(operator, home.path()).await {
+            Ok(hub) => return Ok(hub),
+            Err(error) if !error.is::<HubError>() => return Err(error),
             Err(error) if Instant::now() >= deadline => {
                 let what = format!("the hub is running, but does not respond at {}", operator.api_addresses.join(", "));
                 let hint = "check that firewalls allow these ports, or pass different addresses with --address";
-                return Err(anyhow::Error::new(error).context(Hint { message: what, hint: hint.to_owned() }));
+                return Err(error.context(Hint { message: what, hint: hint.to_owned() }));
             }
             Err(_) => {}
         }
@@ -39,8 +44,7 @@ pub(crate) async fn until_it_answers(operator: &OperatorCredential, deadline: In
 
 /// Has the hub tell agents and operators the addresses of this installation. Its nodes read their files only when they
 /// start, so this spares them a restart. Returns whether anything changed.
-pub(crate) async fn advertise(operator: &OperatorCredential, installation: &HubInstallation) -> Result<bool> {
-    let hub = operator.client()?;
+pub(crate) async fn advertise(hub: &HubClient, installation: &HubInstallation) -> Result<bool> {
     let (members, mut has_changed) = (hub.status().await?.members, false);
     for (pod, address) in (1..).zip(&installation.voters) {
         let Some(member) = members.iter().find(|member| member.id == installation.node_id(pod)) else { continue };

@@ -1,6 +1,7 @@
 //! The runbook of the hub, docs/operations/hub-nodes.md, with real processes.
 
 mod by_hand;
+mod credentials;
 mod machines;
 mod members;
 mod messages;

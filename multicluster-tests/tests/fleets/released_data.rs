@@ -149,7 +149,7 @@ async fn opens_whole(released: Released) {
     scenario.start(&[ProcessKind::Hub]).await;
     assert_as_stored(released, &scenario).await;
     eventually("the level is still raised", Duration::from_secs(20), async || match hub.status().await {
-        Ok(status) if status.feature_level > 1 => Ok(()),
+        Ok(status) if status.feature_level == hub_state::FeatureLevel::LATEST.get() => Ok(()),
         other => Err(format!("{other:?}")),
     })
     .await;

@@ -214,6 +214,11 @@ fn a_quota_for_each_api_key() {
 }
 
 #[test]
+fn a_credential_for_each_operator() {
+    run_page("tasks/operator-credentials.md");
+}
+
+#[test]
 fn control_egress() {
     run_page("tasks/egress.md");
 }

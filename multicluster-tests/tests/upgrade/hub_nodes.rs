@@ -84,7 +84,24 @@ impl<'a> HubNodes<'a> {
             if can_be_raised() {
                 let refusal = self.fleet.scenario.fails(&RAISE).await;
                 assert!(refusal.contains("upgrade"), "{refusal}");
+                self.check_named_credentials_get_nothing().await;
             }
+        }
+    }
+
+    /// No node creates one before the level is raised, and none accepts such a certificate from the hub's root.
+    async fn check_named_credentials_get_nothing(&self) {
+        let scenario = &self.fleet.scenario;
+        let operator = OperatorCredential::load(&scenario.fleet.layout.operator()).unwrap();
+        let id = hub_state::Operator::Named("support".parse().unwrap()).id(&operator.mesh_id).unwrap();
+        let root = identity::ClusterCa::load(&scenario.path().join("ca")).unwrap();
+        let svid = root.issue_with_new_key(&id, hub_client::NODE_TTL, std::time::SystemTime::now()).unwrap();
+        for node in NODES {
+            let api_addresses = vec![scenario.fleet.process(node).unwrap().address.to_string()];
+            let at_node = OperatorCredential { api_addresses, ..operator.clone() };
+            at_node.create_named("support", "read-only", PATIENCE).await.unwrap_err();
+            let error = at_node.with_svid(&svid).client().unwrap().list_tokens().await.unwrap_err();
+            assert_eq!(error.code(), Some(hub_client::Code::PermissionDenied), "{node}: {error}");
         }
     }
 

@@ -155,12 +155,16 @@ async fn the_released_programs_read_the_files_of_a_new_fleet() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocations() {
     let file = multicluster_tests::SMALL.replace("name: east", "name: east\n    outboundOnly: true");
-    let fleet = &MixedFleet { scenario: Scenario::up(&file).await };
-    for process in fleet.processes(&[Hub, Agent, Gateway, Dns, Sidecar]).iter().filter(|it| !it.starts_with("east/")) {
-        // The first release cannot open the data of a new hub.
-        if !process.starts_with("hub-") || mixed::release().feature_level > 1 {
-            fleet.replace(process, Build::Released).await;
-        }
+    // The released hub cannot open the data of a new one, so it must create the hub.
+    let programs = tempfile::tempdir().unwrap();
+    for name in fleet::handle::BINARIES.iter().chain(&["hubctl"]) {
+        let build =
+            if *name == "isthmus-hub" && mixed::release().feature_level > 1 { Build::Released } else { Build::Current };
+        std::os::unix::fs::symlink(build.binaries().join(name), programs.path().join(name)).unwrap();
+    }
+    let fleet = &MixedFleet { scenario: Scenario::up_with(programs.path(), &file).await };
+    for process in fleet.processes(&[Agent, Gateway, Dns, Sidecar]).iter().filter(|it| !it.starts_with("east/")) {
+        fleet.replace(process, Build::Released).await;
     }
     fleet.check(Build::Current).await;
     fleet.scenario.get("9080/").await;

@@ -115,6 +115,11 @@ label_name!(
     "cluster name"
 );
 label_name!(
+    /// The name of an operator's credential at the hub.
+    CredentialName,
+    "credential name"
+);
+label_name!(
     /// A Kubernetes namespace.
     Namespace,
     "namespace"

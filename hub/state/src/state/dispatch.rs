@@ -1,7 +1,7 @@
 //! Hands each command to the module that applies it.
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::{addresses, join, leases, membership, nodes, quotas, raise, tokens, transact};
+use super::{addresses, credentials, join, leases, membership, nodes, quotas, raise, tokens, transact};
 use crate::command::{Action, ApplyResult, Command};
 use crate::refusal::Refusal;
 use crate::state::State;
@@ -32,6 +32,7 @@ impl State {
 
 fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<CommandEffect, Refusal> {
     context.state().check_feature_level(&command.action)?;
+    credentials::check_actor(context.state(), &command.actor)?;
     match &command.action {
         Action::Transact { request_id, role, compares, operations } => {
             let request = transact::Transaction { id: request_id, role, compares, operations };
@@ -52,5 +53,7 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<Command
         Action::SetQuota { cluster, overrides, reset } => quotas::set(context, cluster, *overrides, *reset),
         Action::SweepAddresses { sweep } => Ok(addresses::sweep(context, *sweep)),
         Action::CreateTokenReusingName(token) => tokens::create_reusing_name(context, token, command.now_ms),
+        Action::CreateCredential { credential, roots } => credentials::create(context, command, credential, roots),
+        Action::RevokeCredential { name, roots } => credentials::revoke(context, name, roots, command.now_ms),
     }
 }

@@ -26,7 +26,8 @@ impl State {
         self.meta.addresses = self.meta.addresses.saturating_add(skipped) % ADDRESSES_MAX;
 
         let nodes: Vec<u64> = self.node_ids().collect();
-        let level = FeatureLevel::LATEST;
+        // No higher than a history id needs: the nodes may be older than `hubctl`.
+        let level = self.feature_level().max(FeatureLevel::VERSIONED);
         let command = Command { actor: actor.into(), now_ms, action: Action::RaiseFeatureLevel { level, history_id } };
         let mut context = ApplyContext::begin(&mut self);
         nodes.into_iter().for_each(|id| context.delete_record(RecordKey::Node(id)));

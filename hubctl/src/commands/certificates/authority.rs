@@ -11,9 +11,8 @@ use identity::files;
 use crate::cli::RootOptions;
 use crate::context::Context;
 use crate::credential;
-use crate::kubernetes::home::Home;
+use crate::kubernetes::home::{Home, OPERATOR};
 
-const OPERATOR: &str = "operator.json";
 /// One hash a line. The nodes know them too, but not after a restore.
 const RETIRED: &str = "retired-roots";
 
@@ -35,8 +34,11 @@ impl Authority {
         Self::open(home.path(), Some(file))
     }
 
-    /// Without `operator_file`, the credential is that in the directory.
+    /// Without `operator_file`, the credential is that in the directory. So it is for a named one, which these commands
+    /// would overwrite with the shared credential.
     pub(super) fn open(path: &Path, operator_file: Option<PathBuf>) -> Result<Self> {
+        let is_named = |file: &Path| OperatorCredential::load(file).is_ok_and(|it| credential::name_of(&it).is_some());
+        let operator_file = operator_file.filter(|file| !file.is_dir() && !is_named(file));
         let operator_file = operator_file.unwrap_or_else(|| path.join(OPERATOR));
         let operator = OperatorCredential::load(&operator_file)?;
         let lock = File::open(path).with_context(|| format!("--dir: {} cannot be opened", path.display()))?;
@@ -56,8 +58,8 @@ impl Authority {
     }
 
     /// A hub client with an operator credential issued by this root.
-    pub(super) fn client(&self) -> Result<HubClient> {
-        Ok(self.credential()?.client()?)
+    pub(super) async fn client(&self) -> Result<HubClient> {
+        credential::client_or_root_holder(&self.credential()?, self.directory.path()).await
     }
 
     /// Stores an operator credential issued by this root.

@@ -9,9 +9,9 @@ use identity::{files, root_hash};
 use serde::Serialize;
 
 use super::progress::reported_roots;
-use super::rollout::explain;
 use crate::commands::mesh::format_relative_time;
 use crate::context::Context;
+use crate::failure::explain_old_node;
 use crate::output::{self, Table, note};
 
 #[derive(Serialize)]
@@ -29,7 +29,7 @@ pub(in crate::commands) struct Row {
 /// Exit code 1 if there is a problem.
 pub(super) async fn run(context: &Context) -> Result<u8> {
     crate::credential::maintain(&context.operator_file()?).await;
-    let operator = crate::credential::load(&context.operator_file()?)?;
+    let operator = context.read_operator()?;
     let rows = rows(&operator).await?;
     let mut table = Table::new(&["KIND", "NAME", "EXPIRES", "TRUSTS", "PROBLEM"]);
     for row in &rows {
@@ -47,7 +47,7 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
 /// The hub's roots, and the certificates of its nodes, of the agents and of the operator.
 pub(in crate::commands) async fn rows(operator: &OperatorCredential) -> Result<Vec<Row>> {
     let request = ListCertificatesRequest { stale: true };
-    let report = operator.client()?.list_certificates(request).await.map_err(explain)?;
+    let report = operator.client()?.list_certificates(request).await.map_err(explain_old_node)?;
     let roots = reported_roots(&report).max_by_key(|roots| roots.generation).cloned().unwrap_or_default();
     let mut rows = root_rows(&roots);
     rows.extend(report.nodes.iter().map(node_row));
@@ -96,8 +96,10 @@ fn agent_row(agent: &AgentCertificate) -> Row {
 fn operator_row(operator: &OperatorCredential) -> Result<Row> {
     let expires_at_ms = Some(unix_ms(operator.not_after()?));
     let trusts = files::certs_from_pem(&operator.hub_roots_pem)?.iter().map(|root| root_hash(root)).collect();
-    let problem = ends_soon(expires_at_ms, "reissue");
-    Ok(Row { kind: "operator", name: String::new(), expires_at_ms, trusts, problem })
+    let name = crate::credential::name_of(operator).map(String::from).unwrap_or_default();
+    // A named credential may be short-lived on purpose.
+    let problem = ends_soon(expires_at_ms, "reissue").filter(|_| name.is_empty());
+    Ok(Row { kind: "operator", name, expires_at_ms, trusts, problem })
 }
 
 fn ends_soon(expires_at_ms: Option<u64>, command: &str) -> Option<String> {

@@ -6,11 +6,12 @@ use std::time::Duration;
 use anyhow::Result;
 use api::hub::{ListCertificatesRequest, ListCertificatesResponse as Report, SetRootsRequest};
 use hint::Hint;
-use hub_client::{Code, HubClient, HubError};
+use hub_client::{Code, HubClient};
 use tokio::time::Instant;
 
 use super::authority::Authority;
 use super::progress::{Party, Step};
+use crate::failure::explain_old_node;
 use crate::output::note;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -38,7 +39,8 @@ impl Rollout {
 
     /// Returns the report that showed the step as taken.
     pub(super) async fn reach(&mut self, authority: &Authority, step: &Step<'_>) -> Result<Report> {
-        let (hub, retired) = (&authority.client()?, authority.retired_roots()?);
+        let hub = &authority.client().await?;
+        let retired = authority.retired_roots()?;
         send(hub, step.request(&observe(hub).await?, &retired)).await?;
         let (began, mut told) = (Instant::now(), Instant::now());
         loop {
@@ -71,16 +73,7 @@ impl Rollout {
 
 /// What the hub has now, confirmed by a quorum.
 pub(super) async fn observe(hub: &HubClient) -> Result<Report> {
-    hub.list_certificates(ListCertificatesRequest { stale: false }).await.map_err(explain)
-}
-
-pub(super) fn explain(error: HubError) -> anyhow::Error {
-    match error.code() {
-        Some(Code::Unimplemented) => {
-            Hint::error("a hub node is too old to support this command", "upgrade all nodes first")
-        }
-        _ => error.into(),
-    }
+    hub.list_certificates(ListCertificatesRequest { stale: false }).await.map_err(explain_old_node)
 }
 
 async fn send(hub: &HubClient, request: Option<SetRootsRequest>) -> Result<()> {
@@ -88,7 +81,7 @@ async fn send(hub: &HubClient, request: Option<SetRootsRequest>) -> Result<()> {
     match hub.set_roots(request).await {
         // The node has a generation that the next report shows.
         Err(error) if error.code() == Some(Code::Aborted) => Ok(()),
-        sent => sent.map_err(explain),
+        sent => sent.map_err(explain_old_node),
     }
 }
 

@@ -3,6 +3,7 @@
 use anyhow::Result;
 use api::hub::ListCertificatesResponse as Report;
 use hint::Hint;
+use hub_state::CredentialState;
 
 use super::authority::Authority;
 use super::progress::{Party, Step, unknown_roots};
@@ -11,11 +12,12 @@ use crate::kubernetes::home::Home;
 use crate::output::note;
 
 pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<()> {
-    let found = observe(&authority.client()?).await?;
+    let hub = authority.client().await?;
+    let found = observe(&hub).await?;
     if rollout.on_timeout == OnTimeout::Fail {
         refuse_other_rotation(authority, &found)?;
     }
-    for member in authority.client()?.status().await?.members {
+    for member in hub.status().await?.members {
         note(&format!("sending the new root's key to node {} at {}", member.id, member.api_address));
     }
     let rotation = authority.directory.begin_rotation()?;
@@ -43,6 +45,7 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     retire.pending(&report).keys().for_each(|party| warn_cut_off(authority, party));
     note(&format!("the root is rotated, and {} was reissued", authority.operator_file.display()));
     note("other operators need a new credential: `hubctl hub reissue --out FILE`");
+    warn_about_named_credentials(authority).await;
     note(&format!("back up {} again", authority.directory.path().display()));
     if let Some(hub) = Home::at(authority.directory.path().to_owned()).installation()? {
         note("warning: the hub's Secrets still have the old root, which a pod that loses its volume would trust");
@@ -50,6 +53,21 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
         note(&format!("hint: run `hubctl install hub {options}` now"));
     }
     Ok(())
+}
+
+/// The rotation is complete, so nothing here may fail it. Older hubs have no such credentials.
+async fn warn_about_named_credentials(authority: &Authority) {
+    let Ok(hub) = authority.client().await else { return };
+    let all = hub.list_credentials().await.unwrap_or_default();
+    for ended in all.iter().filter(|it| it.state == CredentialState::RootRotated.as_str()) {
+        note(&format!(
+            "warning: the credential {name} has ended\n\
+             hint: run `hubctl --operator \"{}\" credential create {name} --role {} --out FILE`",
+            authority.directory.path().display(),
+            ended.role,
+            name = ended.name
+        ));
+    }
 }
 
 fn refuse_other_rotation(authority: &Authority, report: &Report) -> Result<()> {

@@ -5,17 +5,17 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
-use hub_client::{Member, OPERATOR_ACCOUNT};
-use hub_state::HistoryId;
+use hub_client::{Code, HubError, Member};
 use hub_state::backup::{Backup, Metadata, Source};
-use mesh::model::{SpiffeId, TrustDomain};
+use hub_state::{HistoryId, SHARED_CREDENTIAL};
+use mesh::model::SpiffeId;
 
 use super::{backup, members};
 use crate::cli::{NodeAddress, Restore};
 use crate::commands::mesh::reachability::observe;
 use crate::commands::mesh::standing::{Standing, joined};
 use crate::context::Context;
-use crate::hub_nodes::admin::{Admin, api_addresses, save_addresses};
+use crate::hub_nodes::admin::{Admin, Survey, api_addresses, save_addresses};
 use crate::hub_nodes::membership::{Membership, Nodes, voters};
 use crate::hub_nodes::platform::{Platform, only_for_machines};
 use crate::output::note;
@@ -35,12 +35,15 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
         true => former_nodes(&platform, &backup, options.voters).await?,
         false => named_nodes(&platform, options.members)?,
     };
-    let restored = new_history(backup, nodes.clone())?;
+    let restored = new_history(backup, nodes.clone(), &operator.id()?)?;
     platform.restore(&nodes, &restored.encode(identity::sha256)).await?;
     save_addresses(&context.operator_file()?, &nodes)?;
     if !matches!(platform, Platform::Machines(_)) {
         let hub = context.hub()?.with_deadline(timeout);
-        hub.linearizable_status().await.context("the nodes are restored, but are not serving")?;
+        match hub.linearizable_status().await {
+            Err(error) if error.code() == Some(Code::PermissionDenied) => note(&format!("warning: {error}")),
+            status => drop(status.context("the nodes are restored, but are not serving")?),
+        }
     }
     if matches!(platform, Platform::Kubernetes(_)) {
         crate::commands::certificates::enable_renewal(&platform.files().home).await;
@@ -53,6 +56,7 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     }
     note(&format!("the clusters of the restored hub: {}", backup::clusters(&restored.state).join(", ")));
     note("repeat any changes made since the backup: joins, leaves, evictions, drains, quotas and token revocations");
+    warn_about_credentials(&restored);
     Box::pin(warn_about_clusters(context, &restored)).await;
     members::print(context, &nodes)
 }
@@ -78,13 +82,32 @@ async fn check_stopped(context: &Context, platform: &Platform) -> Result<()> {
     match platform {
         Platform::Fleet(local) => local.check_stopped(),
         Platform::Kubernetes(kubernetes) => kubernetes.check_stopped().await,
-        Platform::Machines(_) => match Admin::new(context)?.survey().await.answers().first() {
+        Platform::Machines(_) => match running_node(&Admin::new(context)?.survey().await) {
             None => Ok(()),
-            Some(answer) => Err(Hint::error(
-                format!("node {} is still running at {}", answer.status.node_id, answer.address),
+            Some(message) => Err(Hint::error(
+                message,
                 "stop every node of the old hub; before that, run `hubctl hub backup --stale` to save its state",
             )),
         },
+    }
+}
+
+/// A node that does not accept the credential is running too.
+fn running_node(survey: &Survey) -> Option<String> {
+    if let Some(answer) = survey.answers().first() {
+        return Some(format!("node {} is still running at {}", answer.status.node_id, answer.address));
+    }
+    let (address, _) = survey.0.iter().find(|(_, answer)| answer.as_ref().is_err_and(HubError::is_from_node))?;
+    Some(format!("a node is still running at {address}"))
+}
+
+/// The backup knows of no later revocation.
+fn warn_about_credentials(Backup { state, metadata }: &Backup) {
+    let named = state.credentials().filter(|it| !it.revoked && it.issued.expires_at_ms > metadata.created_at_ms);
+    let shared = (!state.is_shared_credential_revoked()).then_some(SHARED_CREDENTIAL);
+    let names: Vec<&str> = shared.into_iter().chain(named.map(|it| it.issued.name.as_str())).collect();
+    if !names.is_empty() {
+        note(&format!("these credentials are valid, even if you revoked them after the backup: {}", names.join(", ")));
     }
 }
 
@@ -118,9 +141,8 @@ fn named_nodes(platform: &Platform, members: Vec<Member>) -> Result<Nodes> {
     Ok(voters(members))
 }
 
-fn new_history(Backup { metadata, state }: Backup, nodes: Nodes) -> Result<Backup> {
+fn new_history(Backup { metadata, state }: Backup, nodes: Nodes, actor: &SpiffeId) -> Result<Backup> {
     let now_ms = u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis())?;
-    let actor = SpiffeId::system(TrustDomain::of_hub(&metadata.mesh_id), OPERATOR_ACCOUNT)?;
     Ok(Backup {
         state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string()),
         metadata: Metadata { created_at_ms: now_ms, source: Source::Restored, nodes, ..metadata },

@@ -90,8 +90,8 @@ async fn a_hub_of_the_first_release_is_saved_raised_and_restored() {
     assert_eq!(json(&scenario, &format!("hub backup {file}")).await["featureLevel"], 1);
     let exports = column(&json(&scenario, "exports").await, "service");
     let levels = json(&scenario, "hub feature-level").await;
-    assert!(levels["featureLevel"] == 1 && levels["maxFeatureLevel"] == 2, "{levels}");
-    assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], 2);
+    assert!(levels["featureLevel"] == 1 && levels["maxFeatureLevel"] == 3, "{levels}");
+    assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], 3);
 
     for node in ["hub-1", "hub-2", "hub-3"] {
         scenario.ok(&["fleet", "kill", node]).await;
@@ -100,4 +100,11 @@ async fn a_hub_of_the_first_release_is_saved_raised_and_restored() {
     assert_eq!(column(&json(&scenario, "hub status").await, "featureLevel"), "2");
     assert_eq!(column(&json(&scenario, "exports").await, "service"), exports);
     assert!(scenario.path().join("hub-1.before-restore-1/hub.yaml").exists(), "the old data is kept");
+
+    let out = scenario.path().join("support.json").display().to_string();
+    let create = ["credential", "create", "support", "--role", "read-only", "--out", &out];
+    assert_says(&scenario.fails(&create).await, "feature-level --raise");
+    json(&scenario, "hub feature-level --raise").await;
+    scenario.ok(&create).await;
+    assert_eq!(column(&json(&scenario, &format!("--operator {out} exports")).await, "service"), exports);
 }

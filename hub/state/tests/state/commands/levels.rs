@@ -38,7 +38,7 @@ fn each_restore_continues_with_revisions_and_addresses_of_its_own() {
             let history_id = HistoryId([attempt; 16]);
             let restored = backup.clone().restored(history_id, 1_800_000_000_000 + u64::from(attempt) * 1000, "me");
             let mut state = State::from_rows(restored.rows()).unwrap();
-            assert_eq!((state.feature_level(), state.history_id()), (FeatureLevel::LATEST, Some(history_id)));
+            assert_eq!((state.feature_level(), state.history_id()), (FeatureLevel::VERSIONED, Some(history_id)));
             assert_eq!(state.resources(), backup.resources());
             assert!(!state.is_node_removed(3) && state.audit().next().unwrap().action.starts_with("restore"));
             assert!(state.revision() > last_revision + 500_000);

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use hub_state::{
-    Action, ApplyResult, Command, FactContent, FeatureLevel, HistoryId, Join, Key, Leave, LeaveStep, NewToken,
-    Operation, Role, SignedFact, State, Statement,
+    Action, ApplyResult, Command, FactContent, FeatureLevel, HistoryId, IssuedCredential, Join, Key, Leave, LeaveStep,
+    NewToken, Operation, OperatorRole, Role, SignedFact, State, Statement,
 };
 use mesh::model::{ClusterName, TrustDomain};
 
@@ -130,4 +130,25 @@ pub(crate) fn address(state: &State, service: &str) -> Option<u32> {
         hub_state::Value::Address(address) => Some(address.number),
         _ => None,
     }
+}
+
+pub(crate) fn raise_for_credentials() -> Action {
+    Action::RaiseFeatureLevel { level: FeatureLevel::CREDENTIALS, history_id: HistoryId([6; 16]) }
+}
+
+pub(crate) const CREDENTIAL_EXPIRY_MS: u64 = 1_000_000;
+
+pub(crate) fn create_credential(name: &str, role: OperatorRole, key: u8) -> Action {
+    let credential = IssuedCredential {
+        name: name.parse().unwrap(),
+        role,
+        key_sha256: [key; 32],
+        root: "first".to_owned(),
+        expires_at_ms: CREDENTIAL_EXPIRY_MS,
+    };
+    Action::CreateCredential { credential, roots: vec!["first".to_owned()] }
+}
+
+pub(crate) fn revoke_credential(name: &str) -> Action {
+    Action::RevokeCredential { name: name.parse().unwrap(), roots: vec!["first".to_owned()] }
 }

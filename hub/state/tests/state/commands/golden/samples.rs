@@ -1,8 +1,8 @@
 //! What the golden files are made of. Every action is accepted, and together they write every kind of row.
 
 use hub_state::{
-    Action, Compare, FactContent, FeatureLevel, Key, NodeChange, Operation, QuotaOverrides, Refusal, Role, SignedFact,
-    Statement,
+    Action, Compare, FactContent, FeatureLevel, Key, NodeChange, Operation, OperatorRole, QuotaOverrides, Refusal,
+    Role, SignedFact, Statement,
 };
 
 use crate::commands::support::*;
@@ -16,6 +16,11 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
     actions.extend(departure("east"));
     if level >= FeatureLevel::VERSIONED {
         actions.extend(versioned_actions());
+    }
+    if level >= FeatureLevel::CREDENTIALS {
+        actions.push(raise_for_credentials());
+        actions.extend(OperatorRole::ALL.map(|role| create_credential(role.as_str(), role, 1)));
+        actions.extend(["read-only", "operator"].map(revoke_credential));
     }
     actions
 }
@@ -82,6 +87,13 @@ pub(super) fn refusals(level: FeatureLevel) -> Vec<Refusal> {
     if level >= FeatureLevel::VERSIONED {
         refusals.push(Refusal::FeatureLevel { needed: FeatureLevel::VERSIONED, current: FeatureLevel::INITIAL });
         refusals.push(Refusal::FormerMember { name: text() });
+    }
+    if level >= FeatureLevel::CREDENTIALS {
+        let name = || "text".parse().unwrap();
+        refusals.push(Refusal::CredentialExists { name: name() });
+        refusals.push(Refusal::CredentialUnknown { name: name() });
+        refusals.push(Refusal::LastAdministrator { name: name() });
+        refusals.push(Refusal::CredentialRevoked);
     }
     refusals
 }

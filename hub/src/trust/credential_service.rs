@@ -1,0 +1,100 @@
+//! The service `HubCredentials` (ADR 38).
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::hub as pb;
+use api::hub::hub_credentials_server::{HubCredentials, HubCredentialsServer};
+use hub_client::NODE_TTL;
+use hub_state::{
+    Action, CredentialState, IssuedCredential, Operator, OperatorRole, Permission, SHARED_CREDENTIAL, State,
+};
+use identity::root_hash;
+use mesh::model::CredentialName;
+use tonic::{Request, Response, Status};
+
+use super::certify::{Certified, certify};
+use super::node_trust::NodeTrust;
+use crate::environment::now_ms;
+use crate::node::Node;
+use crate::wire::invalid;
+
+/// Room for a signing request.
+const REQUEST_MAX: usize = 16 * 1024;
+
+/// `HubCredentials` of one node.
+pub(crate) struct CredentialService {
+    node: Node,
+    trust: Arc<NodeTrust>,
+}
+
+impl CredentialService {
+    pub(crate) fn server(node: Node, trust: Arc<NodeTrust>) -> HubCredentialsServer<Self> {
+        HubCredentialsServer::new(Self { node, trust }).max_decoding_message_size(REQUEST_MAX)
+    }
+}
+
+#[tonic::async_trait]
+impl HubCredentials for CredentialService {
+    async fn create_credential(
+        &self,
+        request: Request<pb::CreateCredentialRequest>,
+    ) -> Result<Response<pb::CreateCredentialResponse>, Status> {
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
+        let request = request.into_inner();
+        let name = CredentialName::new(request.name).map_err(invalid)?;
+        let role: OperatorRole = request.role.parse().map_err(|error| invalid(format!("role: {error}")))?;
+        let ttl = Duration::from_secs(request.ttl_seconds);
+        if ttl.is_zero() || ttl > NODE_TTL {
+            return Err(invalid("ttl_seconds: out of range\nhint: use a lifetime between 1s and 365d"));
+        }
+        let id = Operator::Named(name.clone()).id(&self.node.inner.mesh).map_err(invalid)?;
+        let roots = self.trust.identity().roots;
+        let Certified { chain, key_sha256, expires_at_ms } = certify(&roots, &caller, &request.csr, &id, ttl)?;
+        let credential = IssuedCredential { name, role, key_sha256, root: root_hash(&roots.issuer), expires_at_ms };
+        let action = Action::CreateCredential { credential, roots: roots.hashes() };
+        self.node.propose_if_supported(caller.id.to_string(), action).await?;
+        Ok(Response::new(pb::CreateCredentialResponse { chain }))
+    }
+
+    async fn list_credentials(
+        &self,
+        request: Request<pb::ListCredentialsRequest>,
+    ) -> Result<Response<pb::ListCredentialsResponse>, Status> {
+        self.node.authorize(&request, Permission::Inspect).await?;
+        self.node.barrier().await?;
+        let roots = self.trust.identity().roots.hashes();
+        let credentials = self.node.replica().read(|state| list(state, now_ms(), &roots));
+        Ok(Response::new(pb::ListCredentialsResponse { credentials }))
+    }
+
+    async fn revoke_credential(
+        &self,
+        request: Request<pb::RevokeCredentialRequest>,
+    ) -> Result<Response<pb::RevokeCredentialResponse>, Status> {
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
+        let name = CredentialName::new(request.into_inner().name).map_err(invalid)?;
+        let action = Action::RevokeCredential { name, roots: self.trust.identity().roots.hashes() };
+        self.node.propose_if_supported(caller.id.to_string(), action).await?;
+        Ok(Response::new(pb::RevokeCredentialResponse {}))
+    }
+}
+
+fn list(state: &State, now_ms: u64, roots: &[String]) -> Vec<pb::CredentialInfo> {
+    let of_shared =
+        if state.is_shared_credential_revoked() { CredentialState::Revoked } else { CredentialState::Active };
+    let shared = pb::CredentialInfo {
+        name: SHARED_CREDENTIAL.to_owned(),
+        role: OperatorRole::Admin.as_str().to_owned(),
+        state: of_shared.as_str().to_owned(),
+        ..pb::CredentialInfo::default()
+    };
+    let named = state.credentials().map(|credential| pb::CredentialInfo {
+        name: credential.issued.name.to_string(),
+        role: credential.issued.role.as_str().to_owned(),
+        state: credential.state(now_ms, roots).as_str().to_owned(),
+        expires_at_ms: credential.issued.expires_at_ms,
+        created_by: credential.created_by.clone(),
+    });
+    std::iter::once(shared).chain(named).collect()
+}

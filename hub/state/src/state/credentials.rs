@@ -1,0 +1,117 @@
+//! Creating and revoking the credentials of operators.
+
+use mesh::model::CredentialName;
+
+use super::apply_context::{ApplyContext, CommandEffect};
+use crate::command::Command;
+use crate::credential::{
+    Credential, CredentialState, IssuedCredential, OPERATORS_NAMESPACE, OperatorRole, ROOT_HOLDER, SHARED_CREDENTIAL,
+};
+use crate::quota::CREDENTIALS_KEPT;
+use crate::record::{Record, RecordKey};
+use crate::refusal::Refusal;
+use crate::state::State;
+
+/// A node that lags may have admitted a caller whose revocation is earlier in the log.
+pub(super) fn check_actor(state: &State, actor: &str) -> Result<(), Refusal> {
+    let Some((path, account)) = actor.rsplit_once("/sa/") else { return Ok(()) };
+    let is_revoked = match path.rsplit('/').next() {
+        Some(OPERATORS_NAMESPACE) => {
+            CredentialName::new(account).is_ok_and(|name| state.credential(&name).is_some_and(|it| it.revoked))
+        }
+        _ => account == SHARED_CREDENTIAL && state.is_shared_credential_revoked(),
+    };
+    if is_revoked { Err(Refusal::CredentialRevoked) } else { Ok(()) }
+}
+
+pub(super) fn create(
+    context: &mut ApplyContext<'_>,
+    command: &Command,
+    new: &IssuedCredential,
+    roots: &[String],
+) -> Result<CommandEffect, Refusal> {
+    if [SHARED_CREDENTIAL, ROOT_HOLDER].contains(&new.name.as_str()) {
+        return Err(Refusal::Invalid { why: format!("the name {} is reserved\nhint: choose another name", new.name) });
+    }
+    let is_active = |credential: &Credential| credential.state(command.now_ms, roots) == CredentialState::Active;
+    match context.state().credential(&new.name) {
+        Some(existing) if existing.issued.key_sha256 == new.key_sha256 => {
+            // A retry at another node has a later expiry.
+            if is_active(existing) && existing.issued.role == new.role {
+                return Ok(CommandEffect::Replayed(context.revision() - 1));
+            }
+            return Err(Refusal::Invalid { why: "the key was used before\nhint: generate a new key".to_owned() });
+        }
+        Some(existing) if is_active(existing) => return Err(Refusal::CredentialExists { name: new.name.clone() }),
+        Some(_) => {}
+        None => make_room(context, is_active)?,
+    }
+    let credential = Credential { issued: new.clone(), created_by: command.actor.clone(), revoked: false };
+    context.put_record(Record::Credential(credential));
+    Ok(CommandEffect::Changed(format!("create credential {} with role {}", new.name, new.role.as_str())))
+}
+
+/// Forgetting a revoked credential is safe, because only those in the state are accepted.
+fn make_room(context: &mut ApplyContext<'_>, is_active: impl Fn(&Credential) -> bool) -> Result<(), Refusal> {
+    if context.state().credentials().count() < CREDENTIALS_KEPT {
+        return Ok(());
+    }
+    let ended = context.state().credentials().filter(|credential| !is_active(credential));
+    let Some(oldest) = ended.min_by_key(|credential| credential.issued.expires_at_ms) else {
+        let why =
+            format!("there are {CREDENTIALS_KEPT} active credentials already\nhint: revoke those that are unused");
+        return Err(Refusal::Invalid { why });
+    };
+    context.delete_record(RecordKey::Credential(oldest.issued.name.clone()));
+    Ok(())
+}
+
+pub(super) fn revoke(
+    context: &mut ApplyContext<'_>,
+    name: &CredentialName,
+    roots: &[String],
+    now_ms: u64,
+) -> Result<CommandEffect, Refusal> {
+    let record = match context.state().credential(name) {
+        Some(credential) => Record::Credential(Credential { revoked: true, ..credential.clone() }),
+        None if name.as_str() == SHARED_CREDENTIAL => Record::SharedCredentialRevoked,
+        None => return Err(Refusal::CredentialUnknown { name: name.clone() }),
+    };
+    if context.state().records.get(&record.key()) == Some(&record) {
+        return Ok(CommandEffect::Replayed(context.revision() - 1));
+    }
+    // Once all administrators have expired, the root's holder must still be able to revoke other credentials.
+    let had_administrator = context.state().has_administrator(now_ms, roots);
+    context.put_record(record);
+    if had_administrator && !context.state().has_administrator(now_ms, roots) {
+        return Err(Refusal::LastAdministrator { name: name.clone() });
+    }
+    Ok(CommandEffect::Changed(format!("revoke credential {name}")))
+}
+
+impl State {
+    /// The named credentials, by name.
+    pub fn credentials(&self) -> impl Iterator<Item = &Credential> {
+        self.records.range(RecordKey::SharedCredentialRevoked..).filter_map(|(_, record)| match record {
+            Record::Credential(credential) => Some(credential),
+            _ => None,
+        })
+    }
+
+    /// Whether the credential from `hubctl hub init` is revoked, with all its copies and reissues.
+    pub fn is_shared_credential_revoked(&self) -> bool {
+        self.records.contains_key(&RecordKey::SharedCredentialRevoked)
+    }
+
+    pub(crate) fn credential(&self, name: &CredentialName) -> Option<&Credential> {
+        match self.records.get(&RecordKey::Credential(name.clone())) {
+            Some(Record::Credential(credential)) => Some(credential),
+            _ => None,
+        }
+    }
+
+    fn has_administrator(&self, now_ms: u64, roots: &[String]) -> bool {
+        let mut active = self.credentials().filter(|it| it.state(now_ms, roots) == CredentialState::Active);
+        !self.is_shared_credential_revoked() || active.any(|it| it.issued.role == OperatorRole::Admin)
+    }
+}

@@ -1,0 +1,122 @@
+//! The credentials of operators.
+
+use hub_state::OperatorRole::{Admin, ReadOnly};
+use hub_state::{
+    AUDIT_KEPT, AccessDenied, Action, CREDENTIALS_KEPT, Command, FeatureLevel, HistoryId, Operator, Permission, State,
+};
+
+use super::support::*;
+
+fn raised() -> State {
+    let mut state = versioned();
+    revision(apply(&mut state, raise_for_credentials()));
+    state
+}
+
+fn named(name: &str) -> Operator {
+    Operator::Named(name.parse().unwrap())
+}
+
+fn inspect(state: &State, operator: &Operator, key: u8) -> Result<(), AccessDenied> {
+    state.authorize_operator(operator, &[key; 32], Permission::Inspect, 0)
+}
+
+#[test]
+fn credentials_need_their_level_and_the_migration_keeps_everything() {
+    for mut state in [two_members(), versioned()] {
+        let before = state.clone();
+        assert_eq!(refusal(apply(&mut state, create_credential("a", Admin, 1))), "feature-level");
+        assert_eq!(refusal(apply(&mut state, revoke_credential("operator"))), "feature-level");
+        revision(apply(&mut state, raise_for_credentials()));
+        assert_eq!((state.resources(), state.tokens()), (before.resources(), before.tokens()));
+        assert!(before.history_id().is_none_or(|id| state.history_id() == Some(id)));
+        assert_eq!(inspect(&state, &Operator::Shared, 0), Ok(()));
+    }
+}
+
+#[test]
+fn a_name_that_is_used_again_does_not_revive_its_old_key() {
+    let mut state = raised();
+    revision(apply(&mut state, create_credential("a", ReadOnly, 1)));
+    assert!(apply(&mut state, create_credential("a", ReadOnly, 1)).outcome.unwrap().replayed);
+    assert_eq!(refusal(apply(&mut state, create_credential("a", Admin, 1))), "invalid");
+    assert_eq!(refusal(apply(&mut state, create_credential("a", Admin, 2))), "credential-exists");
+    revision(apply(&mut state, revoke_credential("a")));
+    assert_eq!(refusal(apply(&mut state, create_credential("a", ReadOnly, 1))), "invalid", "a late retry");
+    assert_eq!(inspect(&state, &named("a"), 1), Err(AccessDenied::Revoked("a".into())));
+    revision(apply(&mut state, create_credential("a", Admin, 2)));
+    assert_eq!(inspect(&state, &named("a"), 1), Err(AccessDenied::Unknown("a".into())));
+    assert_eq!(inspect(&state, &named("a"), 2), Ok(()));
+    let late = state.authorize_operator(&named("a"), &[2; 32], Permission::Inspect, CREDENTIAL_EXPIRY_MS);
+    assert_eq!(late, Err(AccessDenied::Expired("a".into())));
+}
+
+#[test]
+fn only_an_administrator_that_works_lets_another_be_revoked() {
+    let mut state = raised();
+    revision(apply(&mut state, create_credential("reader", ReadOnly, 1)));
+    assert_eq!(refusal(apply(&mut state, revoke_credential("operator"))), "last-administrator");
+    revision(apply(&mut state, create_credential("a", Admin, 2)));
+    assert_eq!(
+        refusal(apply_at(&mut state, CREDENTIAL_EXPIRY_MS, revoke_credential("operator"))),
+        "last-administrator"
+    );
+    let after_rotation = Action::RevokeCredential { name: "operator".parse().unwrap(), roots: vec!["second".into()] };
+    assert_eq!(refusal(apply(&mut state, after_rotation)), "last-administrator");
+    assert_eq!(inspect(&state, &Operator::Shared, 0), Ok(()));
+
+    revision(apply(&mut state, revoke_credential("operator")));
+    assert_eq!(inspect(&state, &Operator::Shared, 0), Err(AccessDenied::Revoked("operator".into())));
+    assert_eq!(refusal(apply(&mut state, revoke_credential("a"))), "last-administrator");
+    assert_eq!(refusal(apply(&mut state, revoke_credential("root"))), "credential-unknown");
+    assert_eq!(refusal(apply(&mut state, create_credential("operator", Admin, 3))), "invalid");
+    revision(apply_at(&mut state, CREDENTIAL_EXPIRY_MS, revoke_credential("reader")));
+}
+
+#[test]
+fn only_ended_credentials_make_room() {
+    let mut state = raised();
+    for number in 0..CREDENTIALS_KEPT {
+        let action = create_credential(&format!("c{number}"), ReadOnly, 1);
+        revision(state.apply(&Command { actor: "me".into(), now_ms: 0, action }));
+    }
+    assert_eq!(refusal(apply(&mut state, create_credential("more", ReadOnly, 1))), "invalid");
+    revision(apply(&mut state, revoke_credential("c7")));
+    revision(apply(&mut state, create_credential("more", ReadOnly, 1)));
+    assert_eq!(state.credentials().count(), CREDENTIALS_KEPT);
+    assert_eq!(inspect(&state, &named("c7"), 1), Err(AccessDenied::Unknown("c7".into())));
+}
+
+#[test]
+fn tokens_of_automation_do_not_displace_the_rest_of_the_audit_log() {
+    let mut state = raised();
+    let before = state.audit().count();
+    let actor = named("ci").id(&"demo".parse().unwrap()).unwrap().to_string();
+    for number in 0..=AUDIT_KEPT {
+        let action = token(&format!("t{number}"), "north", "north.demo");
+        revision(state.apply(&Command { actor: actor.clone(), now_ms: u64::MAX, action }));
+    }
+    assert_eq!(state.audit().count(), before + AUDIT_KEPT);
+}
+
+#[test]
+fn a_restore_keeps_credentials_and_revocations() {
+    let mut state = raised();
+    revision(apply(&mut state, create_credential("a", Admin, 1)));
+    revision(apply(&mut state, revoke_credential("operator")));
+    let state = State::from_rows(state.restored(HistoryId([9; 16]), 5000, "me").rows()).unwrap();
+    assert_eq!(state.feature_level(), FeatureLevel::CREDENTIALS);
+    assert!(inspect(&state, &named("a"), 1).is_ok() && inspect(&state, &Operator::Shared, 0).is_err());
+}
+
+#[test]
+fn a_write_that_follows_its_actors_revocation_in_the_log_is_rejected() {
+    for (operator, name) in [(Operator::Shared, "operator"), (named("a"), "a")] {
+        let mut state = raised();
+        revision(apply(&mut state, create_credential("a", Admin, 1)));
+        let actor = operator.id(&"demo".parse().unwrap()).unwrap().to_string();
+        let mut write = |action| state.apply(&Command { actor: actor.clone(), now_ms: 0, action });
+        revision(write(revoke_credential(name)));
+        assert_eq!(refusal(write(create_credential("b", Admin, 2))), "credential-revoked");
+    }
+}

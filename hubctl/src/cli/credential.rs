@@ -1,0 +1,47 @@
+//! The arguments of `hubctl credential`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use hub_client::NODE_TTL;
+use hub_state::OperatorRole;
+use mesh::model::CredentialName;
+
+use super::duration::parse_duration;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum CredentialCommand {
+    /// Create a credential for one person or program, and write it to a file
+    Create(CreateCredential),
+    /// List all credentials with their roles
+    List,
+    /// Revoke a credential, including its open connections
+    Revoke {
+        /// Credential name; `operator` is the shared credential from `hub init` or `install hub`
+        name: CredentialName,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CreateCredential {
+    /// Name that the audit log shows: lower-case letters, digits and hyphens
+    pub(crate) name: CredentialName,
+    /// What the credential may do: admin, read-only or token-creator
+    #[arg(long)]
+    pub(crate) role: OperatorRole,
+    /// How long the credential is valid, up to 365d
+    #[arg(long, default_value = "90d", value_name = "DURATION", value_parser = parse_lifetime)]
+    pub(crate) ttl: u64,
+    /// New file for the credential
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+}
+
+fn parse_lifetime(text: &str) -> Result<u64, String> {
+    let seconds = parse_duration(text)?;
+    if seconds > NODE_TTL.as_secs() {
+        Err("the lifetime is too long\nhint: use at most 365d".to_owned())
+    } else {
+        Ok(seconds)
+    }
+}

@@ -1,0 +1,101 @@
+//! `hubctl credential`.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use api::hub::CredentialInfo;
+use hint::Hint;
+use hub_client::{OperatorClientError, unix_ms};
+use hub_state::CredentialState;
+use identity::files;
+use mesh::model::CredentialName;
+use serde_json::{Value, json};
+
+use super::mesh::format_relative_time;
+use crate::cli::{CreateCredential, CredentialCommand};
+use crate::context::Context;
+use crate::failure::explain_old_node;
+use crate::output::{self, Table, note};
+
+pub(super) async fn run(context: &Context, command: CredentialCommand) -> Result<u8> {
+    match command {
+        CredentialCommand::Create(options) => create(context, options).await?,
+        CredentialCommand::List => list(context).await?,
+        CredentialCommand::Revoke { name } => revoke(context, &name).await?,
+    }
+    Ok(0)
+}
+
+async fn create(context: &Context, CreateCredential { name, role, ttl, out }: CreateCredential) -> Result<()> {
+    let own = context.operator()?;
+    // Tried first, so that the hub does not count on an administrator whose key nobody has.
+    files::write_private_new(&out, b"").map_err(|error| {
+        let message = format!("--out: cannot create {}: {}", out.display(), error.source);
+        Hint::error(message, "choose a new file in a directory that you can write to")
+    })?;
+    std::fs::remove_file(&out)?;
+    let created = match own.create_named(name.as_str(), role.as_str(), Duration::from_secs(ttl)).await {
+        Err(OperatorClientError::Hub(error)) => return Err(explain_old_node(error)),
+        created => created?,
+    };
+    created.save(&out).context(Hint {
+        message: format!("--out: the credential {name} was created, but not saved"),
+        hint: format!("run `hubctl credential revoke {name}`, and create it again"),
+    })?;
+    let info = CredentialInfo {
+        name: name.to_string(),
+        role: role.as_str().to_owned(),
+        state: CredentialState::Active.as_str().to_owned(),
+        expires_at_ms: unix_ms(created.not_after()?),
+        created_by: own.id()?.to_string(),
+    };
+    note(&format!("wrote {}; keep it secret, and use it with --operator or ISTHMUS_OPERATOR", out.display()));
+    output::print(context.output, &table(std::slice::from_ref(&info)), &document(&info))
+}
+
+async fn list(context: &Context) -> Result<()> {
+    let all = context.hub()?.list_credentials().await.map_err(explain_old_node)?;
+    output::print(context.output, &table(&all), &all.iter().map(document).collect::<Vec<_>>())
+}
+
+async fn revoke(context: &Context, name: &CredentialName) -> Result<()> {
+    let hub = context.hub()?;
+    // Before, because the caller may revoke itself.
+    let all = hub.list_credentials().await.map_err(explain_old_node)?;
+    hub.revoke_credential(name.as_str()).await.map_err(explain_old_node)?;
+    note(&format!("the credential {name} is revoked"));
+    let created = all.iter().filter(|it| creator(it) == name.as_str() && it.state == CredentialState::Active.as_str());
+    let created: Vec<&str> = created.map(|it| it.name.as_str()).collect();
+    if !created.is_empty() {
+        note(&format!("the credentials that it created stay valid: {}", created.join(", ")));
+    }
+    note(&format!("if it has leaked, check `hubctl audit --actor /sa/{name}` and `hubctl token list`"));
+    Ok(())
+}
+
+fn creator(credential: &CredentialInfo) -> &str {
+    credential.created_by.rsplit('/').next().unwrap_or_default()
+}
+
+fn expiry(credential: &CredentialInfo) -> Option<u64> {
+    Some(credential.expires_at_ms).filter(|at_ms| *at_ms > 0)
+}
+
+fn table(credentials: &[CredentialInfo]) -> Table {
+    let mut table = Table::new(&["NAME", "ROLE", "STATE", "EXPIRES", "CREATED BY"]);
+    for it in credentials {
+        let expires = expiry(it).map(format_relative_time).unwrap_or_default();
+        table.row([it.name.clone(), it.role.clone(), it.state.clone(), expires, creator(it).to_owned()]);
+    }
+    table
+}
+
+fn document(credential: &CredentialInfo) -> Value {
+    json!({
+        "name": credential.name,
+        "role": credential.role,
+        "state": credential.state,
+        "expiresAtMs": expiry(credential),
+        "createdBy": credential.created_by,
+    })
+}
