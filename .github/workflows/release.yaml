@@ -17,6 +17,9 @@ jobs:
   advisories:
     uses: ./.github/workflows/advisories.yaml
 
+  hubctl:
+    uses: ./.github/workflows/hubctl.yaml
+
   build:
     # The binaries need the builder's glibc or newer. A build on 24.04 would not run on Debian 12.
     runs-on: ubuntu-22.04
@@ -53,7 +56,7 @@ jobs:
 
   # A separate job, so that the build scripts of dependencies have no credentials to push or sign.
   publish:
-    needs: [test, advisories, build]
+    needs: [test, advisories, hubctl, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     permissions:
@@ -67,8 +70,10 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
       - uses: actions/download-artifact@v5
         with:
-          name: dist
+          pattern: dist*
+          merge-multiple: true
           path: dist
+      - run: cd dist && sha256sum hubctl-*.tar.gz >>SHA256SUMS
       - name: Push, sign and create the release
         env:
           GH_TOKEN: ${{ github.token }}

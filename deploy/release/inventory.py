@@ -1,4 +1,4 @@
-"""What a release is made of: inventory.py DIRECTORY, run in the workspace by deploy/release.sh.
+"""What a release is made of: inventory.py DIRECTORY [PACKAGE...], run in the workspace by deploy/release.sh.
 
 Writes `sbom.json` and `THIRD-PARTY-NOTICES`, and for the script `version`, `programs`, `packages` and `target-directory`.
 """
@@ -68,7 +68,7 @@ def programs_of(package: dict[str, Any]) -> list[str]:
     return sorted({target["name"] for target in built if "bin" in target["kind"]} - TEST_TOOLS)
 
 
-def linked_crates(metadata: dict[str, Any]) -> list[Crate]:
+def linked_crates(metadata: dict[str, Any], packages: list[str]) -> list[Crate]:
     """The graph comes from `cargo tree`: that of `cargo metadata` also has what only the features of tests switch on."""
     lock = tomllib.loads(Path(metadata["workspace_root"], "Cargo.lock").read_text(encoding="utf-8"))
     checksums = {(it["name"], it["version"]): it.get("checksum") for it in lock["package"]}
@@ -88,7 +88,7 @@ def linked_crates(metadata: dict[str, Any]) -> list[Crate]:
         )
         for it in metadata["packages"]
     }
-    roots = [f"--package={crate.name}" for crate in known.values() if crate.programs]
+    roots = [f"--package={name}" for name in packages or (crate.name for crate in known.values() if crate.programs)]
     tree = run("cargo", "tree", "--locked", "--color=never", "--edges=normal,no-proc-macro", "--prefix=depth", *roots)
     linked: dict[str, Crate] = {}
     path: list[Crate] = []
@@ -203,10 +203,10 @@ def notices(crates: list[Crate], version: str, rustc: dict[str, str]) -> str:
     return "\n".join(lines)
 
 
-def main(output: Path) -> None:
+def main(output: Path, packages: list[str]) -> None:
     rustc = dict(line.split(": ", 1) for line in run("rustc", "-vV").splitlines()[1:])
     metadata = json.loads(run("cargo", "metadata", "--locked", "--format-version=1", f"--filter-platform={rustc['host']}"))
-    crates = linked_crates(metadata)
+    crates = linked_crates(metadata, packages)
     version = next(crate.version for crate in crates if crate.name == "hubctl")
     files = {
         "sbom.json": sbom(crates, version, rustc),
@@ -222,4 +222,4 @@ def main(output: Path) -> None:
 
 
 if __name__ == "__main__":
-    main(Path(sys.argv[1]))
+    main(Path(sys.argv[1]), sys.argv[2:])

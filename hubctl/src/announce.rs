@@ -6,13 +6,12 @@ mod command;
 
 use std::path::Path;
 
-use fleet::kind::KindCluster;
-use fleet::{Fleet, NetworkMode};
 use hub_client::{MemberFile, OperatorCredential};
 
 use self::command::{Target, target_of};
 use crate::cli::Command;
 use crate::context::{Context, operator_of};
+use crate::installation::fleet::{self, Fleet};
 use crate::installation::recorded;
 use crate::kubernetes::client::current_context;
 use crate::kubernetes::home::{self, Home};
@@ -36,7 +35,7 @@ pub(crate) fn mesh(context: &Context, command: &Command) {
                 "warning: a running fleet takes precedence over the mesh on {}\n\
                  hint: choose one with --fleet {} or --context {first}",
                 others.join(", "),
-                fleet.layout.root().display()
+                fleet.directory().display()
             ));
         }
     }
@@ -60,7 +59,7 @@ fn describe(context: &Context, target: &Target<'_>) -> Option<String> {
                 Some(of_context(&contexts.find(|it| it.cluster.as_ref().unwrap_or(&it.context) == name)?.context))
             }
         },
-        Target::Fleet(directory) => Some(of_fleet(&directory.map_or_else(|| context.fleet(), Fleet::open).ok()?)),
+        Target::Fleet(directory) => Some(of_fleet(&fleet::open(directory.or(context.fleet.as_deref())).ok()?)),
         Target::Context(Some(name)) => Some(of_context(name)),
         Target::Context(None) => {
             Some(of_context(&context.contexts.first().cloned().or_else(|| current_context().ok())?))
@@ -73,11 +72,11 @@ fn describe(context: &Context, target: &Target<'_>) -> Option<String> {
 }
 
 fn of_fleet(fleet: &Fleet) -> String {
-    let place = format!("fleet {} in {}", fleet.plan().name, fleet.layout.root().display());
-    let mesh = match fleet.plan().ground {
+    let place = format!("fleet {} in {}", fleet.name(), fleet.directory().display());
+    let mesh = match fleet.kind_contexts() {
         // After `fleet up --no-install`, `install hub` names the mesh, whatever the fleet file says.
-        NetworkMode::Kind => OperatorCredential::load(&operator_of(fleet)).ok().map(|operator| operator.mesh_id),
-        _ => Some(fleet.plan().mesh.clone()),
+        Some(_) => OperatorCredential::load(&operator_of(fleet)).ok().map(|operator| operator.mesh_id),
+        None => Some(fleet.mesh_id().clone()),
     };
     mesh.map(|mesh| format!("mesh {mesh} ({place})")).unwrap_or(place)
 }
@@ -109,9 +108,7 @@ fn other_contexts(fleet: &Fleet) -> Vec<String> {
     let homes = home::directory().into_iter().flat_map(std::fs::read_dir).flatten().flatten();
     let hubs = homes.filter_map(|entry| Some(Home::at(entry.path()).installation().ok()??.context));
     let members = recorded::clusters().unwrap_or_default().into_iter().map(|named| named.context);
-    let is_own = |name: &String| {
-        fleet.plan().ground == NetworkMode::Kind && KindCluster::all(fleet).any(|own| own.context == *name)
-    };
+    let is_own = |name: &String| fleet.kind_contexts().iter().flatten().any(|own| own.context == *name);
     let mut others = Vec::new();
     for name in hubs.chain(members).filter(|name| !is_own(name)) {
         if !others.contains(&name) {

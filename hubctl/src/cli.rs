@@ -37,7 +37,7 @@ pub(crate) use hub::*;
 pub(crate) use hub_nodes::*;
 pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
-pub(crate) use machine::{JoinMachine, Machine, MachineCommand};
+pub(crate) use machine::*;
 pub(crate) use peer_trust::{DataDirectories, PeerTrustCommand, RevocationTarget, Revoke};
 pub(crate) use quota::{QuotaCommand, QuotaLimits};
 pub(crate) use register::Register;
@@ -62,9 +62,9 @@ impl Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Run a demo with two clusters, cross-cluster traffic and failures under load
+    /// Run a demo with two clusters, cross-cluster traffic and failures under load (Linux only)
     Demo(Demo),
-    /// Run and manage a fleet: a complete mesh on this machine
+    /// Run and manage a fleet: a complete mesh on this machine (Linux only)
     #[command(subcommand)]
     Fleet(FleetCommand),
     /// Print a sample fleet file or sample manifests, or list the samples
@@ -100,7 +100,7 @@ pub(crate) enum Command {
     JoinCluster(JoinCluster),
     /// Make this Linux machine a member, and export or import ports
     Machine(Machine),
-    /// Register a proxy outside Kubernetes with the local agent, and print the proxy's secret credential
+    /// Register a proxy outside Kubernetes with the local agent, and print the proxy's secret credential (Linux only)
     Register(Register),
     /// List member clusters and their leases
     Clusters,

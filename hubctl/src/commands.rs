@@ -10,6 +10,7 @@ mod completions;
 mod credentials;
 mod dashboard;
 mod explain;
+#[cfg(fleets)]
 mod fleet;
 mod hub;
 mod inject;
@@ -17,6 +18,7 @@ mod install;
 mod install_profile;
 mod join;
 mod live;
+#[cfg(fleets)]
 mod machine;
 mod mesh;
 mod peer_trust;
@@ -25,6 +27,7 @@ mod preflight;
 mod proxy;
 mod proxy_status;
 mod quota;
+#[cfg(fleets)]
 mod register;
 mod revision;
 mod revocation;
@@ -38,7 +41,7 @@ mod version;
 use anyhow::Result;
 
 use crate::cli::{Cli, ClusterCommand, Command, Install, InstallCommand};
-use crate::{announce, credential, demo, reexec};
+use crate::{announce, credential, os};
 
 /// Runs a command, and then sees to the operator's credential if the command used it.
 pub(crate) async fn run(cli: Cli) -> Result<u8> {
@@ -52,10 +55,18 @@ pub(crate) async fn run(cli: Cli) -> Result<u8> {
 
 async fn dispatch(cli: Cli) -> Result<u8> {
     let context = &cli.context;
-    reexec::enter_fleet_network(&cli)?;
+    os::clean_no_proxy()?;
+    #[cfg(fleets)]
+    crate::reexec::enter_fleet_network(&cli)?;
     announce::mesh(context, &cli.command);
     match cli.command {
-        Command::Demo(options) => demo::run(options).await,
+        #[cfg(not(fleets))]
+        Command::Demo(_) | Command::Fleet(_) | Command::Machine(_) | Command::Register(_) => {
+            Err(os::needs_linux("this command"))
+        }
+        #[cfg(fleets)]
+        Command::Demo(options) => crate::demo::run(options).await,
+        #[cfg(fleets)]
         Command::Fleet(command) => fleet::run(context, command).await,
         Command::Install(Install { command: Some(InstallCommand::Hub(options)), .. }) => {
             Box::pin(install::hub(context, *options, None)).await
@@ -72,7 +83,9 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Quota(command) => quota::run(context, command).await,
         Command::Token(command) => token::run(context, command).await,
         Command::JoinCluster(options) => join::run(context, options).await,
+        #[cfg(fleets)]
         Command::Machine(options) => Box::pin(machine::run(context, options)).await,
+        #[cfg(fleets)]
         Command::Register(options) => register::run(options),
         Command::Clusters => mesh::clusters(context).await,
         Command::Cluster(ClusterCommand::Leave(options)) => cluster::leave(context, options).await,

@@ -6,14 +6,13 @@ use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
-use fleet::kind::KindCluster;
-use fleet::{Fleet, NetworkMode, handle};
 use hint::Hint;
 use hub_client::{HubClient, OperatorCredential};
 use mesh::model::{Namespace, SYSTEM_NAMESPACE};
 
 use crate::credential;
-use crate::installation::{Installation, NamedContext, kind_contexts, recorded};
+use crate::installation::fleet::{self, Fleet};
+use crate::installation::{Installation, NamedContext, recorded};
 use crate::kubernetes::home;
 use crate::output::Format;
 
@@ -57,11 +56,9 @@ pub(crate) struct Context {
 
 impl Context {
     /// The fleet that was named, or the only one that runs.
-    pub(crate) fn fleet(&self) -> Result<Fleet> {
-        match &self.fleet {
-            Some(directory) => Fleet::open(directory),
-            None => Fleet::only(),
-        }
+    #[cfg(fleets)]
+    pub(crate) fn fleet(&self) -> Result<::fleet::Fleet> {
+        self.fleet.as_deref().map_or_else(::fleet::Fleet::only, ::fleet::Fleet::open)
     }
 
     /// The installation that was named; else a fleet that runs; else the clusters that were joined from here.
@@ -77,7 +74,7 @@ impl Context {
     /// [`Installation::unreadable`]. Live views use this, because they matter most during an outage.
     pub(crate) async fn partial_installation(&self) -> Result<Installation> {
         let contexts = match self.selected_fleet()? {
-            Some(fleet) => kind_contexts(&fleet),
+            Some(fleet) => fleet.kind_contexts().unwrap_or_default(),
             None if self.installation_file.is_none() => self.kubernetes_contexts()?,
             None => Vec::new(),
         };
@@ -140,11 +137,11 @@ impl Context {
             ));
         }
         match select(&self.contexts, self.fleet.as_ref().map(|path| path.clone().into()), from_environment)? {
-            Selected::Fleet => self.fleet().map(Some),
+            Selected::Fleet => fleet::open(self.fleet.as_deref()).map(Some),
             Selected::Contexts => Ok(None),
             // Several are an error, even if clusters were joined from here.
-            Selected::Nothing if self.named_contexts().is_empty() && !handle::running().is_empty() => {
-                self.fleet().map(Some)
+            Selected::Nothing if self.named_contexts().is_empty() && fleet::is_any_running() => {
+                fleet::open(self.fleet.as_deref()).map(Some)
             }
             Selected::Nothing => Ok(None),
         }
@@ -216,9 +213,9 @@ impl Context {
 
 /// The file of the operator's credential for a fleet's hub.
 pub(crate) fn operator_of(fleet: &Fleet) -> PathBuf {
-    let own = fleet.layout.operator();
+    let own = fleet.directory().join(home::OPERATOR);
     // After `fleet up --no-install` the operator installs the hub, on any of the clusters.
-    let by_hand = KindCluster::all(fleet).filter(|_| fleet.plan().ground == NetworkMode::Kind && !own.exists());
+    let by_hand = fleet.kind_contexts().into_iter().flatten().filter(|_| !own.exists());
     let homes = by_hand.filter_map(|cluster| home::Home::of_context(&cluster.context).ok());
     let installed = homes.map(|home| home.operator()).find(|operator| operator.exists());
     installed.unwrap_or(own)

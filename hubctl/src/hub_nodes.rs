@@ -4,6 +4,7 @@
 
 pub(crate) mod admin;
 pub(crate) mod kubernetes;
+#[cfg(fleets)]
 pub(crate) mod local_fleet;
 pub(crate) mod machines;
 pub(crate) mod membership;

@@ -5,10 +5,12 @@
 
 mod control;
 mod find;
-mod fleet;
+pub(crate) mod fleet;
 mod forward;
 mod hosts;
 mod kubernetes;
+#[cfg(fleets)]
+mod linux_fleet;
 mod listener;
 mod model;
 pub(crate) mod recorded;
@@ -17,8 +19,6 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use ::fleet::kind::KindCluster;
-use ::fleet::{Fleet, NetworkMode};
 use ::mesh::model::ClusterName;
 use admin_api::live::Problem;
 use anyhow::{Context as _, Result};
@@ -26,6 +26,7 @@ use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
 use hint::Hint;
 
+use self::fleet::Fleet;
 use crate::manifests;
 
 pub(crate) use control::{Controlled, Role};
@@ -47,7 +48,7 @@ pub(crate) struct Installation {
 /// What an installation runs on, and what only that knows.
 #[derive(Debug, Clone)]
 enum Backend {
-    Fleet(Box<Fleet>),
+    Fleet(Fleet),
     Kubernetes(kubernetes::Clients),
     Hosts(hosts::Directories),
 }
@@ -58,21 +59,13 @@ pub(crate) enum StateLocation {
     Kubernetes(kube::Client),
 }
 
-/// The contexts of a fleet's clusters; none unless they are kind clusters.
-pub(crate) fn kind_contexts(fleet: &Fleet) -> Vec<NamedContext> {
-    let named =
-        |cluster: String| NamedContext { context: KindCluster::of(fleet, &cluster).context, cluster: Some(cluster) };
-    let clusters = fleet.plan().clusters.iter().filter(|_| fleet.plan().ground == NetworkMode::Kind);
-    clusters.map(|cluster| named(cluster.name.to_string())).collect()
-}
-
 impl Installation {
     /// A fleet on this machine.
     pub(crate) async fn of_fleet(fleet: Fleet) -> Result<Self> {
-        if fleet.plan().ground == NetworkMode::Kind {
-            return Self::of_contexts(&kind_contexts(&fleet)).await;
+        if let Some(contexts) = fleet.kind_contexts() {
+            return Self::of_contexts(&contexts).await;
         }
-        Ok(Self::new(fleet::clusters(fleet.plan()), Backend::Fleet(Box::new(fleet))))
+        Ok(Self::new(fleet.clusters(), Backend::Fleet(fleet)))
     }
 
     /// The clusters behind contexts of the kubeconfig.
@@ -114,7 +107,7 @@ impl Installation {
     /// Where the state of a cluster's agent is, if it can be read from here.
     pub(crate) fn agent_state(&self, cluster: &Cluster) -> Option<StateLocation> {
         match &self.backend {
-            Backend::Fleet(fleet) => Some(StateLocation::Directory(fleet.layout.agent(&cluster.name))),
+            Backend::Fleet(fleet) => Some(StateLocation::Directory(fleet.agent_directory(&cluster.name))),
             Backend::Kubernetes(_) | Backend::Hosts(_) => self.client(cluster).cloned().map(StateLocation::Kubernetes),
         }
     }
@@ -142,7 +135,7 @@ impl Installation {
     /// Every import that the exports of the clusters imply.
     pub(crate) async fn imports(&self) -> Vec<Import> {
         if let Backend::Fleet(fleet) = &self.backend
-            && let Some(imports) = fleet::imports(fleet)
+            && let Some(imports) = fleet.imports()
         {
             return imports;
         }
@@ -156,7 +149,7 @@ impl Installation {
         of: Option<&ClusterName>,
     ) -> Result<Vec<ClusterManifests>> {
         match &self.backend {
-            Backend::Fleet(fleet) => Ok(fleet::manifests(fleet, newer, of)),
+            Backend::Fleet(fleet) => Ok(fleet.manifests(newer, of)),
             Backend::Kubernetes(clients) => kubernetes::manifests(&self.clusters, clients, newer, of).await,
             Backend::Hosts(directories) => {
                 let read = |cluster: &Cluster| {
@@ -185,11 +178,7 @@ impl Installation {
     /// Who has which address in a cluster: `<namespace>/<pod>`, or `node <name>`.
     pub(crate) async fn names_of_addresses(&self, cluster: &Cluster) -> Result<BTreeMap<IpAddr, String>> {
         match &self.backend {
-            Backend::Fleet(fleet) => {
-                let plans = fleet.plan().clusters.iter().filter(|plan| plan.name.as_str() == cluster.name);
-                let pods = plans.flat_map(|plan| &plan.pods);
-                Ok(pods.map(|pod| (pod.ip.into(), format!("{}/{}", pod.namespace, pod.name))).collect())
-            }
+            Backend::Fleet(fleet) => Ok(fleet.names_of_addresses(&cluster.name)),
             Backend::Kubernetes(clients) => kubernetes::names_of_addresses(clients, &cluster.name).await,
             Backend::Hosts(_) => Ok(BTreeMap::new()),
         }
@@ -198,7 +187,7 @@ impl Installation {
     /// The names of the pods behind a service, `<namespace>/<name>`, of a cluster.
     pub(crate) async fn pods_behind(&self, cluster: &Cluster, service: &str) -> Vec<String> {
         match &self.backend {
-            Backend::Fleet(fleet) => fleet::pods_behind(fleet, &cluster.name, service),
+            Backend::Fleet(fleet) => fleet.pods_behind(&cluster.name, service),
             Backend::Kubernetes(clients) => kubernetes::pods_behind(clients, &cluster.name, service).await,
             Backend::Hosts(_) => hosts::pods_behind(cluster, service).await,
         }

@@ -8,11 +8,14 @@
 //!
 //! Start reading at [`cli`], which lists the commands; each has a module in `commands`.
 
+#![cfg_attr(not(fleets), expect(dead_code, reason = "the command line and its helpers are the same in every build"))]
+
 mod announce;
 pub mod cli;
 mod commands;
 mod context;
 mod credential;
+#[cfg(fleets)]
 mod demo;
 mod failure;
 mod findings;
@@ -22,7 +25,9 @@ mod installation;
 mod kubernetes;
 mod live;
 mod manifests;
+mod os;
 mod output;
+#[cfg(fleets)]
 mod reexec;
 mod reference;
 

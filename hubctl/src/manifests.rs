@@ -1,4 +1,4 @@
-//! Manifests as an operator has them: in files, and in the directories of a fleet's clusters.
+//! Manifests as an operator has them: in files, and in the directories that agents read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -9,10 +9,8 @@ use config::analyze::ClusterManifests;
 use federation_crds::{
     FILE_MAX, Manifest, ManifestError, ManifestKey, Purpose, Reading, decode, read_manifests, validate_manifest_set,
 };
-use fleet::Fleet;
-use fleet::plan::ClusterPlan;
 use hint::Hint;
-use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain, Workload};
+use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain};
 use serde_json::Value;
 
 use crate::output::note;
@@ -125,41 +123,6 @@ pub(crate) fn single_cluster(manifests: Vec<Manifest>, others: &[Value]) -> Resu
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
     let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 0 };
     Ok(ClusterManifests::of_files(mesh, manifests, others))
-}
-
-/// What is in the directories of all clusters of a fleet, with `newer` on top of those of one of them.
-pub(crate) fn fleet_manifests(fleet: &Fleet, newer: Option<(&ClusterName, &[Manifest])>) -> Vec<ClusterManifests> {
-    let of = |cluster: &ClusterPlan| {
-        let newer = newer.filter(|(name, _)| **name == cluster.name).map_or(&[][..], |(_, newer)| newer);
-        let mesh = MeshInfo {
-            mesh_id: fleet.plan().mesh.clone(),
-            cluster: cluster.name.clone(),
-            trust_domain: cluster.trust_domain.clone(),
-            roots: Vec::new(),
-            bundle_serial: 0,
-        };
-        let mut read = of_directory(mesh, &fleet.layout.manifests(cluster.name.as_str()), newer);
-        add_clients(&mut read, cluster);
-        read
-    };
-    fleet.plan().clusters.iter().map(of).collect()
-}
-
-/// Workloads without a Service are known to the agent by their registration only.
-fn add_clients(read: &mut ClusterManifests, cluster: &ClusterPlan) {
-    for pod in cluster.pods.iter().filter(|pod| pod.mesh) {
-        let workload = || Workload {
-            namespace: pod.namespace.clone(),
-            name: pod.name.clone(),
-            service_account: pod.service_account.clone(),
-            labels: pod.labels.clone(),
-            ports: Vec::new(),
-            mtls: mesh::model::MtlsMode::Permissive,
-            locality: String::new(),
-            config: std::sync::Arc::default(),
-        };
-        read.local.workloads.entry(format!("{}/{}", pod.namespace, pod.name)).or_insert_with(workload);
-    }
 }
 
 /// Every object of a directory source, with `newer` on top. A file that the agent rejects is left out, and is a finding.

@@ -1,7 +1,7 @@
 //! Restarts commands where the fleet can be reached: with `ground: netns` most commands start themselves again inside
 //! the fleet's management namespace, and with `ground: kind` with the fleet's kubeconfig.
 
-use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::net::{SocketAddr, TcpListener};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::Command as Process;
@@ -15,13 +15,12 @@ use crate::context::Context;
 /// Replaces this process by the same command inside the management namespace, if the command talks to a fleet that cannot be
 /// reached from here; otherwise returns.
 pub(crate) fn enter_fleet_network(cli: &Cli) -> Result<()> {
-    clean_no_proxy()?;
     use_fleet_kubeconfig(cli)?;
     // A missing fleet is reported by the command itself.
     let fleet = match &cli.command {
         command if !needs_fleet_network(command) => None,
         Command::Fleet(_) => cli.context.fleet().ok(),
-        _ => cli.context.selected_fleet().ok().flatten(),
+        _ => selected_fleet(&cli.context),
     };
     match fleet {
         Some(fleet) if fleet.is_outside() => {
@@ -35,29 +34,9 @@ pub(crate) fn enter_fleet_network(cli: &Cli) -> Result<()> {
     }
 }
 
-/// Replaces this process by the same command without the entries of `NO_PROXY` that the Kubernetes client would fail on.
-/// Other tools skip them, and empty ones are common: `NO_PROXY=$NO_PROXY,example.com`.
-fn clean_no_proxy() -> Result<()> {
-    let is_usable = |entry: &&str| {
-        let address = entry.split('/').next().unwrap_or_default();
-        address.parse::<IpAddr>().is_ok() || entry.parse::<http::Uri>().is_ok_and(|uri| uri.host().is_some())
-    };
-    for name in ["NO_PROXY", "no_proxy"] {
-        let list = std::env::var(name).unwrap_or_default();
-        let usable: Vec<&str> = list.split(',').map(str::trim).filter(is_usable).collect();
-        if !list.is_empty() && list.trim() != "*" && usable.len() < list.split(',').count() {
-            let executable = fleet::executable::own_path()?;
-            let cleaned =
-                if list.split(',').any(|entry| entry.trim() == "*") { "*".to_owned() } else { usable.join(",") };
-            return Err(Process::new(executable).args(std::env::args_os().skip(1)).env(name, cleaned).exec().into());
-        }
-    }
-    Ok(())
-}
-
 /// Replaces this process by the same command with the kubeconfig of the fleet that it is about, if that has one.
 fn use_fleet_kubeconfig(cli: &Cli) -> Result<()> {
-    let Ok(Some(fleet)) = cli.context.selected_fleet() else { return Ok(()) };
+    let Some(fleet) = selected_fleet(&cli.context) else { return Ok(()) };
     let kubeconfig = fleet.layout.kubeconfig();
     if !kubeconfig.exists() || std::env::var_os("KUBECONFIG").is_some_and(|named| named == kubeconfig) {
         return Ok(());
@@ -66,11 +45,27 @@ fn use_fleet_kubeconfig(cli: &Cli) -> Result<()> {
     Err(Process::new(executable).args(std::env::args_os().skip(1)).env("KUBECONFIG", kubeconfig).exec().into())
 }
 
+fn selected_fleet(context: &Context) -> Option<Fleet> {
+    Fleet::open(context.selected_fleet().ok()??.directory()).ok()
+}
+
+/// Like [`enter_fleet_network`], for a command that already has its listener. It gets the listener back if it stays.
+pub(crate) fn enter_with_listener(
+    context: &Context,
+    listener: TcpListener,
+    variable: Option<(&str, &str)>,
+) -> Result<TcpListener> {
+    match selected_fleet(context).filter(Fleet::is_outside) {
+        Some(fleet) => Err(same_command(context, &fleet, Some(listener))?.envs(variable).exec().into()),
+        None => Ok(listener),
+    }
+}
+
 /// Set when standard input is a listener that was bound outside of the management namespace.
 const ENV_LISTENER: &str = "ISTHMUS_LISTENER";
 
 /// This command inside the management namespace. It inherits `listener`, whose clients are outside of the namespace.
-pub(crate) fn same_command(context: &Context, fleet: &Fleet, listener: Option<TcpListener>) -> Result<Process> {
+fn same_command(context: &Context, fleet: &Fleet, listener: Option<TcpListener>) -> Result<Process> {
     let mut command = reexec_command(fleet, std::env::args_os().skip(1))?;
     if context.fleet.is_none() {
         command.env(crate::context::ENV_FLEET_IS_DEFAULT, "1");

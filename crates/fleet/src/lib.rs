@@ -18,18 +18,14 @@
 //! Start reading at [`file::FleetFile`], then [`plan::Plan`], then [`up::up`].
 
 pub mod block;
-pub mod call;
 pub mod config;
 pub mod converge;
-pub mod dns;
 pub mod down;
-pub mod echo;
 pub mod enter;
 pub mod executable;
 pub mod file;
 pub mod forward;
 pub mod handle;
-pub mod http;
 pub mod hub_nodes;
 pub mod kind;
 pub mod kube_proxy;
@@ -52,3 +48,4 @@ pub use file::FleetFile;
 pub use handle::Fleet;
 pub use network_mode::NetworkMode;
 pub use plan::Plan;
+pub use probe::{call, dns, echo, http};

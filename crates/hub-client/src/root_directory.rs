@@ -3,7 +3,7 @@
 //! `ca/` issues. A rotation makes `ca-next/`, renames `ca/` to `ca-previous/` and `ca-next/` to `ca/`, and at last removes
 //! `ca-previous/`. The directory is usable after a crash between any two of these.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
@@ -216,8 +216,11 @@ impl RootDirectory {
     }
 
     fn sync(&self) -> Result<(), FileError> {
-        let synced = File::open(&self.path).and_then(|directory| directory.sync_all());
-        synced.map_err(|source| FileError { action: "sync", path: self.path.clone(), source })
+        files::sync_directory(&self.path).map_err(|source| FileError {
+            action: "sync",
+            path: self.path.clone(),
+            source,
+        })
     }
 }
 

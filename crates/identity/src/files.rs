@@ -1,8 +1,12 @@
 //! Private files and PEM: written whole or not at all, readable by their owner only.
 
-use std::fs::{self, DirBuilder, File, OpenOptions};
+#[cfg(unix)]
+mod unix;
+#[cfg(windows)]
+mod windows;
+
+use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::{self, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use base64::Engine;
@@ -11,6 +15,10 @@ use rustls_pki_types::pem::PemObject;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::crypto::{hex, random};
+#[cfg(unix)]
+pub use unix::{open_private, sync_directory};
+#[cfg(windows)]
+pub use windows::{open_private, sync_directory};
 
 /// A file could not be read or written.
 #[derive(Debug, thiserror::Error)]
@@ -48,7 +56,11 @@ pub struct PemError {
 /// Creates a directory (and those above it) for its owner only, 0700. One that exists is left as it is.
 pub fn create_private_dir(path: &Path) -> Result<(), FileError> {
     let failed = |source| FileError { action: "create the directory", path: path.to_owned(), source };
-    DirBuilder::new().recursive(true).mode(0o700).create(path).map_err(failed)
+    let mut builder = DirBuilder::new();
+    // On Windows, each file has its own protection.
+    #[cfg(unix)]
+    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
+    builder.recursive(true).create(path).map_err(failed)
 }
 
 /// Writes a file that only its owner can read (0600), replacing one that is there: the bytes are on disk under a
@@ -127,8 +139,8 @@ fn write_temporary(path: &Path, bytes: &[u8]) -> io::Result<PathBuf> {
     temporary_name.push(name);
     temporary_name.push(format!(".{}", hex(&suffix)));
     let temporary = path.with_file_name(temporary_name);
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&temporary)?;
-    let written = file.write_all(bytes).and_then(|()| file.sync_all());
+    let file = open_private(&temporary, OpenOptions::new().write(true).create_new(true));
+    let written = file.and_then(|mut file| file.write_all(bytes).and_then(|()| file.sync_all()));
     if let Err(error) = written {
         let _ = fs::remove_file(&temporary);
         return Err(error);
@@ -142,5 +154,5 @@ fn sync_parent(path: &Path) -> io::Result<()> {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
         _ => Path::new("."),
     };
-    File::open(parent)?.sync_all()
+    sync_directory(parent)
 }

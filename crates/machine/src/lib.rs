@@ -6,13 +6,18 @@
 //!
 //! **Invariant:** every listener is on loopback, unless the user gives an import another address.
 
+#![cfg_attr(not(target_os = "linux"), allow(dead_code, reason = "elsewhere, hubctl only parses the command line"))]
+
 mod directory;
 pub mod manifests;
 pub mod plan;
 mod settings;
+#[cfg(target_os = "linux")]
 mod supervisor;
+#[cfg(target_os = "linux")]
 pub mod system;
 
 pub use directory::Directory;
 pub use settings::{ExportedPort, ServicePort, Settings};
+#[cfg(target_os = "linux")]
 pub use supervisor::{has_started, supervise};

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use fleet::call::CallProtocol;
+use probe::call::CallProtocol;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum FleetCommand {
@@ -139,7 +139,7 @@ pub(crate) struct Up {
     #[arg(long)]
     pub(crate) keep_on_failure: bool,
     /// Node image, in kind mode [default: kind's default image]
-    #[arg(long, value_name = "IMAGE", env = fleet::kind::ENV_NODE_IMAGE, hide_env_values = true)]
+    #[arg(long, value_name = "IMAGE", env = "ISTHMUS_KIND_NODE_IMAGE", hide_env_values = true)]
     pub(crate) node_image: Option<String>,
     /// Give all clusters the same pod and Service CIDRs, in kind mode
     #[arg(long)]
@@ -159,6 +159,7 @@ pub(crate) enum NetworkModeArg {
     Kind,
 }
 
+#[cfg(fleets)]
 impl From<NetworkModeArg> for fleet::NetworkMode {
     fn from(ground: NetworkModeArg) -> Self {
         match ground {

@@ -5,7 +5,6 @@
 
 use std::collections::BTreeSet;
 use std::fs::OpenOptions;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -250,7 +249,7 @@ fn names_only(object: Value) -> Value {
 
 /// For its owner only: logs name hosts and addresses.
 fn write(path: &Path, report: &Report) -> Result<()> {
-    let file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    let file = identity::files::open_private(path, OpenOptions::new().write(true).create(true).truncate(true))?;
     let mut archive = tar::Builder::new(GzEncoder::new(file, Compression::default()));
     for (name, content) in &report.files {
         let mut header = tar::Header::new_gnu();

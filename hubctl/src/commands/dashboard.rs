@@ -8,17 +8,14 @@ mod serve;
 
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, TcpListener};
-use std::os::unix::process::CommandExt as _;
-use std::process::{Command, Stdio};
 
 use anyhow::Result;
 use hint::Hint;
-use tokio::signal::unix::{SignalKind, signal};
 
 use crate::cli::{Addon, Dashboard};
 use crate::context::Context;
+use crate::os;
 use crate::output::{self, note};
-use crate::reexec;
 use access::Access;
 
 /// Kiali's port, which Istio's users already forward.
@@ -28,10 +25,9 @@ const ENV_TICKET: &str = "ISTHMUS_CONSOLE_TICKET";
 
 /// Runs until Ctrl-C or SIGTERM.
 pub(super) async fn run(context: &Context, options: Dashboard) -> Result<u8> {
-    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    let interrupted = os::interruption()?;
     tokio::select! {
-        _ = interrupt.recv() => Ok(0),
-        _ = terminate.recv() => Ok(0),
+        () = interrupted => Ok(0),
         ended = Box::pin(open(context, &options)) => ended.map(|()| 0),
     }
 }
@@ -39,9 +35,12 @@ pub(super) async fn run(context: &Context, options: Dashboard) -> Result<u8> {
 async fn open(context: &Context, options: &Dashboard) -> Result<()> {
     // Another fleet may start later.
     let fleet = context.selected_fleet()?;
-    let context = Context { fleet: fleet.as_ref().map(|fleet| fleet.layout.root().to_owned()), ..context.clone() };
+    let context = Context { fleet: fleet.map(|fleet| fleet.directory().to_owned()), ..context.clone() };
     let installation = context.partial_installation().await?;
-    let inherited = reexec::inherited_listener()?;
+    let inherited: Option<TcpListener> = cfg_select! {
+        fleets => crate::reexec::inherited_listener()?,
+        _ => None,
+    };
     if let Some(addon) = options.addon.filter(|_| inherited.is_none()) {
         match addon::find(&installation, addon, options.namespace.as_deref()).await? {
             Some(found) => return forward(found, options).await,
@@ -58,10 +57,9 @@ async fn open(context: &Context, options: &Dashboard) -> Result<()> {
             if let Some(ticket) = &ticket {
                 open_browser(&console_url(listener.local_addr()?.port(), ticket));
             }
-            if let Some(fleet) = fleet.filter(fleet::Fleet::is_outside) {
-                let mut command = reexec::same_command(&context, &fleet, Some(listener))?;
-                return Err(command.envs(ticket.map(|ticket| (ENV_TICKET, ticket))).exec().into());
-            }
+            #[cfg(fleets)]
+            let listener =
+                crate::reexec::enter_with_listener(&context, listener, Some(ENV_TICKET).zip(ticket.as_deref()))?;
             (listener, ticket)
         }
     };
@@ -103,11 +101,7 @@ fn asynchronous(listener: TcpListener) -> Result<tokio::net::TcpListener> {
 }
 
 fn open_browser(url: &str) {
-    let program = std::env::var_os("BROWSER").filter(|name| !name.is_empty()).unwrap_or_else(|| "xdg-open".into());
-    let mut command = Command::new(program);
-    // Its own process group keeps the browser open after Ctrl-C.
-    command.arg(url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
-    if command.spawn().is_err() {
+    if os::open_browser(url).is_err() {
         note("no browser was found; open the address yourself");
     }
 }

@@ -5,8 +5,6 @@ mod rotate;
 mod select;
 mod status;
 
-use std::os::unix::fs::{MetadataExt as _, lchown};
-
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use identity::bootstrap::CredentialFile;
@@ -111,14 +109,9 @@ async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result
             files::create_private_dir(&accepted)?;
             files::write_private(&accepted.join(cluster.as_str()), fingerprint.as_bytes())?;
             // The agent could not read what root has written.
-            let owner = directory.metadata()?.uid();
-            let is_root = accepted.join(cluster.as_str()).metadata()?.uid() == 0;
-            for path in [accepted.join(cluster.as_str()), accepted] {
-                if is_root {
-                    lchown(&path, Some(owner), None)
-                        .with_context(|| format!("cannot give {} to the agent's user", path.display()))?;
-                }
-            }
+            #[cfg(unix)]
+            crate::os::give_from_root_to_owner(&directory, [&accepted.join(cluster.as_str()), &accepted])
+                .with_context(|| format!("cannot give {} to the agent's user", accepted.display()))?;
         }
         StateLocation::Kubernetes(client) => {
             let secret = json!({

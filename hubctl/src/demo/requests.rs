@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use fleet::Fleet;
-use fleet::call::Call;
 use fleet::echo::EchoAnswer;
 use hint::Hint;
+use probe::call::Call;
 use serde_json::Value;
 use tokio::time::Instant;
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use fleet::Fleet;
-use fleet::call::{Call, CallProtocol};
 use futures_util::future::join_all;
+use probe::call::{Call, CallProtocol};
 use tokio::time::MissedTickBehavior;
 
 /// Client, protocol, URL, and milliseconds between calls. `/status/500` makes the echo server fail.

@@ -117,6 +117,8 @@ impl Machines {
     }
 
     fn data_dir(&self, id: u64) -> Result<PathBuf> {
-        Ok(std::path::absolute(self.data_dir.clone().unwrap_or_else(|| self.directory(id)))?)
+        let path = self.data_dir.clone().unwrap_or_else(|| self.directory(id));
+        // Windows would add a drive to a path that is meant for the node.
+        Ok(if path.has_root() { path } else { std::path::absolute(path)? })
     }
 }

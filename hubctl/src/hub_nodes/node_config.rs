@@ -4,11 +4,11 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use fleet::plan::port;
 use mesh::model::MeshId;
 use serde::{Deserialize, Serialize};
 
 use super::membership::{Addresses, Node, Nodes};
+use crate::kubernetes::pod_admin::ADMIN_PORT;
 
 /// The name of the file in a node's directory.
 pub(crate) const FILE: &str = "hub.yaml";
@@ -63,7 +63,7 @@ fn listen(id: u64, nodes: &Nodes) -> Option<Listen> {
     let own = nodes.get(&id)?;
     let api = listener(&own.addresses.api)?;
     let shares_host = nodes.range(..id).any(|(_, other)| host(other) == host(own));
-    let admin = port::ADMIN.checked_add(if shares_host { u16::try_from(id).ok()? } else { 0 })?;
+    let admin = ADMIN_PORT.checked_add(if shares_host { u16::try_from(id).ok()? } else { 0 })?;
     Some(Listen { api, join: listener(&own.addresses.join)?, admin: SocketAddr::new(api.ip(), admin) })
 }
 

@@ -5,11 +5,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use fleet::layout::Layout;
-use fleet::{Fleet, hub_nodes};
 use hint::Hint;
 
 use super::kubernetes::Kubernetes;
+#[cfg(fleets)]
 use super::local_fleet::LocalFleet;
 use super::machines::Machines;
 use super::membership::{Membership, Node, Nodes};
@@ -20,6 +19,7 @@ use crate::output::note;
 
 pub(crate) enum Platform {
     Machines(Machines),
+    #[cfg(fleets)]
     Fleet(Box<LocalFleet>),
     Kubernetes(Box<Kubernetes>),
 }
@@ -42,23 +42,27 @@ impl Platform {
         let files = Machines::at(home.path(), context.operator()?.mesh_id);
         let NodeDirectories { dir, data_dir } = directories;
         let installation = home.installation()?;
-        if installation.is_none() && !Layout::new(home.path()).state().exists() {
-            let parent = dir.unwrap_or_else(|| files.home.clone());
-            return Ok(Self::Machines(Machines { parent, data_dir, ..files }));
+        let has_directories = dir.is_some() || data_dir.is_some();
+        let check_no_directories =
+            || if has_directories { Err(only_for_machines("--dir and --data-dir")) } else { Ok(()) };
+        if let Some(installation) = installation {
+            check_no_directories()?;
+            return Ok(Self::Kubernetes(Box::new(Kubernetes::open(files, installation, timeout).await?)));
         }
-        if dir.is_some() || data_dir.is_some() {
-            return Err(only_for_machines("--dir and --data-dir"));
+        #[cfg(fleets)]
+        if fleet::layout::Layout::new(home.path()).state().exists() {
+            check_no_directories()?;
+            return Ok(Self::Fleet(Box::new(LocalFleet { fleet: fleet::Fleet::open(home.path())?, files })));
         }
-        Ok(match installation {
-            Some(installation) => Self::Kubernetes(Box::new(Kubernetes::open(files, installation, timeout).await?)),
-            None => Self::Fleet(Box::new(LocalFleet { fleet: Fleet::open(home.path())?, files })),
-        })
+        let parent = dir.unwrap_or_else(|| files.home.clone());
+        Ok(Self::Machines(Machines { parent, data_dir, ..files }))
     }
 
     /// The files on the operator's machine.
     pub(crate) fn files(&self) -> &Machines {
         match self {
             Self::Machines(files) => files,
+            #[cfg(fleets)]
             Self::Fleet(local) => &local.files,
             Self::Kubernetes(kubernetes) => &kubernetes.files,
         }
@@ -67,7 +71,9 @@ impl Platform {
     /// Rejects addresses that are not the operator's to choose.
     pub(crate) fn check_address(&self, wanted: &NodeAddress) -> Result<()> {
         match self {
-            Self::Fleet(_) | Self::Kubernetes(_) if wanted.address.is_some() => Err(only_for_machines("--address")),
+            Self::Machines(_) => Ok(()),
+            _ if wanted.address.is_some() => Err(only_for_machines("--address")),
+            #[cfg(fleets)]
             Self::Fleet(_) if wanted.advertise.is_some() => Err(only_for_machines("--advertise")),
             _ => Ok(()),
         }
@@ -77,6 +83,7 @@ impl Platform {
     pub(crate) async fn place(&self, membership: &Membership, wanted: NodeAddress) -> Result<Node> {
         self.check_address(&wanted)?;
         match (self, wanted.address) {
+            #[cfg(fleets)]
             (Self::Fleet(local), _) => local.place(membership),
             (Self::Kubernetes(kubernetes), _) => kubernetes.place(membership, wanted.advertise).await,
             (Self::Machines(_), Some(addresses)) => Ok(Node { voter: true, addresses, advertised: wanted.advertise }),
@@ -90,8 +97,8 @@ impl Platform {
     /// An id that no node ever had.
     pub(crate) fn next_id(&self, membership: &Membership, node: &Node) -> u64 {
         match self {
-            Self::Machines(_) | Self::Fleet(_) => self.files().next_id(membership, node),
             Self::Kubernetes(_) => membership.highest_id + 1,
+            _ => self.files().next_id(membership, node),
         }
     }
 
@@ -101,6 +108,7 @@ impl Platform {
         self.files().check_root()?;
         match self {
             Self::Machines(machines) => machines.issue(id, &membership.with(id, node)),
+            #[cfg(fleets)]
             Self::Fleet(local) => local.prepare(id, node).await,
             Self::Kubernetes(kubernetes) => kubernetes.prepare(id, node).await,
         }
@@ -113,7 +121,8 @@ impl Platform {
                 machines.explain_start(id)
             }
             Self::Machines(_) => Ok(()),
-            Self::Fleet(local) => hub_nodes::start(&local.fleet, id).await,
+            #[cfg(fleets)]
+            Self::Fleet(local) => fleet::hub_nodes::start(&local.fleet, id).await,
             Self::Kubernetes(kubernetes) => kubernetes.scale().await,
         }
     }
@@ -125,7 +134,8 @@ impl Platform {
                 note(&format!("stop node {id} and delete its directory, which contains a private key of the hub"));
                 Ok(())
             }
-            Self::Fleet(local) => hub_nodes::remove(&mut local.fleet, id).await,
+            #[cfg(fleets)]
+            Self::Fleet(local) => fleet::hub_nodes::remove(&mut local.fleet, id).await,
             Self::Kubernetes(kubernetes) => kubernetes.retire(id).await,
         }
     }
@@ -134,6 +144,7 @@ impl Platform {
     pub(crate) async fn restore(&mut self, nodes: &Nodes, file: &[u8]) -> Result<()> {
         match self {
             Self::Machines(machines) => machines.restore(nodes, file),
+            #[cfg(fleets)]
             Self::Fleet(local) => local.restore(nodes, file).await,
             Self::Kubernetes(kubernetes) => kubernetes.restore(nodes, file).await,
         }

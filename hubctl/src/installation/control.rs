@@ -1,13 +1,11 @@
 //! Requests to the control listeners of processes, which listen only on their own loopback address.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::live::{ControlAddress, GetControl, INSTANCE_HEADER};
 use admin_api::{Failure, Route as _};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use fleet::Fleet;
 use http::{Request, StatusCode};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::body::{Bytes, Incoming};
@@ -16,6 +14,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::net::TcpStream;
 
+use super::fleet::Fleet;
 use super::forward::Connection;
 use super::model::Process;
 use super::{Backend, Cluster, Installation, Listener};
@@ -49,21 +48,21 @@ pub(crate) struct Controlled {
     pub(crate) role: Role,
     admin: Listener,
     /// Set in a fleet, where the process may have its own network namespace.
-    fleet: Option<Arc<Fleet>>,
+    fleet: Option<Fleet>,
 }
 
 impl Installation {
     /// Every process of every cluster.
     pub(crate) fn controlled(&self) -> Vec<Controlled> {
         let fleet = match &self.backend {
-            Backend::Fleet(fleet) => Some(Arc::new(Fleet::clone(fleet))),
+            Backend::Fleet(fleet) => Some(fleet),
             Backend::Kubernetes(_) | Backend::Hosts(_) => None,
         };
-        self.clusters.iter().flat_map(|cluster| processes(cluster, fleet.as_ref())).collect()
+        self.clusters.iter().flat_map(|cluster| processes(cluster, fleet)).collect()
     }
 }
 
-fn processes(cluster: &Cluster, fleet: Option<&Arc<Fleet>>) -> Vec<Controlled> {
+fn processes(cluster: &Cluster, fleet: Option<&Fleet>) -> Vec<Controlled> {
     let process = |[namespace, name, workload]: [&str; 3], role, admin: &Listener| Controlled {
         cluster: cluster.name.clone(),
         namespace: namespace.to_owned(),
@@ -126,11 +125,9 @@ impl Controlled {
         if let Listener::Forwarded(admin) = &self.admin {
             return admin.connect_to_port(address.port()).await;
         }
-        let namespace = self.fleet.as_ref().map(|fleet| fleet.network_of(self.admin.address().ip())).transpose()?;
-        let stream = match namespace.flatten() {
-            Some(namespace) => {
-                namespace.socket().context("cannot enter its network namespace")?.connect(address).await?
-            }
+        let socket = self.fleet.as_ref().map(|fleet| fleet.socket_beside(self.admin.address().ip())).transpose()?;
+        let stream = match socket.flatten() {
+            Some(socket) => socket.connect(address).await?,
             None => TcpStream::connect(address)
                 .await
                 .with_context(|| format!("cannot connect to {address}; {ELSEWHERE}"))?,

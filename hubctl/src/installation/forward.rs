@@ -7,12 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
-use fleet::call::Stream;
 use http::StatusCode;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::Portforwarder;
 use kube::client::UpgradeConnectionError;
 use kube::{Api, Client};
+use probe::call::Stream;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use admin_api::{Raw, Route};
 use anyhow::{Context as _, Result, bail};
-use fleet::dns::{self, DnsAnswer, RecordType};
-use fleet::http;
 use hyper::StatusCode;
 use hyper::body::Bytes;
+use probe::dns::{self, DnsAnswer, RecordType};
+use probe::http;
 use tokio::net::TcpStream;
 
 use super::forward::{Connection, ForwardedPort};

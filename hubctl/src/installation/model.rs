@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fleet::file::PortProtocol;
+use mesh::model::Protocol;
 
 use super::listener::Listener;
 
@@ -78,7 +78,7 @@ pub(crate) struct Import {
     pub(crate) name: String,
     pub(crate) from: String,
     pub(crate) to: String,
-    pub(crate) ports: Vec<(u16, PortProtocol)>,
+    pub(crate) ports: Vec<(u16, Protocol)>,
 }
 
 impl Cluster {

@@ -146,15 +146,12 @@ pub(crate) fn installation_of(operator: &Path) -> Option<HubInstallation> {
     read_record(operator.parent()?).ok().flatten()
 }
 
-/// `$XDG_CONFIG_HOME/isthmus`, by default `~/.config/isthmus`.
+/// `isthmus` in the platform's configuration directory.
 pub(crate) fn directory() -> Result<PathBuf> {
-    let variable = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let configuration = variable("XDG_CONFIG_HOME").or_else(|| Some(variable("HOME")?.join(".config")));
+    let variable = |name: &str| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
+    let configuration = crate::os::configuration_directory(env::consts::OS, variable);
     let configuration = configuration.ok_or_else(|| {
-        Hint::error(
-            "cannot determine where to store the operator's credential",
-            "set HOME or XDG_CONFIG_HOME to a directory",
-        )
+        Hint::error("cannot determine where to store the operator's credential", "set XDG_CONFIG_HOME to a directory")
     })?;
     Ok(configuration.join("isthmus"))
 }

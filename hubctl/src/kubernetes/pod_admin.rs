@@ -11,7 +11,7 @@ use kube::{Client, ResourceExt as _};
 
 use super::client::explain;
 
-const ADMIN_PORT: u16 = 15020;
+pub(crate) const ADMIN_PORT: u16 = 15020;
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The ready pods with these labels, of one namespace or of all.
@@ -33,14 +33,14 @@ pub(crate) async fn get<R: Route>(client: &Client, pod: &Pod, route: &R) -> Resu
     let get = async {
         let mut forwarded = pods.portforward(&name, &[ADMIN_PORT]).await.map_err(explain)?;
         let stream = forwarded.take_stream(ADMIN_PORT).context("the port is not forwarded")?;
-        anyhow::Ok(fleet::http::get_over(stream, address, path).await?)
+        anyhow::Ok(probe::http::get_over(stream, address, path).await?)
     };
     let response = tokio::time::timeout(TIMEOUT, get).await.unwrap_or_else(|late| Err(late.into()));
     match response.with_context(|| format!("the pod {name} cannot be asked"))? {
         (http::StatusCode::NOT_FOUND, _) => Ok(None),
         response => {
-            let json = fleet::http::parse_json(address, path, response)?;
-            Ok(Some(fleet::http::read_document::<R>(address, &Raw::from_json(json))?))
+            let json = probe::http::parse_json(address, path, response)?;
+            Ok(Some(probe::http::read_document::<R>(address, &Raw::from_json(json))?))
         }
     }
 }

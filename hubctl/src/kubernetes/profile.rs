@@ -131,7 +131,7 @@ pub(crate) struct EdgeGateway {
     pub(crate) namespace: Namespace,
     /// `ingress` or `egress`.
     #[schemars(with = "String", pattern("^(ingress|egress)$"))]
-    pub(crate) role: fleet::file::EdgeRole,
+    pub(crate) role: mesh::model::EdgeRole,
     /// Pod labels that Gateways select, such as `{istio: ingressgateway}`.
     pub(crate) labels: BTreeMap<String, String>,
     /// Settings for the gateway's pods, with the same keys as `agent`.

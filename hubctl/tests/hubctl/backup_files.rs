@@ -70,6 +70,6 @@ fn hubctl(command: &str, file: &[u8]) -> Output {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("file"), file).unwrap();
     let mut hubctl = Command::new(env!("CARGO_BIN_EXE_hubctl"));
-    hubctl.env_clear().env(fleet::block::ENV_REGISTRY, directory.path()).current_dir(&directory);
+    hubctl.env_clear().env("ISTHMUS_FLEETS", directory.path()).current_dir(&directory);
     hubctl.args(["hub", command, "file", "-o", "json"]).output().unwrap()
 }

@@ -14,6 +14,7 @@ fn hubctl(arguments: &[&str]) -> (Option<i32>, String, String) {
     (output.status.code(), text(&output.stdout), text(&output.stderr))
 }
 
+#[cfg(fleets)]
 #[test]
 fn wrong_usage_is_two_and_failure_is_one() {
     assert_eq!(hubctl(&["frobnicate"]).0, Some(2));
@@ -28,6 +29,7 @@ fn wrong_usage_is_two_and_failure_is_one() {
     );
 }
 
+#[cfg(fleets)]
 #[test]
 fn a_fleet_file_with_errors_starts_nothing_and_reports_them_all() {
     let directory = tempfile::tempdir().expect("a directory");

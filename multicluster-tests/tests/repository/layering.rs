@@ -127,7 +127,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 26] = [
+    let below: [(&str, &[&str]); 27] = [
         ("isthmus-mesh", &[]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh", "isthmus-quantity"]),
@@ -180,6 +180,7 @@ fn libraries_point_down_only() {
                 "isthmus-telemetry",
             ],
         ),
+        ("isthmus-probe", &["isthmus-admin-api", "isthmus-hint", "isthmus-http1-client"]),
         // ADR 37.
         ("isthmus-rate-limit", &["isthmus-mesh", "isthmus-telemetry"]),
         // ADR 33.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use mesh::model::EdgeRole;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use wan::Problem;
@@ -47,26 +48,6 @@ impl EdgePort {
     /// Its `protocol` in a Service.
     pub(crate) fn transport(&self) -> &'static str {
         if self.udp { "UDP" } else { "TCP" }
-    }
-}
-
-/// The role of a gateway.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum EdgeRole {
-    /// Traffic that enters the mesh.
-    Ingress,
-    /// Traffic that leaves it.
-    Egress,
-}
-
-impl EdgeRole {
-    /// The name used in files.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            Self::Ingress => "ingress",
-            Self::Egress => "egress",
-        }
     }
 }
 

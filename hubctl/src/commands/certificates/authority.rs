@@ -41,7 +41,8 @@ impl Authority {
         let operator_file = operator_file.filter(|file| !file.is_dir() && !is_named(file));
         let operator_file = operator_file.unwrap_or_else(|| path.join(OPERATOR));
         let operator = OperatorCredential::load(&operator_file)?;
-        let lock = File::open(path).with_context(|| format!("--dir: {} cannot be opened", path.display()))?;
+        let lock =
+            crate::os::open_for_locking(path).with_context(|| format!("--dir: {} cannot be opened", path.display()))?;
         // A file system that has no locks is not an error.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             return Err(Hint::error(

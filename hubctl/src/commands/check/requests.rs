@@ -3,10 +3,10 @@
 use std::time::{Duration, Instant};
 
 use admin_api::proxy::{Explain, Explanation, RequestQuery};
-use fleet::call::{Call, ConnectError, connect_over};
-use fleet::dns::RecordType;
-use fleet::file::PortProtocol;
+use mesh::model::Protocol;
 use mesh::model::{ClusterName, Host, ServiceName};
+use probe::call::{Call, ConnectError, connect_over};
+use probe::dns::RecordType;
 use tokio::io::AsyncReadExt;
 
 use super::judge::{self, Route};
@@ -23,7 +23,7 @@ struct Probe {
     sidecar: Sidecar,
     import: Import,
     port: u16,
-    protocol: PortProtocol,
+    protocol: Protocol,
 }
 
 /// The name of an import, and one request for each of its ports.
@@ -49,7 +49,7 @@ pub(super) fn checks(import: &Import, to: &Cluster, observations: &Observations)
         return checks;
     };
     for (port, protocol) in import.ports.iter().copied() {
-        let (transport, tested) = if protocol == PortProtocol::Udp { ("/udp", " (route only)") } else { ("", "") };
+        let (transport, tested) = if protocol == Protocol::Udp { ("/udp", " (route only)") } else { ("", "") };
         let hop = format!("{}/{} -> {host}:{port}{transport} in {}{tested}", to.name, pod.workload, import.from);
         checks.push(Check::judged(hop, probe(sidecar, (port, protocol)).run()));
     }
@@ -103,9 +103,9 @@ impl Probe {
         let started = Instant::now();
         let judged = match self.protocol {
             // An application need not respond to a datagram that it does not understand.
-            PortProtocol::Udp => return Ok((Verdict::Ok, "a route exists; no datagram was sent".to_owned())),
-            PortProtocol::Http | PortProtocol::Http2 | PortProtocol::Grpc => self.send_request(&host).await?,
-            PortProtocol::Tcp | PortProtocol::TcpServerFirst => self.connect(&host).await?,
+            Protocol::Udp => return Ok((Verdict::Ok, "a route exists; no datagram was sent".to_owned())),
+            Protocol::Http | Protocol::Http2 | Protocol::Grpc => self.send_request(&host).await?,
+            Protocol::Auto | Protocol::Tcp | Protocol::TcpServerFirst => self.connect(&host).await?,
         };
         Ok(match judged {
             (Verdict::Ok, seen) => (Verdict::Ok, format!("{seen}, {:.1} ms", started.elapsed().as_secs_f64() * 1000.0)),
@@ -131,7 +131,7 @@ impl Probe {
     }
 
     async fn explain(&self, host: &str) -> Result<Explanation, (Verdict, String)> {
-        let udp = self.protocol == PortProtocol::Udp;
+        let udp = self.protocol == Protocol::Udp;
         let query = RequestQuery { host: host.to_owned(), port: Some(self.port), udp, ..RequestQuery::default() };
         let answer = self.sidecar.admin.get_document(&Explain(query), PROBE_TIMEOUT).await;
         let answer = answer.map_err(|error| unanswered(&error))?;
@@ -149,7 +149,7 @@ impl Probe {
 
     /// A server-first server must send something; any other must keep the connection open for a moment.
     async fn connect(&self, host: &str) -> anyhow::Result<(Verdict, String)> {
-        let (proxy, speaks_first) = (&self.sidecar.outbound, self.protocol == PortProtocol::TcpServerFirst);
+        let (proxy, speaks_first) = (&self.sidecar.outbound, self.protocol == Protocol::TcpServerFirst);
         let read_timeout = if speaks_first { PROBE_TIMEOUT } else { CLOSE_TIMEOUT };
         let probe = |stream| async {
             let mut tunnel = match connect_over(stream, proxy.address(), host, self.port).await {

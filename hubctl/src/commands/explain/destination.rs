@@ -1,8 +1,8 @@
 //! What `--to` means: a URL as a client has it, or a host and a port.
 
 use anyhow::Result;
-use fleet::forward::parse_target;
 use hint::Hint;
+use probe::parse_target;
 
 use crate::installation::Installation;
 

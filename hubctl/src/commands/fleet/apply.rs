@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::Result;
 use config::Finding;
@@ -36,7 +37,7 @@ pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
     if !slices.wanted.is_empty() {
         parsed.extend(manifests::parse(&[generated])?);
     }
-    let installation = Installation::of_fleet(fleet.clone()).await?;
+    let installation = Installation::of_fleet(Arc::new(fleet.clone())).await?;
     let found = new_findings(&installation, cluster, &parsed).await?;
     if !found.is_empty() {
         note(findings::render(found.iter().map(|finding| (&cluster.name, finding)), false).trim_end());
@@ -75,7 +76,7 @@ pub(super) async fn delete(context: &Context, options: &Manifests) -> Result<u8>
         }
     };
     print(context, &deleted)?;
-    acknowledge::wait(Installation::of_fleet(fleet).await?.cluster(&options.cluster)?, &expected).await?;
+    acknowledge::wait(Installation::of_fleet(Arc::new(fleet)).await?.cluster(&options.cluster)?, &expected).await?;
     Ok(0)
 }
 

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use fleet::Fleet;
-use fleet::call::{Call, CallProtocol, Reply, parse_url};
 use fleet::kind::ExplicitProxy;
 use hint::Hint;
 use hyper::Method;
 use hyper::header::HeaderMap;
+use probe::call::{Call, CallProtocol, Reply, parse_url};
 use serde_json::{Value, json};
 
 use crate::cli;

@@ -19,7 +19,7 @@ pub(super) fn hint(fleet: &Fleet, workload: &str, command: &[String]) -> Option<
 
 /// The service of the own cluster that a URL or `host:port` names.
 fn local_name(word: &str, namespace: &Namespace) -> Option<ServiceName> {
-    let url = fleet::call::parse_url(word).ok().filter(|_| word.contains(':'))?;
+    let url = probe::call::parse_url(word).ok().filter(|_| word.contains(':'))?;
     match Host::parse(url.host()?, namespace) {
         Host::Cluster(name) => Some(name),
         _ => None,

@@ -5,9 +5,10 @@ use std::os::unix::process::CommandExt as _;
 use std::process::Stdio;
 
 use anyhow::{Context as _, Result};
-use fleet::forward::{Forward, parse_target};
+use fleet::forward::Forward;
 use fleet::kind::ExplicitProxy;
 use fleet::{Fleet, NetworkMode, handle, process};
+use probe::parse_target;
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::output::{self, note};

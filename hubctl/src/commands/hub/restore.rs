@@ -80,6 +80,7 @@ async fn warn_about_clusters(context: &Context, restored: &Backup) {
 /// Two hubs with one root would each have a part of the agents.
 async fn check_stopped(context: &Context, platform: &Platform) -> Result<()> {
     match platform {
+        #[cfg(fleets)]
         Platform::Fleet(local) => local.check_stopped(),
         Platform::Kubernetes(kubernetes) => kubernetes.check_stopped().await,
         Platform::Machines(_) => match running_node(&Admin::new(context)?.survey().await) {
@@ -115,6 +116,7 @@ fn warn_about_credentials(Backup { state, metadata }: &Backup) {
 async fn former_nodes(platform: &Platform, backup: &Backup, count: Option<u8>) -> Result<Nodes> {
     let former: Vec<_> = match platform {
         Platform::Machines(_) => backup.metadata.nodes.clone().into_iter().filter(|(_, node)| node.voter).collect(),
+        #[cfg(fleets)]
         Platform::Fleet(local) => local.planned().into_iter().collect(),
         Platform::Kubernetes(kubernetes) => kubernetes.planned(),
     };

@@ -23,7 +23,9 @@ const PROBLEMS_SHOWN: usize = 3;
 /// It changes no mode of the terminal, so it can be interrupted at any time and leaves its last view on the screen.
 pub(crate) async fn run(context: &Context, options: Top) -> Result<u8> {
     let is_terminal = std::io::stdout().is_terminal();
-    let can_redraw = is_terminal && std::env::var_os("TERM").is_none_or(|name| name != "dumb");
+    let can_redraw = is_terminal
+        && std::env::var_os("TERM").is_none_or(|name| name != "dumb")
+        && anstyle_query::windows::enable_ansi_colors().unwrap_or(true);
     let (mut installation, mut discovered) = (context.partial_installation().await?, Instant::now());
     let mut code = 0;
     for update in 0..options.count.unwrap_or(if is_terminal { u64::MAX } else { 1 }) {

@@ -6,10 +6,10 @@ use std::time::Duration;
 use admin_api::agent::{GetImports, GetSource, ImportedExport, Imports, Source};
 use admin_api::gateway::{GetPaths, GetReverseConnections, PathRow, ReverseRow};
 use anyhow::{Context as _, Result};
-use fleet::http::{get, get_document};
 use hint::Hint;
 use machine::plan::{self, Process, ServedPort};
 use machine::{Directory, ServicePort, Settings};
+use probe::http::{get, get_document};
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use admin_api::agent::{Client, GetClients, GetRevocations, Revocations};
-use fleet::wait::POLL_INTERVAL;
 use identity::revocation_list::Subject;
 use tokio::time::Instant;
 
 use crate::installation::Cluster;
 
+const POLL_INTERVAL: Duration = Duration::from_millis(40);
 const TIMEOUT: Duration = Duration::from_secs(10);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 

@@ -5,8 +5,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use fleet::kind::KindCluster;
-use fleet::{Fleet, NetworkMode};
 use futures_util::future::join_all;
 use hint::Hint;
 use kube::Api;
@@ -14,6 +12,7 @@ use mesh::model::SYSTEM_NAMESPACE;
 
 use super::store::Store;
 use crate::context::Context;
+use crate::installation::fleet::Fleet;
 use crate::installation::{Cluster, Installation, NamedContext};
 use crate::kubernetes::client::connect;
 
@@ -86,16 +85,13 @@ impl Members {
     }
 
     async fn add_fleet(&mut self, fleet: Fleet, left_out: &str) -> Result<()> {
-        let names = fleet.plan().clusters.iter().map(|cluster| cluster.name.to_string());
-        if fleet.plan().ground == NetworkMode::Kind {
-            let named =
-                |name: String| NamedContext { context: KindCluster::of(&fleet, &name).context, cluster: Some(name) };
-            self.add_contexts(names.map(named).collect(), left_out).await;
+        if let Some(contexts) = fleet.kind_contexts() {
+            self.add_contexts(contexts, left_out).await;
             return Ok(());
         }
         let installation = Some(Installation::of_fleet(fleet.clone()).await?);
-        for name in names {
-            let store = Store::Directory(fleet.layout.agent(&name));
+        for name in fleet.clusters().into_iter().map(|cluster| cluster.name) {
+            let store = Store::Directory(fleet.agent_directory(&name));
             self.open.push(Member { name, store, installation: installation.clone() });
         }
         Ok(())

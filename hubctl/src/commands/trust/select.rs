@@ -3,12 +3,11 @@
 use std::path::PathBuf;
 
 use anyhow::Result;
-use fleet::NetworkMode;
 use hint::Hint;
 
 use crate::cli::OwnCluster;
 use crate::context::Context;
-use crate::installation::{NamedContext, kind_contexts};
+use crate::installation::NamedContext;
 
 /// Where a cluster's agent keeps its state.
 #[derive(Debug)]
@@ -40,10 +39,10 @@ pub(super) fn one(context: &Context, own: &OwnCluster) -> Result<Place> {
 /// The clusters of the fleet, or else those that were joined from here, with their names. Fails if there are none.
 pub(super) fn all(context: &Context) -> Result<Vec<(String, Place)>> {
     let contexts = match context.selected_fleet()? {
-        Some(fleet) if fleet.plan().ground == NetworkMode::Kind => kind_contexts(&fleet),
+        Some(fleet) if let Some(contexts) = fleet.kind_contexts() => contexts,
         Some(fleet) => {
-            let names = fleet.plan().clusters.iter().map(|cluster| cluster.name.as_str());
-            return Ok(names.map(|name| (name.to_owned(), Place::Directory(fleet.layout.agent(name)))).collect());
+            let place = |name: &str| Place::Directory(fleet.agent_directory(name));
+            return Ok(fleet.clusters().iter().map(|cluster| (cluster.name.clone(), place(&cluster.name))).collect());
         }
         // The file has no data directories.
         None if context.installation_file.is_some() => Vec::new(),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::agent::{Condition, Exports, Imports};
-use fleet::file::PortProtocol;
+use mesh::model::Protocol;
 
 use crate::installation::model::Import;
 
@@ -53,10 +53,11 @@ pub(super) fn imports(agents: &[Agent<'_>]) -> Vec<Import> {
 }
 
 /// The ports of an export, each `<port>/<protocol>`. One of an unknown protocol is only connected to.
-fn ports(protocols: &[String]) -> Vec<(u16, PortProtocol)> {
+fn ports(protocols: &[String]) -> Vec<(u16, Protocol)> {
     let port = |port: &String| {
         let (number, protocol) = port.split_once('/')?;
-        Some((number.parse().ok()?, PortProtocol::parse(protocol).unwrap_or(PortProtocol::Tcp)))
+        let known = [Protocol::Http, Protocol::Http2, Protocol::Grpc, Protocol::TcpServerFirst, Protocol::Udp];
+        Some((number.parse().ok()?, known.into_iter().find(|it| it.as_str() == protocol).unwrap_or(Protocol::Tcp)))
     };
     protocols.iter().filter_map(port).collect()
 }
@@ -101,8 +102,8 @@ mod tests {
         let imports = imports(&[east, west]);
         let seen: Vec<_> = imports.iter().map(|it| (it.from.as_str(), it.to.as_str(), it.name.as_str())).collect();
         assert_eq!(seen, [("south", "east", "ratings"), ("west", "east", "reviews")]);
-        assert_eq!(imports[0].ports, [(80, PortProtocol::Http2)]);
-        let expected = [(9080, PortProtocol::Http), (53, PortProtocol::Udp), (53, PortProtocol::Tcp)];
+        assert_eq!(imports[0].ports, [(80, Protocol::Http2)]);
+        let expected = [(9080, Protocol::Http), (53, Protocol::Udp), (53, Protocol::Tcp)];
         assert_eq!(imports[1].ports, expected);
     }
 }

@@ -56,7 +56,7 @@ fn member_prototypes() -> Map<String, Value> {
     member.profile.edge_gateways.push(EdgeGateway {
         name: "the-gateway".to_owned(),
         namespace: "the-namespace".parse().unwrap(),
-        role: fleet::file::EdgeRole::Ingress,
+        role: mesh::model::EdgeRole::Ingress,
         labels: [].into(),
         pods: Default::default(),
         autoscaling: Some(Autoscaling { min_replicas: 1, max_replicas: 1, metrics: None }),

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use fleet::dns::{self, DnsAnswer};
 use hint::Hint;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::{Api, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use mesh::model::CLUSTERSET_ZONE;
+use probe::dns::{self, DnsAnswer};
 use serde_json::json;
 
 use super::corefile::{self, CorefileError};

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use config::mesh_config::ROOT_NAMESPACE;
-use fleet::file::EdgeRole;
 use k8s_openapi::api::core::v1::{ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use mesh::model::EdgeRole;
 use mesh::model::{Namespace, SYSTEM_NAMESPACE};
 use serde_json::json;
 

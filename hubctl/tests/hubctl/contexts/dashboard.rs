@@ -32,7 +32,7 @@ async fn an_addon_is_forwarded_and_a_missing_kiali_is_replaced_by_the_console() 
 
     let (_running, url) = dashboard(home, "grafana").await;
     let address = url.replace("http://localhost", "127.0.0.1").parse().expect("an address");
-    let page = fleet::http::get_json(address, "/debug/name", Duration::from_secs(30)).await;
+    let page = probe::http::get_json(address, "/debug/name", Duration::from_secs(30)).await;
     assert_eq!(page.expect("a page"), "grafana");
 
     let (_running, url) = dashboard(home, "kiali").await;
