@@ -5,7 +5,7 @@ use std::process::Command;
 
 use multicluster_tests::step;
 
-use crate::arguments::Arguments;
+use crate::arguments::{Arguments, Part};
 use crate::{report, setup};
 
 pub(crate) const PROXIES: [&str; 2] = ["isthmus-sidecar", "isthmus-gateway"];
@@ -16,7 +16,11 @@ pub(crate) const BUILD_VARIABLE: &str = "ISTHMUS_COMPARE_BUILD";
 /// Builds the programs, and returns their directory.
 pub(crate) fn build_for(arguments: &Arguments) -> PathBuf {
     if arguments.quick {
-        return build_quick();
+        return build_only_proxies("quick");
+    }
+    // The counts do not depend on the speed of the other programs.
+    if matches!(arguments.parts[..], [Part::Instructions]) && !arguments.published {
+        return build_only_proxies("release");
     }
     let release = build_release();
     if !arguments.published {
@@ -33,17 +37,17 @@ fn build_release() -> PathBuf {
     target().join("release")
 }
 
-/// Builds the proxies with the profile `quick`, and returns a directory with them and the dev build's other programs.
-fn build_quick() -> PathBuf {
+/// Builds the proxies with a profile, and returns a directory with them and the dev build's other programs.
+fn build_only_proxies(profile: &str) -> PathBuf {
     step("programs");
     build(cargo_build().arg("--bins"));
-    build(cargo_build().arg("--profile=quick").args(PROXIES.map(|name| format!("--bin={name}"))));
-    let directory = target().join("quick/quick");
+    build(cargo_build().args(["--profile", profile]).args(PROXIES.map(|name| format!("--bin={name}"))));
+    let directory = target().join(profile).join(profile);
     // It is missing in the first run.
     let _removed = std::fs::remove_dir_all(&directory);
     std::fs::create_dir(&directory).expect("a directory");
     for name in fleet::handle::BINARIES.iter().chain(&["hubctl", "isthmus-wan"]) {
-        let profile = if PROXIES.contains(name) { "quick" } else { "debug" };
+        let profile = if PROXIES.contains(name) { profile } else { "debug" };
         // Not a symbolic link: hubctl looks for the other programs next to its real path.
         std::fs::hard_link(target().join(profile).join(name), directory.join(name)).expect("the program is built");
     }
