@@ -10,4 +10,4 @@ trap 'rm -rf "$work"' EXIT
 name=hubctl-$(tr -d '\r' <"$work/inventory/version")-$2
 mkdir -p "$work/$name" "$3"
 cp "$1" "$root/LICENSE" "$work/inventory/"{THIRD-PARTY-NOTICES,sbom.json} "$work/$name"
-tar -czf "$3/$name.tar.gz" -C "$work" "$name"
+tar -czf - -C "$work" "$name" >"$3/$name.tar.gz"

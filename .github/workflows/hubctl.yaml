@@ -39,6 +39,9 @@ jobs:
           echo "ISTHMUS_DEFAULT_IMAGE=ghcr.io/$repository:${version//+/_}" >>"$GITHUB_ENV"
       - run: rustup toolchain install
       - run: cargo build --locked --release --package hubctl
+        env:
+          # A laptop may lack the Visual C++ runtime.
+          CARGO_TARGET_X86_64_PC_WINDOWS_MSVC_RUSTFLAGS: -Ctarget-feature=+crt-static
       - run: multicluster-tests/portable/smoke.sh target/release/${{ matrix.program }}
       - run: deploy/hubctl-archive.sh target/release/${{ matrix.program }} ${{ matrix.platform }} target/dist
       - uses: actions/upload-artifact@v4

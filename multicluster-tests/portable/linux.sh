@@ -11,3 +11,11 @@ cargo test --workspace --exclude isthmus --no-default-features --test hubctl
 multicluster-tests/portable/smoke.sh "$1/hubctl"
 deploy/hubctl-archive.sh "$1/hubctl" test "$work"
 tar --list --file "$work"/hubctl-*-test.tar.gz | grep /THIRD-PARTY-NOTICES
+
+for target in aarch64-apple-darwin x86_64-apple-darwin x86_64-pc-windows-msvc; do
+  dependencies=$(cargo tree --locked --package hubctl --edges normal --target $target --prefix none)
+  if grep -E '^(isthmus-fleet|isthmus-wan|isthmus-dial|tun-rs) ' <<<"$dependencies"; then
+    printf 'error: hubctl for %s depends on crates that need Linux\nhint: use them only under cfg(fleets)\n' $target >&2
+    exit 1
+  fi
+done

@@ -88,7 +88,12 @@ fn console_url(port: u16, token: &str) -> String {
 fn bind(requested: Option<u16>, default: u16) -> Result<TcpListener> {
     let port = requested.unwrap_or(default);
     match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
-        Err(error) if requested.is_none() && error.kind() == ErrorKind::AddrInUse => bind(Some(0), default),
+        // Windows denies the ports that it has reserved.
+        Err(error)
+            if requested.is_none() && matches!(error.kind(), ErrorKind::AddrInUse | ErrorKind::PermissionDenied) =>
+        {
+            bind(Some(0), default)
+        }
         bound => bound.map_err(|error| {
             Hint::error(format!("--port: cannot listen on 127.0.0.1:{port}: {error}"), "pass --port 0 for a free port")
         }),

@@ -83,7 +83,7 @@ impl Machines {
         let (from, to) = (self.directory(id), self.data_dir(id)?);
         let place = if from == to { "the same path".to_owned() } else { to.display().to_string() };
         note(&format!("move {} to {place} on the machine of node {id}, and run there:", from.display()));
-        note(&format!("  isthmus-hub --config {}", to.join(node_config::FILE).display()));
+        note(&format!("  isthmus-hub --config {}/{}", to.display(), node_config::FILE));
         Ok(())
     }
 
@@ -117,7 +117,9 @@ impl Machines {
     }
 
     fn data_dir(&self, id: u64) -> Result<PathBuf> {
-        let path = self.data_dir.clone().unwrap_or_else(|| self.directory(id));
+        // Nodes run on Linux, where a path of another platform means nothing.
+        let usual = if cfg!(target_os = "linux") { self.directory(id) } else { "/var/lib/isthmus-hub".into() };
+        let path = self.data_dir.clone().unwrap_or(usual);
         // Windows would add a drive to a path that is meant for the node.
         Ok(if path.has_root() { path } else { std::path::absolute(path)? })
     }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use admin_api::view::View;
 use admin_api::{gateway, proxy};
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use hint::Hint;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use serde::Deserialize;
@@ -59,7 +59,7 @@ enum Role {
 
 /// The clusters of a file. Their meshes and trust domains are left empty.
 pub(super) async fn clusters(path: &Path) -> Result<(Vec<Cluster>, Directories)> {
-    let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let text = crate::manifests::read_one(path)?.text;
     let file: File = serde_saphyr::from_str(&text).map_err(|error| {
         Hint::error(format!("{}: {}", path.display(), error.without_snippet()), "docs/operations/hub.md has an example")
     })?;

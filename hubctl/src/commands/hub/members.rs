@@ -81,7 +81,7 @@ async fn new_id(admin: &Admin, platform: &Platform, membership: &Membership, nod
     let next = platform.next_id(membership, node);
     match platform {
         Platform::Machines(_) => admin.waiting_at(node).await.filter(|id| *id > membership.highest_id).unwrap_or(next),
-        Platform::Fleet(_) | Platform::Kubernetes(_) => next,
+        _ => next,
     }
 }
 
