@@ -69,6 +69,13 @@ impl Node {
         Ok(caller)
     }
 
+    /// Waits until this node is current, and checks the caller again. The shared credential is otherwise checked only
+    /// against what the node has applied.
+    pub(crate) async fn barrier_for(&self, caller: &Caller) -> Result<(), Status> {
+        self.barrier().await?;
+        if caller.operator == Some(Operator::Shared) { self.check(caller).await } else { Ok(()) }
+    }
+
     /// Resolves when an operator has lost the permission for its stream.
     pub(crate) async fn access_lost(&self, caller: &Caller) -> Status {
         if caller.operator.is_none() {

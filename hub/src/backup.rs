@@ -30,7 +30,7 @@ impl HubBackup for BackupService {
         let caller = self.node.authorize(&request, Permission::Administer).await?;
         let source = match request.into_inner().stale {
             true => Source::Stale,
-            false => self.node.barrier().await.map(|()| Source::Linearizable)?,
+            false => self.node.barrier_for(&caller).await.map(|()| Source::Linearizable)?,
         };
         let backup = Backup { metadata: self.metadata(source), state: self.node.replica().read(State::clone) };
         tracing::info!(target: "audit", actor = %caller.id, revision = backup.state.revision(), "taking a backup");

@@ -48,10 +48,12 @@ pub(crate) fn of_root_holder(directory: &Path, like: &OperatorCredential) -> Res
     }
 }
 
-/// A client for a command that works on the hub directory, even if its credential is revoked. The credential comes first,
-/// because older nodes do not know the root's holder.
+/// A client for a command that works on the hub directory, even if its credential is revoked or has expired. The shared
+/// identity comes first, because older nodes do not know the root's holder.
 pub(crate) async fn client_or_root_holder(credential: &OperatorCredential, directory: &Path) -> Result<HubClient> {
-    let hub = credential.client()?;
+    // The operator may keep the root's key elsewhere.
+    let fresh = RootDirectory::new(directory, &credential.mesh_id).issue_operator(credential);
+    let hub = fresh.as_ref().unwrap_or(credential).client()?;
     match hub.status().await {
         Err(error) if error.code() == Some(Code::PermissionDenied) => {
             Ok(of_root_holder(directory, credential)?.client()?)

@@ -1,4 +1,6 @@
 //! The hub's own nodes as operators see and change them.
+//!
+//! Raft changes members without the state, which therefore cannot reject a revoked caller. A barrier comes first.
 
 use api::hub as pb;
 use hub_state::{FeatureLevel, State};
@@ -47,6 +49,7 @@ impl HubService {
     ) -> Result<pb::MembershipResponse, Status> {
         let change = if request.learner { MemberChange::AddLearner } else { MemberChange::AddVoter };
         let (id, node) = wire::added_member(request)?;
+        self.node.barrier_for(caller).await?;
         self.node.consensus().change_member(caller.id.to_string(), id, change(node)).await?;
         self.node.barrier().await?;
         Ok(pb::MembershipResponse { members: self.members() })
@@ -57,6 +60,7 @@ impl HubService {
         caller: &Caller,
         request: pb::RemoveMemberRequest,
     ) -> Result<pb::MembershipResponse, Status> {
+        self.node.barrier_for(caller).await?;
         self.node.consensus().change_member(caller.id.to_string(), request.id, MemberChange::Remove).await?;
         // A node that was removed gets no more entries.
         if request.id != self.node.id() {

@@ -16,12 +16,13 @@ impl HubService {
         request: Request<pb::ReadRequest>,
         page_bytes: usize,
     ) -> Result<impl Iterator<Item = pb::ReadResponse> + use<>, Status> {
-        let viewer = self.node.authorize(&request, Permission::ReadResources).await?.viewer()?;
+        let caller = self.node.authorize(&request, Permission::ReadResources).await?;
+        let viewer = caller.viewer()?;
         let request = request.into_inner();
         let kind = wire::kind(request.kind)?;
         let cluster = (!request.cluster.is_empty()).then(|| ClusterName::new(request.cluster)).transpose();
         if !request.stale {
-            self.node.barrier().await?;
+            self.node.barrier_for(&caller).await?;
         }
         self.feed.catch_up();
         let (revision, update) = self.feed.read(|published| {

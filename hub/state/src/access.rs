@@ -45,8 +45,7 @@ impl Permission {
     }
 }
 
-const ASK: &str =
-    "hint: use another credential with --operator, or ask an administrator to run `hubctl credential create`";
+const ASK: &str = "hint: pass another credential or the hub directory to --operator, or ask an administrator to run `hubctl credential create`";
 
 /// Why a caller may not make a call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -32,14 +32,11 @@ enum Class {
 
 impl Class {
     fn of(entry: &AuditEntry) -> Self {
-        if is_routine(entry) {
-            return Self::Routine;
-        }
-        let is_named = || entry.actor.rsplit('/').nth(2) == Some(OPERATORS_NAMESPACE);
-        if entry.action.starts_with("create token") && is_named() {
-            Self::TokenOfNamedCredential
-        } else {
-            Self::Administrative
+        let is_named = entry.actor.rsplit('/').nth(2) == Some(OPERATORS_NAMESPACE);
+        match is_named {
+            true if entry.action.starts_with("create token") => Self::TokenOfNamedCredential,
+            false if is_routine(entry) => Self::Routine,
+            _ => Self::Administrative,
         }
     }
 }

@@ -135,7 +135,7 @@ fn announces(member: &Member, outcome: &Outcome, subject: &Subject) -> bool {
 async fn hub_members(context: &Context) -> Vec<String> {
     let members = super::mesh::members(context.hub().map_err(|error| error.to_string())).await;
     if members.is_empty() {
-        note("the hub is unreachable, so it is unknown whether the mesh has more clusters");
+        note("the hub is unreachable or rejects your credential, so it is unknown whether the mesh has more clusters");
     }
     members
 }

@@ -12,6 +12,7 @@ use hub_client::{HubClient, HubError, OperatorCredential, distinct};
 
 use super::membership::{Membership, Node, Nodes, for_clients};
 use crate::context::Context;
+use crate::kubernetes::home::OPERATOR;
 use crate::output::note;
 
 /// A change of members may need an election or two.
@@ -42,6 +43,16 @@ impl Survey {
             std::cmp::Reverse((status.revision, status.applied_index, status.leader_id == status.node_id))
         });
         answers
+    }
+
+    /// Fails if nodes are running but none accepts the credential, which must not look like an outage.
+    pub(crate) fn accepted(self) -> Result<Self> {
+        let rejections = self.0.values().filter_map(|answer| answer.as_ref().err()).filter(|it| it.is_from_node());
+        match rejections.max_by_key(|error| error.code().is_some()).filter(|_| self.answers().is_empty()) {
+            Some(HubError::Unreachable { source, .. }) => anyhow::bail!("{}", source.message()),
+            Some(error) => anyhow::bail!("{error}"),
+            None => Ok(self),
+        }
     }
 
     /// The answer of one node.
@@ -166,9 +177,21 @@ impl Admin {
     }
 }
 
-/// Writes the addresses of these nodes into an operator's credential.
+/// Writes the addresses of these nodes into an operator's credential. Beside a named one, the hub directory's own
+/// credential gets them too, because commands with the root's key read them there.
 pub(crate) fn save_addresses(path: &Path, nodes: &Nodes) -> Result<()> {
-    let mut credential = OperatorCredential::load(path)?;
+    let credential = OperatorCredential::load(path)?;
+    let beside = path.with_file_name(OPERATOR);
+    if crate::credential::name_of(&credential).is_some()
+        && let Ok(shared) = OperatorCredential::load(&beside)
+        && shared.hub_roots_pem == credential.hub_roots_pem
+    {
+        replace_addresses(&beside, shared, nodes)?;
+    }
+    replace_addresses(path, credential, nodes)
+}
+
+fn replace_addresses(path: &Path, mut credential: OperatorCredential, nodes: &Nodes) -> Result<()> {
     let (api, join) = (api_addresses(nodes), distinct(nodes.values().map(|node| &for_clients(node).join)));
     if credential.api_addresses != api || credential.join_addresses != join {
         (credential.api_addresses, credential.join_addresses) = (api, join);

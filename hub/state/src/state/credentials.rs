@@ -11,17 +11,29 @@ use crate::quota::CREDENTIALS_KEPT;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::state::State;
+use crate::token::TokenState;
 
-/// A node that lags may have admitted a caller whose revocation is earlier in the log.
-pub(super) fn check_actor(state: &State, actor: &str) -> Result<(), Refusal> {
-    let Some((path, account)) = actor.rsplit_once("/sa/") else { return Ok(()) };
-    let is_revoked = match path.rsplit('/').next() {
-        Some(OPERATORS_NAMESPACE) => {
-            CredentialName::new(account).is_ok_and(|name| state.credential(&name).is_some_and(|it| it.revoked))
-        }
-        _ => account == SHARED_CREDENTIAL && state.is_shared_credential_revoked(),
-    };
-    if is_revoked { Err(Refusal::CredentialRevoked) } else { Ok(()) }
+/// With this many unused tokens only administrators can create more, so that a looping pipeline does not block them.
+const AUTOMATION_TOKENS_MAX: usize = 1000;
+
+/// The limits that an actor's credential puts on its command. A node that lags may have admitted a caller whose
+/// revocation is earlier in the log.
+pub(super) fn check_actor(state: &State, command: &Command) -> Result<(), Refusal> {
+    let Some((path, account)) = command.actor.rsplit_once("/sa/") else { return Ok(()) };
+    if account == SHARED_CREDENTIAL && state.is_shared_credential_revoked() {
+        return Err(Refusal::CredentialRevoked);
+    }
+    let name = Some(account).filter(|_| path.rsplit('/').next() == Some(OPERATORS_NAMESPACE));
+    let Some(credential) = name.and_then(|name| state.credential(&name.parse().ok()?)) else { return Ok(()) };
+    if credential.revoked {
+        return Err(Refusal::CredentialRevoked);
+    }
+    let unused = || state.tokens.values().filter(|token| token.state(command.now_ms) == TokenState::Unused).count();
+    if credential.issued.role == OperatorRole::TokenCreator && unused() >= AUTOMATION_TOKENS_MAX {
+        let why = format!("there are {AUTOMATION_TOKENS_MAX} unused tokens already\nhint: wait until some expire");
+        return Err(Refusal::Invalid { why });
+    }
+    Ok(())
 }
 
 pub(super) fn create(

@@ -32,7 +32,7 @@ impl State {
 
 fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<CommandEffect, Refusal> {
     context.state().check_feature_level(&command.action)?;
-    credentials::check_actor(context.state(), &command.actor)?;
+    credentials::check_actor(context.state(), command)?;
     match &command.action {
         Action::Transact { request_id, role, compares, operations } => {
             let request = transact::Transaction { id: request_id, role, compares, operations };

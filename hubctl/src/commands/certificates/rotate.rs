@@ -3,7 +3,7 @@
 use anyhow::Result;
 use api::hub::ListCertificatesResponse as Report;
 use hint::Hint;
-use hub_state::CredentialState;
+use hub_state::{CredentialState, SHARED_CREDENTIAL};
 
 use super::authority::Authority;
 use super::progress::{Party, Step, unknown_roots};
@@ -44,8 +44,7 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     finish(authority, &report)?;
     retire.pending(&report).keys().for_each(|party| warn_cut_off(authority, party));
     note(&format!("the root is rotated, and {} was reissued", authority.operator_file.display()));
-    note("other operators need a new credential: `hubctl hub reissue --out FILE`");
-    warn_about_named_credentials(authority).await;
+    warn_about_credentials(authority).await;
     note(&format!("back up {} again", authority.directory.path().display()));
     if let Some(hub) = Home::at(authority.directory.path().to_owned()).installation()? {
         note("warning: the hub's Secrets still have the old root, which a pod that loses its volume would trust");
@@ -56,13 +55,17 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
 }
 
 /// The rotation is complete, so nothing here may fail it. Older hubs have no such credentials.
-async fn warn_about_named_credentials(authority: &Authority) {
-    let Ok(hub) = authority.client().await else { return };
-    let all = hub.list_credentials().await.unwrap_or_default();
+async fn warn_about_credentials(authority: &Authority) {
+    let listed = async { anyhow::Ok(authority.client().await?.list_credentials().await?) };
+    let all = listed.await.unwrap_or_default();
+    if !all.iter().any(|it| it.name == SHARED_CREDENTIAL && it.state == CredentialState::Revoked.as_str()) {
+        note("other operators need a new credential: `hubctl hub reissue --out FILE`");
+    }
     for ended in all.iter().filter(|it| it.state == CredentialState::RootRotated.as_str()) {
         note(&format!(
-            "warning: the credential {name} has ended\n\
-             hint: run `hubctl --operator \"{}\" credential create {name} --role {} --out FILE`",
+            "warning: the credential {name} from {} has ended\n\
+             hint: if you know its user, run `hubctl --operator \"{}\" credential create {name} --role {} --out FILE`",
+            ended.created_by,
             authority.directory.path().display(),
             ended.role,
             name = ended.name

@@ -63,6 +63,7 @@ async fn quorum(client: HubClient) -> Result<String, String> {
     let request = ReadRequest { kind: Kind::Lease.into(), cluster: String::new(), stale: false };
     match client.read(request).await {
         Ok(read) => Ok(format!("serving revision {}", read.revision)),
+        Err(error) if error.code() == Some(hub_client::Code::PermissionDenied) => Err(describe_hub_error(&error)),
         Err(error) => Err(format!(
             "the hub is unavailable, so changes do not reach other clusters; existing traffic continues: {}",
             describe_hub_error(&error)

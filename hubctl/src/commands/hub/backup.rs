@@ -58,7 +58,7 @@ pub(super) fn clusters(state: &State) -> Vec<String> {
 
 /// Downloads from the most up-to-date node that provides a backup.
 async fn download(admin: &Admin, request: BackupRequest) -> Result<Vec<u8>> {
-    let survey = admin.survey().await;
+    let survey = admin.survey().await.accepted()?;
     let mut failure = Hint::error("no hub node responds", "run `hubctl hub status` for details");
     // A node that knows no members is empty.
     for answer in survey.answers().iter().filter(|answer| !answer.status.members.is_empty()) {

@@ -61,7 +61,7 @@ pub(super) async fn run(context: &Context, within: Duration) -> Result<u8> {
     let deadline = Instant::now() + within;
     let mut seen: BTreeMap<u64, Digests> = BTreeMap::new();
     loop {
-        let survey = admin.survey().await;
+        let survey = admin.survey().await.accepted()?;
         let members: Vec<u64> = survey.membership().nodes.into_keys().collect();
         if members.is_empty() {
             return Err(Hint::error("no hub node responds", "run `hubctl hub status` for details"));

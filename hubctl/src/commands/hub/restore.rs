@@ -108,7 +108,7 @@ fn warn_about_credentials(Backup { state, metadata }: &Backup) {
     let shared = (!state.is_shared_credential_revoked()).then_some(SHARED_CREDENTIAL);
     let names: Vec<&str> = shared.into_iter().chain(named.map(|it| it.issued.name.as_str())).collect();
     if !names.is_empty() {
-        note(&format!("these credentials are valid, even if you revoked them after the backup: {}", names.join(", ")));
+        note(&format!("repeat any revocation since the backup of these credentials: {}", names.join(", ")));
     }
 }
 

@@ -31,7 +31,7 @@ const LOW_DISK_BYTES: u64 = 128 << 20;
 /// Queries every node. Exit code 1 if one does not respond or cannot write.
 pub(super) async fn run(context: &Context) -> Result<u8> {
     let admin = Admin::new(context)?;
-    let survey = admin.survey().await;
+    let survey = admin.survey().await.accepted()?;
     let rows = rows(&admin, &survey).await;
     output::print(context.output, &table(&rows), &rows)?;
     if survey.answers().iter().all(|answer| answer.status.leader_id == 0) {
@@ -118,7 +118,7 @@ fn silent(id: u64, node: &Node, survey: &Survey, probed: Option<&Member>, config
     let address = &for_clients(node).api;
     let mut row = json!({"node": id, "address": address, "role": role(node)});
     match (survey.0.get(address), probed) {
-        (Some(Err(error)), _) if probed.is_none() || configured.contains(address) => {
+        (Some(Err(error)), _) if probed.is_none_or(|it| !it.disk_full && configured.contains(address)) => {
             row["error"] = json!(describe_hub_error(error));
         }
         (_, Some(probed)) => {

@@ -16,12 +16,15 @@ async fn a_hub_is_managed_without_its_shared_credential() {
     assert_says(&scenario.fails(&create).await, "--out: cannot create");
     scenario.ok(&["credential", "revoke", "operator"]).await;
     scenario.ok(&["hub", "reissue"]).await;
-    assert_says(&scenario.fails(&["token", "list"]).await, "operator is revoked");
+    for command in [["token", "list"], ["hub", "status"], ["hub", "verify"]] {
+        assert_says(&scenario.fails(&command).await, "operator is revoked");
+    }
 
     step("a new node, and a lost quorum");
     as_admin("hub add").await;
     assert_says(&column(&as_admin("audit --action voter").await, "actor"), "/sa/on-call");
     scenario.ok(&["fleet", "kill", "hub-2"]).await;
+    assert_says(&scenario.fails(&["--operator", &file, "hub", "status"]).await, "pass the hub directory");
     as_root(&format!("hub backup --stale {directory}/hub.backup")).await;
     scenario.ok(&["fleet", "kill", "hub-1"]).await;
     as_root(&format!("hub restore {directory}/hub.backup --voters 1")).await;

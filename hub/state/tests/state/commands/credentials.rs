@@ -1,6 +1,6 @@
 //! The credentials of operators.
 
-use hub_state::OperatorRole::{Admin, ReadOnly};
+use hub_state::OperatorRole::{Admin, ReadOnly, TokenCreator};
 use hub_state::{
     AUDIT_KEPT, AccessDenied, Action, CREDENTIALS_KEPT, Command, FeatureLevel, HistoryId, Operator, Permission, State,
 };
@@ -119,4 +119,15 @@ fn a_write_that_follows_its_actors_revocation_in_the_log_is_rejected() {
         revision(write(revoke_credential(name)));
         assert_eq!(refusal(write(create_credential("b", Admin, 2))), "credential-revoked");
     }
+}
+
+#[test]
+fn automation_leaves_room_for_the_tokens_of_administrators() {
+    let mut state = raised();
+    revision(apply(&mut state, create_credential("ci", TokenCreator, 1)));
+    let actor = named("ci").id(&"demo".parse().unwrap()).unwrap().to_string();
+    let commands = (0..1010).map(|number| token(&format!("t{number}"), "north", "north.demo"));
+    let results = commands.map(|action| state.apply(&Command { actor: actor.clone(), now_ms: 0, action }));
+    assert_eq!(results.filter(|result| result.outcome.is_ok()).count(), 1000);
+    revision(apply(&mut state, token("urgent", "south", "south.demo")));
 }
