@@ -46,6 +46,10 @@ fn describe(context: &Context, target: &Target<'_>) -> Option<String> {
     match target {
         Target::Hub => match context.selected_fleet().ok()?.filter(|_| context.operator.is_none()) {
             Some(fleet) => Some(of_fleet(&fleet)),
+            None if let Some(directory) = context.operator.as_ref().filter(|path| path.is_dir()) => {
+                let mesh_id = OperatorCredential::load(&context.operator_file().ok()?).ok()?.mesh_id;
+                Some(format!("mesh {mesh_id} (with the root key in {})", directory.display()))
+            }
             None => of_operator(&context.operator_file().ok()?),
         },
         Target::Clusters => match context.selected_fleet().ok()? {

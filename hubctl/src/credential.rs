@@ -14,9 +14,10 @@ use crate::output::note;
 /// The next command tries again, so a hub that is down must not hold this one up for long.
 const RENEWAL_DEADLINE: Duration = Duration::from_secs(4);
 const REISSUE: &str = "reissue it with `hubctl hub reissue --dir <directory of hub init>`";
-const ASK_FOR_NEW: &str = "ask an administrator for a new one from `hubctl credential create`";
+const ASK_FOR_NEW: &str =
+    "ask an administrator for a new one, or run `hubctl --operator <hub directory> credential create`";
 /// How long before the end of a named credential warnings begin.
-const WARNING_PERIOD: Duration = Duration::from_secs(7 * 86_400);
+pub(crate) const WARNING_PERIOD: Duration = Duration::from_secs(7 * 86_400);
 
 /// Reads a credential that has not expired. The hub would only end the handshake.
 pub(crate) fn load(path: &Path) -> Result<OperatorCredential> {

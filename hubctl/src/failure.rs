@@ -15,7 +15,8 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
 /// The message with its causes, and the first hint among them.
 pub(crate) fn of(error: &anyhow::Error) -> Failure {
     let mut causes: Vec<String> = Vec::new();
-    let mut hint = None;
+    // The chain does not show a hint that was added as context.
+    let mut hint = error.downcast_ref::<Hint>().map(|hinted| hinted.hint.clone());
     for cause in error.chain() {
         if let Some(hinted) = cause.downcast_ref::<Hint>() {
             hint.get_or_insert_with(|| hinted.hint.clone());
@@ -71,6 +72,8 @@ mod tests {
     fn a_hint_has_its_own_line_whatever_its_source() {
         let error = Hint::error("no fleet runs", "start one").context("cannot check");
         assert_eq!(describe(&error), "error: cannot check: no fleet runs\nhint: start one");
+        let error = anyhow::anyhow!("not found").context(Hint { message: "no root".into(), hint: "name it".into() });
+        assert_eq!(describe(&error), "error: no root: not found\nhint: name it");
         let error = anyhow::anyhow!("the hub is down\nhint: start it");
         assert_eq!(describe(&error), "error: the hub is down\nhint: start it");
     }

@@ -48,7 +48,10 @@ impl fmt::Debug for OperatorCredential {
 #[derive(Debug, thiserror::Error)]
 pub enum OperatorError {
     /// The file cannot be read or written.
-    #[error("cannot use the operator's credential\nhint: `hubctl hub init` creates operator.json")]
+    #[error(
+        "cannot use the operator's credential\nhint: check the path; `hubctl hub init` and `hubctl credential create` \
+         write such files"
+    )]
     File(#[from] files::FileError),
     /// The file does not parse.
     #[error("the operator's credential {} is malformed", path.display())]

@@ -6,7 +6,7 @@ use std::time::SystemTime;
 use api::hub as pb;
 use api::hub::hub_certificates_server::{HubCertificates, HubCertificatesServer};
 use hub_client::{NODE_TTL, unix_ms};
-use hub_state::{Kind, Operator, Permission, State, TokenState};
+use hub_state::{Action, Kind, Operator, Permission, State, TokenState};
 use identity::root_hash;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
@@ -111,6 +111,7 @@ impl HubCertificates for CertificateService {
         let next = Roots::new(&self.trust.hub, roots.unwrap_or_default(), Some(key_pem));
         let next = next.map_err(|error| Status::invalid_argument(format!("roots: {error:#}")))?;
         let roots = next.hashes();
+        let new_issuer = (next.issuer != self.trust.identity().roots.issuer).then(|| root_hash(&next.issuer));
         self.trust.change(|own, now| own.set_roots(next, now)).await.map_err(|error| match error.downcast_ref() {
             Some(RootsRefusal::NotAuthorized) => Status::permission_denied(error.to_string()),
             Some(RootsRefusal::Outdated(_)) => Status::aborted(error.to_string()),
@@ -118,6 +119,9 @@ impl HubCertificates for CertificateService {
             None => Status::unavailable(format!("{error:#}")),
         })?;
         tracing::info!(target: "audit", actor = %caller.id, action = "set-roots", ?roots, "roots stored");
+        if let Some(root) = new_issuer.filter(|_| caller.operator.is_some()) {
+            tokio::spawn(record_rotation(self.node.clone(), caller.id.to_string(), root));
+        }
         Ok(Response::new(pb::SetRootsResponse {}))
     }
 
@@ -132,6 +136,13 @@ impl HubCertificates for CertificateService {
             clusters: if with_clusters { self.trust.reports().list(Instant::now()) } else { Vec::new() },
             operator_expires_at_ms: self.trust.operator_not_after().map_or(0, unix_ms),
         }))
+    }
+}
+
+/// The roots have changed already, so a hub that cannot record this must not fail or delay the call.
+async fn record_rotation(node: Node, actor: String, root: String) {
+    if let Err(status) = node.propose_if_supported(actor, Action::RecordRootRotation { root }).await {
+        tracing::warn!(why = status.message(), "the rotation of the root is not in the audit log");
     }
 }
 

@@ -120,6 +120,11 @@ pub enum Action {
         /// The hashes of the hub's roots.
         roots: Vec<String>,
     },
+    /// Adds to the audit log that another root issues now.
+    RecordRootRotation {
+        /// The hash of the new root.
+        root: String,
+    },
 }
 
 impl Action {
@@ -140,7 +145,9 @@ impl Action {
             | Self::SetQuota { .. }
             | Self::SweepAddresses { .. }
             | Self::CreateTokenReusingName(_) => FeatureLevel::VERSIONED,
-            Self::CreateCredential { .. } | Self::RevokeCredential { .. } => FeatureLevel::CREDENTIALS,
+            Self::CreateCredential { .. } | Self::RevokeCredential { .. } | Self::RecordRootRotation { .. } => {
+                FeatureLevel::CREDENTIALS
+            }
         }
     }
 
@@ -163,6 +170,7 @@ impl Action {
             Self::CreateTokenReusingName(_) => "create-token-reusing-name",
             Self::CreateCredential { .. } => "create-credential",
             Self::RevokeCredential { .. } => "revoke-credential",
+            Self::RecordRootRotation { .. } => "record-root-rotation",
         }
     }
 }

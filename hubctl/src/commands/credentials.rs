@@ -1,12 +1,12 @@
 //! `hubctl credential`.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Result};
 use api::hub::CredentialInfo;
 use hint::Hint;
 use hub_client::{OperatorClientError, unix_ms};
-use hub_state::CredentialState;
+use hub_state::{CredentialState, OperatorRole};
 use identity::files;
 use mesh::model::CredentialName;
 use serde_json::{Value, json};
@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 use super::mesh::format_relative_time;
 use crate::cli::{CreateCredential, CredentialCommand};
 use crate::context::Context;
+use crate::credential::WARNING_PERIOD;
 use crate::failure::explain_old_node;
 use crate::output::{self, Table, note};
 
@@ -64,10 +65,16 @@ async fn revoke(context: &Context, name: &CredentialName) -> Result<()> {
     let all = hub.list_credentials().await.map_err(explain_old_node)?;
     hub.revoke_credential(name.as_str()).await.map_err(explain_old_node)?;
     note(&format!("the credential {name} is revoked"));
-    let created = all.iter().filter(|it| creator(it) == name.as_str() && it.state == CredentialState::Active.as_str());
+    let others = all.iter().filter(|it| it.name != name.as_str() && it.state == CredentialState::Active.as_str());
+    let created = others.clone().filter(|it| creator(it) == name.as_str());
     let created: Vec<&str> = created.map(|it| it.name.as_str()).collect();
     if !created.is_empty() {
         note(&format!("the credentials that it created stay valid: {}", created.join(", ")));
+    }
+    let soon_ms = unix_ms(SystemTime::now() + WARNING_PERIOD);
+    let mut administrators = others.filter(|it| it.role == OperatorRole::Admin.as_str());
+    if administrators.all(|it| expiry(it).is_some_and(|at_ms| at_ms < soon_ms)) {
+        note("warning: no administrator's credential lasts another week; after that, you need the hub directory");
     }
     note(&format!("if it has leaked, check `hubctl audit --actor /sa/{name}` and `hubctl token list`"));
     Ok(())

@@ -65,7 +65,8 @@ impl Machines {
     /// Fails unless certificates can be issued, so that a command stops before its first change.
     pub(crate) fn check_root(&self) -> Result<()> {
         let message = format!("{} does not have the hub's root", self.home.display());
-        let hint = "pass --operator with the operator.json that is next to this hub's ca/ directory".to_owned();
+        let hint =
+            "pass --operator the directory that has this hub's ca/, or a credential in that directory".to_owned();
         identity::ClusterCa::load(&self.home.join("ca")).map(drop).context(Hint { message, hint })
     }
 

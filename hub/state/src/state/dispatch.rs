@@ -54,6 +54,7 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<Command
         Action::SweepAddresses { sweep } => Ok(addresses::sweep(context, *sweep)),
         Action::CreateTokenReusingName(token) => tokens::create_reusing_name(context, token, command.now_ms),
         Action::CreateCredential { credential, roots } => credentials::create(context, command, credential, roots),
+        Action::RecordRootRotation { root } => Ok(CommandEffect::Changed(format!("rotate root to {root}"))),
         Action::RevokeCredential { name, roots } => credentials::revoke(context, name, roots, command.now_ms),
     }
 }

@@ -40,6 +40,10 @@ impl Authority {
         let is_named = |file: &Path| OperatorCredential::load(file).is_ok_and(|it| credential::name_of(&it).is_some());
         let operator_file = operator_file.filter(|file| !file.is_dir() && !is_named(file));
         let operator_file = operator_file.unwrap_or_else(|| path.join(OPERATOR));
+        if !operator_file.exists() && !path.join("ca").exists() {
+            let hint = "pass the directory from `hubctl hub init` or `hubctl install hub` with --dir";
+            return Err(Hint::error(format!("{} is not a hub directory", path.display()), hint));
+        }
         let operator = OperatorCredential::load(&operator_file)?;
         let lock =
             crate::os::open_for_locking(path).with_context(|| format!("--dir: {} cannot be opened", path.display()))?;

@@ -58,13 +58,15 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
 async fn warn_about_credentials(authority: &Authority) {
     let listed = async { anyhow::Ok(authority.client().await?.list_credentials().await?) };
     let all = listed.await.unwrap_or_default();
-    if !all.iter().any(|it| it.name == SHARED_CREDENTIAL && it.state == CredentialState::Revoked.as_str()) {
+    if all.iter().any(|it| it.name == SHARED_CREDENTIAL && it.state == CredentialState::Revoked.as_str()) {
+        note("warning: the shared credential stays revoked, so create an administrator now");
+    } else {
         note("other operators need a new credential: `hubctl hub reissue --out FILE`");
     }
     for ended in all.iter().filter(|it| it.state == CredentialState::RootRotated.as_str()) {
         note(&format!(
             "warning: the credential {name} from {} has ended\n\
-             hint: if you know its user, run `hubctl --operator \"{}\" credential create {name} --role {} --out FILE`",
+             hint: if you know its user, run `hubctl --operator \"{}\" credential create {name} --role {} --ttl DURATION --out FILE`",
             ended.created_by,
             authority.directory.path().display(),
             ended.role,

@@ -41,7 +41,9 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     if !matches!(platform, Platform::Machines(_)) {
         let hub = context.hub()?.with_deadline(timeout);
         match hub.linearizable_status().await {
-            Err(error) if error.code() == Some(Code::PermissionDenied) => note(&format!("warning: {error}")),
+            Err(error) if error.code() == Some(Code::PermissionDenied) => note(
+                "warning: the restored hub runs, but rejects this credential; use another, or --operator <hub directory>",
+            ),
             status => drop(status.context("the nodes are restored, but are not serving")?),
         }
     }

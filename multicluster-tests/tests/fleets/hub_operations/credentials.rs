@@ -38,4 +38,5 @@ async fn a_hub_is_managed_without_its_shared_credential() {
     std::fs::remove_file(&file).unwrap();
     as_root(&create.join(" ")).await;
     assert_eq!(column(&as_admin("credential list").await, "state"), "revoked active");
+    assert_says(&column(&as_admin("audit --action rotate").await, "actor"), "/sa/root");
 }

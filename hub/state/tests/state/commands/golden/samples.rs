@@ -21,6 +21,7 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
         actions.push(raise_for_credentials());
         actions.extend(OperatorRole::ALL.map(|role| create_credential(role.as_str(), role, 1)));
         actions.extend(["read-only", "operator"].map(revoke_credential));
+        actions.push(Action::RecordRootRotation { root: "second".to_owned() });
     }
     actions
 }
