@@ -30,8 +30,11 @@ pub(crate) fn of(error: &anyhow::Error) -> Failure {
         if let Some(HubError::Unreachable { source, .. }) = cause.downcast_ref::<HubError>() {
             // The transport keeps only the words of a failed handshake.
             if error.chain().any(|cause| cause.to_string().contains("no root of the trust domain")) {
-                hint =
-                    Some("if the hub's root was rotated, create a new credential with `hubctl hub reissue` or `hubctl credential create`".to_owned());
+                hint = Some(
+                    "if the hub's root was rotated, create a new credential with `hubctl hub reissue` or \
+                     `hubctl credential create`"
+                        .to_owned(),
+                );
             }
             // Deeper causes repeat the message in the words of the transport.
             causes.extend([text, source.message().to_owned()]);

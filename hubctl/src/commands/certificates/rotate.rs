@@ -66,7 +66,8 @@ async fn warn_about_credentials(authority: &Authority) {
     for ended in all.iter().filter(|it| it.state == CredentialState::RootRotated.as_str()) {
         note(&format!(
             "warning: the credential {name} from {} has ended\n\
-             hint: if you know its user, run `hubctl --operator \"{}\" credential create {name} --role {} --ttl DURATION --out FILE`",
+             hint: if you know its user, run `hubctl --operator \"{}\" credential create {name} --role {} \
+             --ttl DURATION --out FILE`",
             ended.created_by,
             authority.directory.path().display(),
             ended.role,

@@ -149,7 +149,8 @@ impl Probe {
 
     /// A server-first server must send something; any other must keep the connection open for a moment.
     async fn connect(&self, host: &str) -> anyhow::Result<(Verdict, String)> {
-        let (proxy, speaks_first) = (&self.sidecar.outbound, self.protocol == Protocol::TcpServerFirst);
+        let proxy = &self.sidecar.outbound;
+        let speaks_first = self.protocol == Protocol::TcpServerFirst;
         let read_timeout = if speaks_first { PROBE_TIMEOUT } else { CLOSE_TIMEOUT };
         let probe = |stream| async {
             let mut tunnel = match connect_over(stream, proxy.address(), host, self.port).await {

@@ -23,8 +23,10 @@ fn queue(capacity: usize) -> (mpsc::Sender<Bytes>, LocalEndpoint, Deliveries) {
 #[tokio::test]
 async fn datagrams_go_both_ways_and_the_end_is_the_end() {
     let (local, remote) = tokio::io::duplex(4096);
-    let ((a, mut left, _), (b, mut right, delivered)) = (queue(9), queue(9));
-    let (sent, counted) = (DatagramCounters::default(), DatagramCounters::default());
+    let (a, mut left, _) = queue(9);
+    let (b, mut right, delivered) = queue(9);
+    let sent = DatagramCounters::default();
+    let counted = DatagramCounters::default();
     for size in [0, 1, 1200, 9000] {
         a.send(Bytes::from(vec![7; size])).await.unwrap();
     }
@@ -51,8 +53,8 @@ async fn protected_datagrams_that_came_before_the_end_are_delivered() {
     for _ in 0..64 {
         let (mut client, _) = derive_keys(Side::Client, export).unwrap();
         let (sealer, opener) = derive_keys(Side::Server, export).unwrap();
-        let (outgoing, incoming) =
-            (Arc::new(DropOldestQueue::new(QUEUE_CAPACITY)), Arc::new(DropOldestQueue::new(QUEUE_CAPACITY)));
+        let outgoing = Arc::new(DropOldestQueue::new(QUEUE_CAPACITY));
+        let incoming = Arc::new(DropOldestQueue::new(QUEUE_CAPACITY));
         for number in 0..9 {
             incoming.put(client.seal(&[number]).unwrap());
         }
@@ -68,7 +70,8 @@ async fn protected_datagrams_that_came_before_the_end_are_delivered() {
 #[tokio::test]
 async fn a_slow_reader_loses_datagrams_and_stalls_nobody() {
     let (local, remote) = tokio::io::duplex(4096);
-    let ((a, mut left, _), (_b, mut right, delivered)) = (queue(9), queue(5));
+    let (a, mut left, _) = queue(9);
+    let (_b, mut right, delivered) = queue(5);
     let counted = DatagramCounters::default();
     let flood = async {
         for _ in 0..10_000 {
@@ -86,7 +89,8 @@ async fn a_slow_reader_loses_datagrams_and_stalls_nobody() {
 #[tokio::test(start_paused = true)]
 async fn an_idle_flow_ends_and_an_active_one_goes_on() {
     let (local, remote) = tokio::io::duplex(4096);
-    let ((a, mut left, _), (_b, mut right, _)) = (queue(99), queue(99));
+    let (a, mut left, _) = queue(99);
+    let (_b, mut right, _) = queue(99);
     let begun = Instant::now();
     let talk = async {
         for _ in 0..10 {
@@ -94,7 +98,8 @@ async fn an_idle_flow_ends_and_an_active_one_goes_on() {
             a.send(Bytes::from_static(b"x")).await.unwrap();
         }
     };
-    let (sent, counted) = (DatagramCounters::default(), DatagramCounters::default());
+    let sent = DatagramCounters::default();
+    let counted = DatagramCounters::default();
     let one = relay(&mut left, local, IDLE, &sent, |_| {});
     let two = relay(&mut right, remote, IDLE, &counted, |_| {});
     let ((), one, _) = tokio::join!(talk, one, two);
