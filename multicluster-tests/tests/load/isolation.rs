@@ -252,18 +252,23 @@ async fn behave(target: &Target, rounds: &AtomicUsize, stop: &CancellationToken)
         echo.insert(dial.connect().await).write_u8(b'e').await.unwrap();
     }
     while !stop.is_cancelled() {
+        let mut awaited = "the event stream";
         let round = async {
             assert_ne!(ticks.read(&mut [0; 4096]).await.unwrap(), 0, "the event stream ended");
+            awaited = "a POST";
             let post = format!("POST /small HTTP/1.1\r\nhost: {host}\r\ncontent-length: 5\r\n\r\nhello");
             posts.write_all(post.as_bytes()).await.unwrap();
             let head = read_head(&mut posts).await.unwrap();
             assert!(head.starts_with("HTTP/1.1 200"), "{head}");
             if let Some(echo) = &mut echo {
+                awaited = "the echo";
                 echo.write_u8(7).await.unwrap();
                 assert_eq!(echo.read_u8().await.unwrap(), 7);
             }
         };
-        assert!(timeout(PATIENCE, round).await.is_ok(), "the well-behaved client is stalled");
+        let is_in_time = timeout(PATIENCE, round).await.is_ok();
+        let sockets = || std::fs::read_to_string("/proc/net/sockstat").unwrap();
+        assert!(is_in_time, "the well-behaved client is stalled at {awaited}; the kernel has:\n{}", sockets());
         rounds.fetch_add(1, Ordering::Relaxed);
     }
 }
