@@ -29,3 +29,6 @@ pub(crate) use watchdog::WatchedConnections;
 
 #[cfg(test)]
 pub(crate) use {settings::STREAMS_MAX, unanswered::PENDING_RESETS_MAX};
+
+#[cfg(test)]
+mod tests;

@@ -19,8 +19,17 @@ const LARGE_WRITE: usize = CAPACITY / 2;
 /// is passed on, while the peer waits and the bytes leave the CPU's cache. Below TLS a pending read would not reach it.
 const TURN: usize = CAPACITY;
 
+/// The most bytes that wait for a blocked stream. Each control frame adds the DATA frame before it, and each end has one ping
+/// and one change of settings under way.
+const BACKLOG_MAX: usize = 2 << 20;
+/// Like `BACKLOG_MAX`, but for an application's client, whose frames have 16 KiB by default.
+const CLIENT_BACKLOG_MAX: usize = 3 * CAPACITY;
+
 /// A stream that puts off flushes: it wakes the task, and writes when that has nothing left to read. No timer is involved;
 /// what other tasks add in between goes out with the same write.
+///
+/// h2 reads nothing while it cannot write a control frame, so two ends that both send bulk could wait for each other forever.
+/// A write therefore waits only if h2 has already read what it can. Other writes go to the buffer.
 ///
 /// **Invariant:** its user reads whenever it is woken, until a read is pending. An HTTP/2 connection does.
 pub(crate) struct Corked<T> {
@@ -32,6 +41,9 @@ pub(crate) struct Corked<T> {
     flush: Flush,
     /// Bytes since a read was last pending.
     read_in_turn: usize,
+    /// Set from a pending read to the next pending write, which ends a poll of h2.
+    may_write_wait: bool,
+    backlog_max: usize,
 }
 
 #[derive(PartialEq, Eq)]
@@ -46,12 +58,21 @@ enum Flush {
 impl<T> Corked<T> {
     /// For a connection that is HTTP/2.
     pub(crate) fn new(inner: T) -> Self {
-        Self { is_corked: true, ..Self::open(inner) }
+        Self { is_corked: true, backlog_max: BACKLOG_MAX, ..Self::open(inner) }
     }
 
     /// Passes everything on until [`Corked::cork`].
     pub(crate) fn open(inner: T) -> Self {
-        Self { inner, is_corked: false, buffer: Vec::new(), written: 0, flush: Flush::Done, read_in_turn: 0 }
+        Self {
+            inner,
+            is_corked: false,
+            buffer: Vec::new(),
+            written: 0,
+            flush: Flush::Done,
+            read_in_turn: 0,
+            may_write_wait: false,
+            backlog_max: CLIENT_BACKLOG_MAX,
+        }
     }
 
     /// The connection has turned out to be HTTP/2.
@@ -83,6 +104,44 @@ impl<T: AsyncWrite + Unpin> Corked<T> {
         Poll::Ready(Ok(()))
     }
 
+    fn poll_write_corked(&mut self, cx: &mut Context<'_>, bufs: &[IoSlice<'_>]) -> Poll<io::Result<usize>> {
+        if total_length(bufs) >= LARGE_WRITE && self.inner.is_write_vectored() {
+            ready!(self.poll_write_buffer(cx))?;
+            self.flush = Flush::Needed;
+            return Pin::new(&mut self.inner).poll_write_vectored(cx, bufs);
+        }
+        if self.buffer.len() >= CAPACITY {
+            ready!(self.poll_write_buffer(cx))?;
+        }
+        if self.buffer.capacity() == 0 {
+            self.buffer = spare_buffers::take();
+        }
+        Poll::Ready(Ok(self.fill_buffer(bufs, CAPACITY)))
+    }
+
+    /// Takes bytes for which the stream was pending, so the task will be woken if the backlog is full.
+    #[cold]
+    fn add_to_backlog(&mut self, bufs: &[IoSlice<'_>]) -> Poll<usize> {
+        self.buffer.drain(..std::mem::take(&mut self.written));
+        let room = self.backlog_max - self.buffer.len();
+        if room == 0 {
+            return Poll::Pending;
+        }
+        self.buffer.reserve_exact(total_length(bufs).min(room));
+        Poll::Ready(self.fill_buffer(bufs, self.backlog_max))
+    }
+
+    /// Returns how many bytes it has added.
+    fn fill_buffer(&mut self, bufs: &[IoSlice<'_>], up_to: usize) -> usize {
+        let before = self.buffer.len();
+        for buf in bufs {
+            let room = up_to - self.buffer.len();
+            self.buffer.extend_from_slice(&buf[..buf.len().min(room)]);
+        }
+        self.flush = Flush::Needed;
+        self.buffer.len() - before
+    }
+
     fn poll_due_flush(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         if self.flush == Flush::Due {
             ready!(self.poll_write_buffer(cx))?;
@@ -93,10 +152,15 @@ impl<T: AsyncWrite + Unpin> Corked<T> {
     }
 }
 
+fn total_length(bufs: &[IoSlice<'_>]) -> usize {
+    bufs.iter().map(|buf| buf.len()).sum()
+}
+
 impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.is_corked && self.read_in_turn >= TURN {
             self.read_in_turn = 0;
+            self.may_write_wait = true;
             // A peer that has sent all and closed rejects window updates. The rest must be read before that counts.
             let _later = self.poll_due_flush(cx);
             cx.waker().wake_by_ref();
@@ -107,6 +171,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
             Poll::Ready(()) => Pin::new(&mut self.inner).poll_read(cx, buf),
             Poll::Pending => Poll::Pending,
         };
+        self.may_write_wait = read.is_pending();
         if read.is_pending() {
             self.read_in_turn = 0;
             ready!(self.poll_due_flush(cx))?;
@@ -132,24 +197,11 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Corked<T> {
         if !self.is_corked {
             return Pin::new(&mut self.inner).poll_write_vectored(cx, bufs);
         }
-        if bufs.iter().map(|buf| buf.len()).sum::<usize>() >= LARGE_WRITE && self.inner.is_write_vectored() {
-            ready!(self.poll_write_buffer(cx))?;
-            self.flush = Flush::Needed;
-            return Pin::new(&mut self.inner).poll_write_vectored(cx, bufs);
+        let written = self.poll_write_corked(cx, bufs);
+        if written.is_ready() || std::mem::take(&mut self.may_write_wait) {
+            return written;
         }
-        if self.buffer.len() == CAPACITY {
-            ready!(self.poll_write_buffer(cx))?;
-        }
-        if self.buffer.capacity() == 0 {
-            self.buffer = spare_buffers::take();
-        }
-        let before = self.buffer.len();
-        for buf in bufs {
-            let room = CAPACITY - self.buffer.len();
-            self.buffer.extend_from_slice(&buf[..buf.len().min(room)]);
-        }
-        self.flush = Flush::Needed;
-        Poll::Ready(Ok(self.buffer.len() - before))
+        self.add_to_backlog(bufs).map(Ok)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -175,6 +227,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Corked<T> {
 
 #[cfg(test)]
 mod tests {
+    use std::pin::pin;
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -238,6 +291,22 @@ mod tests {
         corked.write_all(&large).await.unwrap();
         assert!(corked.inner == [&[1], &large[..]].concat());
         assert_eq!(corked.buffer.capacity(), 0);
+    }
+
+    #[tokio::test]
+    async fn a_blocked_write_waits_after_a_pending_read_and_otherwise_when_the_backlog_is_full() {
+        let sent: Vec<u8> = (0..251).cycle().take(2 * BACKLOG_MAX).collect();
+        let (io, mut peer) = tokio::io::duplex(1000);
+        let mut corked = Corked::new(io);
+        let cx = &mut Context::from_waker(std::task::Waker::noop());
+        assert!(pin!(corked.read_u8()).poll(cx).is_pending());
+        let mut rest = &sent[..];
+        let writes = [(); 4].map(|()| pin!(corked.write_buf(&mut rest)).poll(cx).map(Result::unwrap));
+        assert_eq!(writes, [Poll::Ready(1000), Poll::Pending, Poll::Ready(BACKLOG_MAX), Poll::Pending]);
+
+        let mut received = Vec::new();
+        tokio::try_join!(corked.shutdown(), peer.read_to_end(&mut received)).unwrap();
+        assert!(received == sent[..1000 + BACKLOG_MAX]);
     }
 
     #[tokio::test]

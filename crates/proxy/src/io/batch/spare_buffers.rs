@@ -16,12 +16,12 @@ pub(super) fn take() -> Vec<u8> {
     SPARE.with_borrow_mut(Vec::pop).unwrap_or_else(|| Vec::with_capacity(CAPACITY))
 }
 
-/// Takes back what [`take`] returned, and leaves a vector without capacity.
+/// Takes back what [`take`] returned, and leaves a vector without capacity. A buffer that has grown is freed.
 pub(super) fn give_back(buffer: &mut Vec<u8>) {
     let mut buffer = std::mem::take(buffer);
     buffer.clear();
     SPARE.with_borrow_mut(|spare| {
-        if buffer.capacity() > 0 && spare.len() < SPARE_MAX {
+        if buffer.capacity() == CAPACITY && spare.len() < SPARE_MAX {
             spare.push(buffer);
         }
     });

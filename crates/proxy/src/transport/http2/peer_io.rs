@@ -7,7 +7,6 @@ use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use bytes::{Buf, BytesMut};
 use mesh::transport::Backlog;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep};
@@ -16,16 +15,11 @@ use super::keep_alive::Liveness;
 use super::meter::ConnectionMeter;
 use crate::io::stream::BoxedIo;
 
-/// The most bytes that are read while a write waits: more than the buffers between two proxies need to move again.
-const READ_AHEAD_MAX: usize = 8 << 20;
 /// So many bytes after the last stream are more than the frames that end a connection.
 const BACKLOG_MIN: usize = 16 << 10;
 
 /// Reports signs of life, and closes without a loss: its shutdown waits for the peer's. A socket or tunnel that is dropped
 /// while the peer still sends, if only a window update, is reset, and that destroys what has not arrived yet.
-///
-/// With a proxy it also reads while a write waits. `h2` reads nothing while it cannot write a setting or a ping, so two ends
-/// that both send bulk would wait for each other forever.
 pub(crate) struct PeerIo {
     inner: BoxedIo,
     liveness: Arc<Liveness>,
@@ -33,9 +27,6 @@ pub(crate) struct PeerIo {
     /// Set if the end may drop cancelled bytes, with the time that the last messages get before that.
     backlog: Option<(ConnectionMeter, Duration)>,
     closing: Option<Closing>,
-    /// What was read while a write waited, and the error behind it.
-    unread: BytesMut,
-    error: Option<io::Error>,
 }
 
 /// The wait for the peer to close too.
@@ -50,7 +41,7 @@ struct Closing {
 impl PeerIo {
     /// The shutdown waits for `linger` at most. Zero is for peers that are not proxies.
     pub(super) fn new(inner: BoxedIo, liveness: Arc<Liveness>, linger: Duration) -> Self {
-        Self { inner, liveness, linger, backlog: None, closing: None, unread: BytesMut::new(), error: None }
+        Self { inner, liveness, linger, backlog: None, closing: None }
     }
 
     /// Lets the shutdown wait only for `grace` if the connection holds nothing but cancelled transfers.
@@ -76,42 +67,10 @@ impl PeerIo {
             is_shut_down,
         }))
     }
-
-    /// Returns the result of a write, after reading what has arrived if that is pending.
-    fn read_if_pending<T>(&mut self, cx: &mut Context<'_>, written: Poll<T>) -> Poll<T> {
-        if written.is_ready() || self.linger.is_zero() {
-            return written;
-        }
-        let mut chunk = [0; 16 * 1024];
-        while self.unread.len() < READ_AHEAD_MAX && self.error.is_none() {
-            let mut buffer = ReadBuf::new(&mut chunk);
-            match Pin::new(&mut self.inner).poll_read(cx, &mut buffer) {
-                Poll::Ready(Ok(())) if !buffer.filled().is_empty() => self.unread.extend_from_slice(buffer.filled()),
-                Poll::Ready(Err(error)) => self.error = Some(error),
-                Poll::Ready(Ok(())) | Poll::Pending => break,
-            }
-            self.liveness.note_received();
-            // `h2` may be waiting for these bytes.
-            cx.waker().wake_by_ref();
-        }
-        written
-    }
 }
 
 impl AsyncRead for PeerIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        if !self.unread.is_empty() {
-            let count = self.unread.len().min(buffer.remaining());
-            buffer.put_slice(&self.unread[..count]);
-            self.unread.advance(count);
-            if self.unread.is_empty() {
-                self.unread = BytesMut::new();
-            }
-            return Poll::Ready(Ok(()));
-        }
-        if let Some(error) = self.error.take() {
-            return Poll::Ready(Err(error));
-        }
         ready!(Pin::new(&mut self.inner).poll_read(cx, buffer))?;
         self.liveness.note_received();
         Poll::Ready(Ok(()))
@@ -120,8 +79,7 @@ impl AsyncRead for PeerIo {
 
 impl AsyncWrite for PeerIo {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        let written = Pin::new(&mut self.inner).poll_write(cx, bytes);
-        self.read_if_pending(cx, written)
+        Pin::new(&mut self.inner).poll_write(cx, bytes)
     }
 
     fn poll_write_vectored(
@@ -129,8 +87,7 @@ impl AsyncWrite for PeerIo {
         cx: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let written = Pin::new(&mut self.inner).poll_write_vectored(cx, slices);
-        self.read_if_pending(cx, written)
+        Pin::new(&mut self.inner).poll_write_vectored(cx, slices)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -138,8 +95,7 @@ impl AsyncWrite for PeerIo {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let flushed = Pin::new(&mut self.inner).poll_flush(cx);
-        self.read_if_pending(cx, flushed)
+        Pin::new(&mut self.inner).poll_flush(cx)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -166,27 +122,5 @@ impl AsyncWrite for PeerIo {
             }
         }
         Poll::Ready(Ok(()))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
-
-    use super::super::keep_alive::IsRemoved;
-    use super::*;
-
-    #[tokio::test(start_paused = true)]
-    async fn two_ends_that_write_before_they_read_do_not_block_each_other() {
-        let sent: Vec<u8> = (0..251).cycle().take(100_000).collect();
-        let end = async |io: DuplexStream| {
-            let mut io = PeerIo::new(Box::new(io), Liveness::new(None, IsRemoved::default()), Duration::from_secs(1));
-            io.write_all(&sent).await.unwrap();
-            let mut received = vec![0; sent.len()];
-            io.read_exact(&mut received).await.unwrap();
-            assert_eq!(received, sent);
-        };
-        let (a, b) = tokio::io::duplex(1000);
-        tokio::time::timeout(Duration::from_secs(1), async { tokio::join!(end(a), end(b)) }).await.unwrap();
     }
 }

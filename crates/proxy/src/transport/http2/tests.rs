@@ -1,0 +1,67 @@
+//! A client and a server over an in-memory connection.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::{Request, Response};
+use tokio::io::{DuplexStream, copy_bidirectional_with_sizes, duplex};
+use tokio::sync::mpsc;
+
+use super::*;
+
+/// Far more than all buffers hold.
+const TRANSFER: usize = 48 << 20;
+
+/// Both ends of a path. Like a tunnel, a full one takes more bytes only after a whole window was read.
+fn path(window: usize) -> (DuplexStream, DuplexStream) {
+    let (near, mut entry) = duplex(window);
+    let (far, mut exit) = duplex(window);
+    tokio::spawn(async move { copy_bidirectional_with_sizes(&mut entry, &mut exit, window, window).await });
+    (near, far)
+}
+
+/// Sends a transfer each way. Both ends ping when `ping_at` bytes have arrived.
+async fn exchange_with_pings(window: usize, ping_at: usize) {
+    let settings = Settings { stream_window: 64 << 20, ..Settings::default() };
+    let transfer = Bytes::from(vec![0; TRANSFER]);
+    let (near, far) = path(window);
+    let mut client = Client::handshake(Box::new(near), &settings).await.unwrap();
+    let server = Server::handshake(Box::new(far), &settings).await.unwrap();
+    let (accept, mut accepted) = mpsc::unbounded_channel();
+    tokio::spawn(server.run(std::future::pending::<()>(), move |request, respond, state| {
+        accept.send((request, respond, Arc::clone(&state.liveness))).unwrap();
+    }));
+    let request = Request::post("http://a/").body(()).unwrap();
+    let (response, mut upload) = client.requests.send_request(request, false).unwrap();
+    let (request, mut respond, server_liveness) = accepted.recv().await.unwrap();
+    let mut download = respond.send_response(Response::new(()), false).unwrap();
+    let mut downloaded = response.await.unwrap().into_body();
+    upload.send_data(transfer.clone(), true).unwrap();
+    download.send_data(transfer, true).unwrap();
+
+    let before = receive(&mut downloaded, ping_at).await;
+    tokio::join!(client.state.liveness.ping(), server_liveness.ping());
+    assert_eq!(before + receive(&mut downloaded, usize::MAX).await, TRANSFER);
+    assert_eq!(receive(&mut request.into_body(), usize::MAX).await, TRANSFER);
+}
+
+async fn receive(stream: &mut h2::RecvStream, enough: usize) -> usize {
+    let mut count = 0;
+    while count < enough
+        && let Some(data) = stream.data().await
+    {
+        count += data.unwrap().len();
+    }
+    count
+}
+
+#[tokio::test(start_paused = true)]
+async fn ends_that_both_send_bulk_and_ping_do_not_block_each_other() {
+    for window in [1 << 20, 4 << 20] {
+        for ping_at in [1, 2 << 20, 5 << 20, 9 << 20] {
+            let ended = tokio::time::timeout(Duration::from_secs(1), exchange_with_pings(window, ping_at)).await;
+            assert!(ended.is_ok(), "a deadlock with a window of {window} bytes and pings after {ping_at}");
+        }
+    }
+}
