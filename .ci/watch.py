@@ -73,6 +73,13 @@ def fleets_of(pids: list[int]) -> set[Path]:
     return {directory for directory in directories if directory.exists()}
 
 
+def search_path_of(pids: list[int]) -> str:
+    """A step may have put tools on its PATH that are needed to remove its fleets, such as kind."""
+    variables = "".join(read_process_file(pid, "environ") for pid in pids).split("\0")
+    paths = [variable.removeprefix("PATH=") for variable in variables if variable.startswith("PATH=")]
+    return os.pathsep.join(dict.fromkeys([os.environ["PATH"], *paths]))
+
+
 def reap() -> dict[int, int]:
     """The exit codes of the children that have ended, by process id."""
     codes = {}
@@ -84,6 +91,7 @@ def reap() -> dict[int, int]:
 
 
 def clean_up(hubctl: Path) -> None:
+    environment = os.environ | {"PATH": search_path_of(descendants())}
     fleets = fleets_of(descendants())
     deadline = time.monotonic() + 10
     # A process can start another between the listing and the signal.
@@ -94,7 +102,7 @@ def clean_up(hubctl: Path) -> None:
         time.sleep(0.05)
         reap()
     for directory in sorted(fleets):
-        subprocess.run(["timeout", "120", hubctl, "--fleet", directory, "fleet", "down"], check=False)
+        subprocess.run(["timeout", "120", hubctl, "--fleet", directory, "fleet", "down"], env=environment, check=False)
 
 
 def report(problem: str) -> None:
