@@ -8,6 +8,7 @@ mod review;
 mod serve;
 mod validator;
 mod verdict;
+mod wait_budget;
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};

@@ -1,6 +1,6 @@
 //! Answers whether an object may be stored, with what analysis says about it as warnings.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use config::Finding;
@@ -13,6 +13,7 @@ use tokio::time::{Instant, timeout};
 
 use super::review::ReviewError;
 use super::verdict::{Verdict, verdict};
+use super::wait_budget::WaitBudget;
 use crate::kubernetes::status::InForce;
 
 /// How long an answer waits for findings. Analysis takes time in proportion to the whole cluster.
@@ -20,6 +21,8 @@ const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(1);
 /// Findings that one answer names. The API server cuts warnings beyond 4 KiB.
 const MAX_WARNINGS: usize = 10;
 const NOT_ANALYZED: &str = "the object is valid, but its analysis timed out; hint: run `hubctl analyze --cluster`";
+const OVER_BUDGET: &str =
+    "the object is valid, but was not analyzed because you applied many objects; hint: run `hubctl analyze --cluster`";
 
 /// Handles validation reviews.
 #[derive(Debug)]
@@ -27,28 +30,43 @@ pub(super) struct Validator {
     in_force: watch::Receiver<Option<Arc<InForce>>>,
     /// One analysis runs at a time, so a flood of objects costs warnings and never the agent's other work.
     turn: Arc<Semaphore>,
+    budget: Mutex<WaitBudget>,
 }
 
 impl Validator {
     pub(super) fn new(in_force: watch::Receiver<Option<Arc<InForce>>>) -> Self {
-        Self { in_force, turn: Arc::new(Semaphore::new(1)) }
+        Self { in_force, turn: Arc::new(Semaphore::new(1)), budget: Mutex::default() }
     }
 
     pub(super) async fn review(&self, body: bytes::Bytes) -> Result<AdmissionReview<DynamicObject>, ReviewError> {
-        let (mut response, verdict) =
+        let Decision { mut response, verdict, user } =
             spawn_blocking(move || decide(&body)).await.map_err(|_| ReviewError::NoRequest)??;
         let warnings = match verdict {
             Verdict::Rejected(why) => return Ok(response.deny(why).into_review()),
             Verdict::Tolerated(warnings) => warnings,
-            Verdict::Valid(manifest) => match timeout(ANALYSIS_TIMEOUT, self.analyze(manifest)).await {
-                Ok(findings) => findings.iter().flatten().take(MAX_WARNINGS).map(warning).collect(),
-                Err(_) => vec![NOT_ANALYZED.to_owned()],
-            },
+            Verdict::Valid(manifest) => self.warnings(manifest, user).await,
         };
         // The API server drops a warning that has a control character.
         let printable = |text: String| text.replace(char::is_control, " ");
         response.warnings = (!warnings.is_empty()).then(|| warnings.into_iter().map(printable).collect());
         Ok(response.into_review())
+    }
+
+    async fn warnings(&self, manifest: Manifest, user: String) -> Vec<String> {
+        let began = Instant::now();
+        if !self.budget().allows(&user, began) {
+            return vec![OVER_BUDGET.to_owned()];
+        }
+        let analyzed = timeout(ANALYSIS_TIMEOUT, self.analyze(manifest)).await;
+        self.budget().charge(user, began.elapsed(), Instant::now());
+        match analyzed {
+            Ok(findings) => findings.iter().flatten().take(MAX_WARNINGS).map(warning).collect(),
+            Err(_) => vec![NOT_ANALYZED.to_owned()],
+        }
+    }
+
+    fn budget(&self) -> MutexGuard<'_, WaitBudget> {
+        self.budget.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn analyze(&self, manifest: Manifest) -> Option<Vec<Finding>> {
@@ -66,8 +84,14 @@ impl Validator {
     }
 }
 
+struct Decision {
+    response: AdmissionResponse,
+    verdict: Verdict,
+    user: String,
+}
+
 /// Blocking: an object may have megabytes.
-fn decide(body: &[u8]) -> Result<(AdmissionResponse, Verdict), ReviewError> {
+fn decide(body: &[u8]) -> Result<Decision, ReviewError> {
     let review: AdmissionReview<DynamicObject> = serde_json::from_slice(body).map_err(ReviewError::Malformed)?;
     let request: AdmissionRequest<DynamicObject> = review.try_into().map_err(|_| ReviewError::NoRequest)?;
     let kind = Kind::find(&request.kind.group, &request.kind.kind).filter(|_| request.sub_resource.is_none());
@@ -75,7 +99,8 @@ fn decide(body: &[u8]) -> Result<(AdmissionResponse, Verdict), ReviewError> {
         Some((kind, object)) => verdict(kind, object, request.old_object.as_ref()),
         None => Verdict::Tolerated(Vec::new()),
     };
-    Ok((AdmissionResponse::from(&request), verdict))
+    let response = AdmissionResponse::from(&request);
+    Ok(Decision { response, verdict, user: request.user_info.username.unwrap_or_default() })
 }
 
 fn warning(Finding { object, code, path, message, hint, .. }: &Finding) -> String {
