@@ -7,7 +7,7 @@ use std::io::IoSlice;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
+use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 use tokio::net::TcpStream;
 
 use crate::io::copy::{ChunkStream, abort_tcp};
@@ -58,4 +58,17 @@ impl AbortableStream for TcpStream {
 /// A pipe knows only one way to end.
 impl AbortableStream for DuplexStream {
     fn abort(&self) {}
+}
+
+/// Reads and drops what has arrived, for a connection whose last bytes cannot be written yet. They may wait for these
+/// reads: the peer may be closing too, or the connection may be moving to another gateway.
+pub(crate) fn discard_input(stream: &mut (impl AsyncRead + Unpin), cx: &mut Context<'_>) {
+    let mut discarded = [0; 4096];
+    loop {
+        let mut buffer = ReadBuf::new(&mut discarded);
+        let read = Pin::new(&mut *stream).poll_read(cx, &mut buffer);
+        if !matches!(read, Poll::Ready(Ok(()))) || buffer.filled().is_empty() {
+            return;
+        }
+    }
 }

@@ -10,6 +10,7 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::spare_buffers::{self, CAPACITY};
+use crate::io::stream::discard_input;
 use crate::overload::pressure::poll_may_read;
 
 /// So many bytes are worth a write of their own, and are not copied.
@@ -181,7 +182,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for Corked<T> {
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Corked<T> {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         if !self.is_corked {
             return Pin::new(&mut self.get_mut().inner).poll_write(cx, buf);
@@ -220,7 +221,10 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Corked<T> {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        ready!(self.poll_write_buffer(cx))?;
+        if self.poll_write_buffer(cx)?.is_pending() {
+            discard_input(&mut self.inner, cx);
+            return Poll::Pending;
+        }
         Pin::new(&mut self.inner).poll_shutdown(cx)
     }
 }
@@ -285,11 +289,12 @@ mod tests {
 
     #[tokio::test]
     async fn a_large_write_is_not_held_back_and_follows_what_was() {
-        let (mut corked, large) = (Corked::new(Vec::new()), vec![2; LARGE_WRITE]);
+        let mut corked = Corked::new(tokio::io::join(tokio::io::empty(), Vec::new()));
+        let large = vec![2; LARGE_WRITE];
         corked.write_all(&[1]).await.unwrap();
-        assert!(corked.inner.is_empty());
+        assert!(corked.inner.writer().is_empty());
         corked.write_all(&large).await.unwrap();
-        assert!(corked.inner == [&[1], &large[..]].concat());
+        assert!(*corked.inner.writer() == [&[1], &large[..]].concat());
         assert_eq!(corked.buffer.capacity(), 0);
     }
 

@@ -13,7 +13,7 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use super::keep_alive::Liveness;
 use super::meter::ConnectionMeter;
-use crate::io::stream::BoxedIo;
+use crate::io::stream::{BoxedIo, discard_input};
 
 /// So many bytes after the last stream are more than the frames that end a connection.
 const BACKLOG_MIN: usize = 16 << 10;
@@ -57,8 +57,9 @@ impl PeerIo {
         self.liveness.is_closing.store(true, Ordering::Relaxed);
         // A gateway that has the end of a flow delivers all that came before, and sees no later reset.
         let is_shut_down = backlog != Backlog::DropAll;
-        if is_shut_down {
-            ready!(Pin::new(&mut self.inner).poll_shutdown(cx))?;
+        if is_shut_down && Pin::new(&mut self.inner).poll_shutdown(cx)?.is_pending() {
+            discard_input(&mut self.inner, cx);
+            return Poll::Pending;
         }
         Poll::Ready(Ok(Closing {
             deadline: Box::pin(sleep(if is_shut_down { self.linger } else { grace })),

@@ -5,10 +5,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http::{Request, Response};
-use tokio::io::{DuplexStream, copy_bidirectional_with_sizes, duplex};
+use tokio::io::{AsyncWriteExt, BufWriter, DuplexStream, copy_bidirectional_with_sizes, duplex};
 use tokio::sync::mpsc;
 
+use super::keep_alive::Liveness;
+use super::peer_io::PeerIo;
 use super::*;
+use crate::io::batch::Corked;
 
 /// Far more than all buffers hold.
 const TRANSFER: usize = 48 << 20;
@@ -63,5 +66,24 @@ async fn ends_that_both_send_bulk_and_ping_do_not_block_each_other() {
             let ended = tokio::time::timeout(Duration::from_secs(1), exchange_with_pings(window, ping_at)).await;
             assert!(ended.is_ok(), "a deadlock with a window of {window} bytes and pings after {ping_at}");
         }
+    }
+}
+
+/// A move to another gateway needs these reads too.
+#[tokio::test(start_paused = true)]
+async fn ends_that_both_close_with_unsent_bytes_do_not_block_each_other() {
+    // With a large buffer, the bytes wait where TLS would keep them.
+    for buffer in [1, 1 << 20] {
+        let close = async |io: DuplexStream| {
+            let io = Box::new(BufWriter::with_capacity(buffer, io));
+            let liveness = Liveness::new(None, IsRemoved::default());
+            let mut io = Corked::new(PeerIo::new(io, liveness, Duration::from_secs(10)));
+            io.write_all(&[0; 10_000]).await.unwrap();
+            io.shutdown().await.unwrap();
+        };
+        let (near, far) = duplex(1000);
+        let closed =
+            tokio::time::timeout(Duration::from_secs(1), async { tokio::join!(close(near), close(far)) }).await;
+        assert!(closed.is_ok(), "a deadlock with a buffer of {buffer} bytes");
     }
 }
