@@ -26,13 +26,26 @@ impl WaitBudget {
 
     pub(super) fn charge(&mut self, user: String, waited: Duration, now: Instant) {
         self.full_at.retain(|_, full_at| *full_at > now);
-        *self.full_at.entry(user).or_insert(now) += waited * REFILL_FACTOR;
+        let full_at = self.full_at.entry(user).or_insert(now);
+        // Objects that wait side by side overdraw the budget only once.
+        *full_at = (*full_at).min(now + BURST * REFILL_FACTOR) + waited * REFILL_FACTOR;
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn objects_that_wait_side_by_side_leave_little_debt() {
+        let mut budget = WaitBudget::default();
+        let now = Instant::now();
+        for _ in 0..100 {
+            budget.charge("bulk".to_owned(), Duration::from_secs(1), now);
+        }
+        assert!(!budget.allows("bulk", now));
+        assert!(budget.allows("bulk", now + Duration::from_secs(11)));
+    }
 
     #[test]
     fn a_bulk_apply_waits_little_and_leaves_other_users_their_analysis() {
