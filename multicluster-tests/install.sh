@@ -18,8 +18,17 @@ export PATH=$work/prefix/bin:/usr/sbin:/usr/bin:/sbin:/bin
 unset CARGO CARGO_MANIFEST_DIR
 hubctl demo | tee demo.log
 
+# `hubctl dashboard` runs until it is stopped.
+check_console() (
+  exec < <(exec hubctl dashboard --no-browser)
+  trap 'kill $!' EXIT
+  read -r -t 60 address
+  curl --silent --show-error --fail --max-time 60 --location --cookie '' "$address" | grep '<title>Isthmus'
+)
+export -f check_console
+
 # The demo ends with commands to try next.
-sed -n 's/^  \(hubctl .*\)/\1/p' demo.log | grep -v '^hubctl check' >next.sh
+sed -n 's/^  \(hubctl .*\)/\1/p' demo.log | grep -v '^hubctl check' | sed 's/^hubctl dashboard$/check_console/' >next.sh
 grep -q 'fleet up' next.sh
 export ISTHMUS_FLEETS=$work/fleets
 bash -euxo pipefail next.sh || { hubctl fleet down; exit 1; }
