@@ -12,6 +12,8 @@ const PATIENT: &str = "timeout: 10s";
 /// An hour, so that no token is added during a slow run.
 const SMALL: &str = "scope: cluster, requests: 10, per: 1h, timeout: 10s";
 const RUN: Duration = Duration::from_secs(6);
+/// When the load stops, the replicas can hold 250 unspent tokens, however long it ran. That must be well below 2%.
+const OVERLOAD_RUN: Duration = Duration::from_secs(24);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn limits_hold_for_three_and_ten_replicas_and_while_scaling() {
@@ -31,7 +33,8 @@ async fn limits_hold_for_three_and_ten_replicas_and_while_scaling() {
         quotas.scale(sizes[0]).await;
         let overloaded = format!("over-{index}");
         quotas.limit(&overloaded, &format!("{LARGE}, {PATIENT}")).await;
-        let ratio = quotas.overload(&overloaded, sizes, RUN).await;
+        let ratio = quotas.overload(&overloaded, sizes, OVERLOAD_RUN / sizes.len() as u32).await;
+        step(&format!("admitted {ratio:.4} of an exact bucket's requests"));
         assert!((0.98..=1.0).contains(&ratio), "{ratio}");
     }
     assert_eq!(quotas.fallbacks().await, 0);
