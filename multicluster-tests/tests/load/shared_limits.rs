@@ -13,7 +13,8 @@ const PATIENT: &str = "timeout: 10s";
 const SMALL: &str = "scope: cluster, requests: 10, per: 1h, timeout: 10s";
 const RUN: Duration = Duration::from_secs(6);
 /// When the load stops, the replicas can hold 250 unspent tokens, however long it ran. That must be well below 2%.
-const OVERLOAD_RUN: Duration = Duration::from_secs(24);
+/// Each run waits for its responses. In one long run, the backlog of a busy machine would outgrow the limit's timeout.
+const OVERLOAD_RUNS: usize = 4;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn limits_hold_for_three_and_ten_replicas_and_while_scaling() {
@@ -33,7 +34,8 @@ async fn limits_hold_for_three_and_ten_replicas_and_while_scaling() {
         quotas.scale(sizes[0]).await;
         let overloaded = format!("over-{index}");
         quotas.limit(&overloaded, &format!("{LARGE}, {PATIENT}")).await;
-        let ratio = quotas.overload(&overloaded, sizes, OVERLOAD_RUN / sizes.len() as u32).await;
+        let runs = Vec::from_iter(sizes.iter().copied().cycle().take(OVERLOAD_RUNS));
+        let ratio = quotas.overload(&overloaded, &runs, RUN).await;
         step(&format!("admitted {ratio:.4} of an exact bucket's requests"));
         assert!((0.98..=1.0).contains(&ratio), "{ratio}");
     }
