@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::support::{
-    FROM_WEST, RATE, SMALL, assert_none_failed, curl, exported_service, two_clusters, until_rolled_out,
+    FROM_WEST, RATE, SMALL, assert_none_failed, curl, exported_service, reserve_cpu_for_traffic, two_clusters,
 };
 
 /// Longer than every lease, and than the kubelet's patience with a liveness probe.
@@ -138,22 +138,6 @@ async fn an_api_server_that_is_away_for_minutes_fails_no_request() {
     assert_new_export_arrives(&scenario, "after-outage").await;
     assert_none_failed("without an API server", running).await;
     assert_eq!(scenario.sh(&containers).await, before, "no agent was restarted");
-}
-
-/// Restarts saturate a small machine, and processes then get CPU by their weights. With the default weights, the dev builds
-/// of the proxies get about half of what two loads need, and requests queue until they time out.
-async fn reserve_cpu_for_traffic(scenario: &KindScenario) {
-    // On a kind node, containerd alone weighs as much as the kubelet and all pods together.
-    let prefer_pods = "for unit in system.slice init.scope kubelet.service; do
-        systemctl set-property --runtime $unit CPUWeight=20 || exit; done";
-    let requests = "spec: {template: {
-        metadata: {annotations: {sidecar.istio.io/proxyCPU: 200m}},
-        spec: {containers: [{name: app, resources: {requests: {cpu: 60m}}}]}}}";
-    for (cluster, workload) in [("east", "web"), ("west", "reviews")] {
-        scenario.cluster(cluster).on_node(prefer_pods).await.expect("the weights are set");
-        scenario.sh(&format!("{cluster} patch deployment/{workload} --patch '{requests}'")).await;
-        until_rolled_out(scenario, cluster, "default").await;
-    }
 }
 
 /// Requests of which each asks the cluster's DNS and opens a connection.

@@ -4,7 +4,9 @@ use multicluster_tests::every_ground::load;
 use multicluster_tests::{KindScenario, REVIEWS, step};
 use serde_json::Value;
 
-use crate::support::{FROM_WEST, RATE, assert_none_failed, curl, exported_service, two_clusters};
+use crate::support::{
+    FROM_WEST, RATE, assert_none_failed, curl, exported_service, reserve_cpu_for_traffic, two_clusters,
+};
 
 const HUB: &str = "east -n isthmus-hub";
 const INSTALL: &str = "hubctl install hub --context kind-east --mesh-id demo";
@@ -13,6 +15,7 @@ const BACKUP: &str = "$XDG_CONFIG_HOME/hub.backup";
 #[tokio::test]
 async fn a_lost_volume_and_a_lost_hub_take_one_command_each() {
     let scenario = two_clusters().await;
+    reserve_cpu_for_traffic(&scenario).await;
     let running = load(&scenario, REVIEWS, RATE).await;
     let untouched = format!("{HUB} get pod hub-1 hub-3 -o 'jsonpath={{.items[*].metadata.uid}}'");
     let before = scenario.sh(&untouched).await;

@@ -24,6 +24,22 @@ pub(crate) async fn two_clusters() -> KindScenario {
     KindScenario::up(include_str!("fleet.yaml"), KindOptions::default()).await
 }
 
+/// Restarts saturate a small machine, and processes then get CPU by their weights. With the default weights, the dev builds
+/// of the proxies get less than a load needs, and requests queue until they time out.
+pub(crate) async fn reserve_cpu_for_traffic(scenario: &KindScenario) {
+    // On a kind node, containerd alone weighs as much as the kubelet and all pods together.
+    let prefer_pods = "for unit in system.slice init.scope kubelet.service; do
+        systemctl set-property --runtime $unit CPUWeight=20 || exit; done";
+    let requests = "spec: {template: {
+        metadata: {annotations: {sidecar.istio.io/proxyCPU: 200m}},
+        spec: {containers: [{name: app, resources: {requests: {cpu: 60m}}}]}}}";
+    for (cluster, workload) in [("east", "web"), ("west", "reviews")] {
+        scenario.cluster(cluster).on_node(prefer_pods).await.expect("the weights are set");
+        scenario.sh(&format!("{cluster} patch deployment/{workload} --patch '{requests}'")).await;
+        until_rolled_out(scenario, cluster, "default").await;
+    }
+}
+
 /// Two clusters without Isthmus.
 pub(crate) const EMPTY: &str = "{name: test, clusters: [{name: east}, {name: west}]}";
 /// The least that has a call between clusters.

@@ -3,11 +3,12 @@
 use multicluster_tests::every_ground::load;
 use multicluster_tests::{REVIEWS, step};
 
-use crate::support::{FROM_WEST, RATE, assert_none_failed, curl, two_clusters};
+use crate::support::{FROM_WEST, RATE, assert_none_failed, curl, reserve_cpu_for_traffic, two_clusters};
 
 #[tokio::test]
 async fn a_rotation_of_the_ca_fails_no_request_and_new_pods_start_afterwards() {
     let scenario = two_clusters().await;
+    reserve_cpu_for_traffic(&scenario).await;
     let trust = |command: &str| format!("hubctl trust {command} --context kind-west");
     let before = scenario.sh(&trust("fingerprint")).await;
     scenario.until(&trust("status"), before.trim()).await;
