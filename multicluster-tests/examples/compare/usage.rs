@@ -10,6 +10,8 @@ pub(crate) type Proxy = (String, i32);
 #[derive(Clone, Copy)]
 pub(crate) struct Usage {
     pub(crate) cpu_seconds: f64,
+    /// See [`cpu_seconds_of_all_threads`].
+    coarse_cpu_seconds: f64,
     /// Voluntary ones, of all threads.
     pub(crate) switches: f64,
     pub(crate) resident_mib: f64,
@@ -22,21 +24,33 @@ pub(crate) async fn during<T>(proxies: &[Proxy], work: impl Future<Output = T>) 
     let before: Vec<Usage> = proxies.iter().map(of).collect();
     let result = work.await;
     let since = |(before, now): (Usage, Usage)| Usage {
-        cpu_seconds: now.cpu_seconds - before.cpu_seconds,
+        cpu_seconds: best_reading(
+            now.cpu_seconds - before.cpu_seconds,
+            now.coarse_cpu_seconds - before.coarse_cpu_seconds,
+        ),
         switches: now.switches - before.switches,
         ..now
     };
     (result, before.into_iter().zip(proxies.iter().map(of)).map(since).collect())
 }
 
+/// Chooses between two readings of CPU seconds. The exact one is too low if a thread has ended, because the sum over the
+/// threads then loses all the time of that thread.
+fn best_reading(exact: f64, coarse: f64) -> f64 {
+    // User time and system time are each rounded to 10 ms.
+    const ROUNDING: f64 = 0.02;
+    if exact < (coarse - ROUNDING).max(0.0) { coarse } else { exact }
+}
+
 /// Since its start, in the threads that it still has.
-pub(crate) fn of((name, pid): &Proxy) -> Usage {
+pub(crate) fn of(proxy @ (name, pid): &Proxy) -> Usage {
     let process = Path::new("/proc").join(pid.to_string());
     let threads = std::fs::read_dir(process.join("task")).unwrap_or_else(|error| panic!("{name}: {error}"));
     let threads: Vec<_> = threads.flatten().map(|thread| thread.path()).collect();
     let sum = |file: &str, key: &str| threads.iter().filter_map(|thread| number(&thread.join(file), key)).sum::<f64>();
     Usage {
         cpu_seconds: sum("schedstat", "") / 1e9,
+        coarse_cpu_seconds: cpu_seconds_of_all_threads(proxy),
         switches: sum("status", "voluntary_ctxt_switches:"),
         resident_mib: number(&process.join("status"), "VmRSS:").unwrap_or_default() / 1024.0,
         anonymous_mib: number(&process.join("status"), "RssAnon:").unwrap_or_default() / 1024.0,
@@ -104,5 +118,19 @@ impl Drop for Profile {
         let _gone =
             rustix::process::kill_process(rustix::process::Pid::from_child(&self.0), rustix::process::Signal::INT);
         let _reaped = self.0.wait();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::best_reading;
+
+    #[test]
+    fn a_thread_that_ends_does_not_lower_the_cpu_time() {
+        for (exact, coarse, expected) in
+            [(1.234, 1.25, 1.234), (0.004, 0.0, 0.004), (0.3, 1.25, 1.25), (-0.01, 0.0, 0.0)]
+        {
+            assert!((best_reading(exact, coarse) - expected).abs() < 1e-9, "{exact} and {coarse}");
+        }
     }
 }
