@@ -21,8 +21,6 @@ use crate::output::note;
 const CHUNK_BYTES: usize = 32 * 1024;
 const DONE: &str = "the file is in place";
 const DAMAGED: &str = "the file did not arrive whole";
-/// The input of an `exec` was seen to end early on a busy node.
-const UPLOAD_ATTEMPTS: usize = 3;
 
 /// Volume claims that are missing are made. What the others hold is moved to `before-restore-*` on them.
 pub(crate) async fn fill_volumes(client: &Client, hub: &Hub, file: &[u8], deadline: Instant) -> Result<()> {
@@ -61,14 +59,7 @@ async fn delete(pods: &Api<Pod>, helpers: &[Pod], deadline: Instant) -> Result<(
 async fn upload(pods: &Api<Pod>, name: &str, file: &[u8]) -> Result<()> {
     note(&format!("copying the backup through the pod {name}"));
     await_condition(pods.clone(), name, conditions::is_pod_running()).await?;
-    let mut printed = String::new();
-    for _ in 0..UPLOAD_ATTEMPTS {
-        printed = send(pods, name, file).await?;
-        if !printed.contains(DAMAGED) {
-            break;
-        }
-        note(&format!("warning: {DAMAGED} in the pod {name}"));
-    }
+    let printed = send(pods, name, file).await?;
     if printed.contains(DONE) {
         return Ok(());
     }
@@ -98,10 +89,12 @@ async fn send(pods: &Api<Pod>, name: &str, file: &[u8]) -> Result<String> {
 }
 
 /// Runs in the data directory. It counts the bytes, since older API servers cannot close standard input alone.
+///
+/// Descriptor 3 keeps the original standard error open, because containerd ends the input as soon as either output closes.
 fn script(file: &[u8]) -> String {
     let (length, checksum) = (file.len(), identity::hex(&identity::sha256(file)));
     format!(
-        r#"exec 2>&1; set -e
+        r#"exec 3>&2 2>&1; set -e
 head -c {length} > .upload
 chmod 600 .upload
 echo '{checksum}  .upload' | sha256sum -c || {{ echo {DAMAGED}; exit 1; }}
@@ -150,5 +143,31 @@ mod tests {
         assert!(run(volume, b"backup").contains(DONE) && !volume.join("log").exists());
         assert_eq!(std::fs::read(volume.join(RESTORE_FILE)).unwrap(), b"backup");
         assert!(std::fs::read_dir(volume).unwrap().any(|entry| entry.unwrap().path().join("log").exists()));
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn standard_error_stays_open_while_the_file_arrives() {
+        use std::io::{ErrorKind, Read as _};
+        use std::os::{fd::OwnedFd, unix::net::UnixStream};
+
+        let (volume, file) = (tempfile::tempdir().unwrap(), vec![7; 4 << 20]);
+        let (mut errors, shell_end) = UnixStream::pair().unwrap();
+        errors.set_nonblocking(true).unwrap();
+        let mut shell = Command::new("sh")
+            .args(["-c", &script(&file)])
+            .current_dir(&volume)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(OwnedFd::from(shell_end))
+            .spawn()
+            .unwrap();
+        let mut input = shell.stdin.take().unwrap();
+        // Each half is larger than a pipe, so the script is reading when the write returns.
+        let (first, second) = file.split_at(file.len() / 2);
+        input.write_all(first).unwrap();
+        assert_eq!(errors.read(&mut [0]).map_err(|error| error.kind()), Err(ErrorKind::WouldBlock));
+        input.write_all(second).unwrap();
+        assert!(String::from_utf8_lossy(&shell.wait_with_output().unwrap().stdout).contains(DONE));
     }
 }
