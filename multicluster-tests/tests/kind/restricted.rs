@@ -17,8 +17,14 @@ async fn pods_need_no_privilege_and_no_other_connections_than_those_of_the_page(
     a_pod_that_the_plugin_missed_waits_for_the_node_agent(&scenario).await;
     the_mesh_works_where_all_else_is_denied(&scenario).await;
 
+    step("a profile that omits the plugin");
+    let install = "hubctl install --context kind-east -y --set profile=minimal";
+    let printed = scenario.sh(&format!("{install} 2>&1")).await;
+    assert!(printed.contains("the CNI plugin stays, because pods use it"), "{printed}");
+    assert!(networks(&scenario).await.contains("isthmus"));
+
     step("without the plugin again");
-    scenario.sh("hubctl install --context kind-east -y --set profile=minimal").await;
+    scenario.sh(&format!("{install} --set components.cni.enabled=false")).await;
     scenario.until("east get namespace isthmus-cni 2>&1 || true", "NotFound").await;
     assert!(!networks(&scenario).await.contains("isthmus"));
 }
