@@ -7,7 +7,10 @@ use rand::seq::SliceRandom;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn routine_changes_cost_no_request() {
     let _alone = crate::MACHINE.lock().await;
-    let (mut random, rounds) = routine::seeded(2, "cargo timed routine::");
+    // Restarts hide how a gateway's memory grows, so a run that measures it leaves them out.
+    let keeps_gateways = std::env::var_os("ISTHMUS_KEEP_GATEWAYS").is_some();
+    let variable = if keeps_gateways { "ISTHMUS_KEEP_GATEWAYS=1 " } else { "" };
+    let (mut random, rounds) = routine::seeded(2, &format!("{variable}cargo timed routine::"));
     let scenario = Scenario::up(&routine::fleet(2)).await;
     let mut routine = Routine::begin(&scenario).await;
     let clients = Clients::start(&scenario);
@@ -17,7 +20,7 @@ async fn routine_changes_cost_no_request() {
         changes.shuffle(&mut random);
         for (index, change) in changes.into_iter().enumerate() {
             routine.change(change, &mut random, Some(&clients)).await;
-            if index % 3 == 0 {
+            if index % 3 == 0 && !keeps_gateways {
                 routine.restart_gateway(&mut random, &clients).await;
             }
         }
