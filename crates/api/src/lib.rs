@@ -18,49 +18,49 @@ pub mod wire;
 mod generated {
     pub mod trust {
         pub mod v1 {
-            tonic::include_proto!("isthmus.trust.v1");
+            include!("../generated/isthmus.trust.v1.rs");
         }
     }
     pub mod hub {
         pub mod v1 {
-            tonic::include_proto!("isthmus.hub.v1");
+            include!("../generated/isthmus.hub.v1.rs");
         }
     }
     pub mod tunnel {
         pub mod v1 {
-            tonic::include_proto!("isthmus.tunnel.v1");
+            include!("../generated/isthmus.tunnel.v1.rs");
         }
     }
     pub mod agent {
         pub mod v1 {
-            tonic::include_proto!("isthmus.agent.v1");
+            include!("../generated/isthmus.agent.v1.rs");
         }
     }
     pub mod discovery {
         pub mod v1 {
-            tonic::include_proto!("isthmus.discovery.v1");
+            include!("../generated/isthmus.discovery.v1.rs");
         }
     }
     pub mod standby {
         pub mod v1 {
-            tonic::include_proto!("isthmus.standby.v1");
+            include!("../generated/isthmus.standby.v1.rs");
         }
     }
     pub mod rate_limit {
         pub mod v1 {
-            tonic::include_proto!("isthmus.rate_limit.v1");
+            include!("../generated/isthmus.rate_limit.v1.rs");
         }
     }
     pub mod traffic {
         pub mod v1 {
-            tonic::include_proto!("isthmus.traffic.v1");
+            include!("../generated/isthmus.traffic.v1.rs");
         }
     }
     pub mod xds {
-        tonic::include_proto!("envoy.service.discovery.v3");
+        include!("../generated/envoy.service.discovery.v3.rs");
     }
     pub mod ext_authz {
-        tonic::include_proto!("envoy.service.auth.v3");
+        include!("../generated/envoy.service.auth.v3.rs");
     }
 }
 

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
     reason = "generated code"
 )]
 pub mod pb {
-    tonic::include_proto!("isthmus.echo.v1");
+    include!("../generated/isthmus.echo.v1.rs");
 }
 
 /// The serving pod, as described by the environment.
