@@ -91,7 +91,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     config_tasks::start_publisher(&wiring, senders.publisher, owned.allocators);
     let hub_answers = hub_tasks::start(&wiring, senders.hub);
     cluster.iter().for_each(|cluster| cluster.start_serving(hub_answers.clone()));
-    tokio::spawn(wiring.stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
+    telemetry::spawn(wiring.stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
 
     if let (Some(cluster), Some(webhook)) = (&cluster, listeners.webhook.take()) {
         cluster.start_webhook(webhook, &config, &wiring.authority, wiring.receivers.compiled.clone(), &wiring.stop);

@@ -92,7 +92,7 @@ impl Cluster {
         std::fs::write(&file, text).expect("written");
         let config = Config::load(&file).unwrap_or_else(|error| panic!("{error}"));
         let shutdown = Shutdown::manual();
-        let running = tokio::spawn(agent::serve(config, listeners, shutdown.clone()));
+        let running = telemetry::spawn(agent::serve(config, listeners, shutdown.clone()));
         self.running = Some((shutdown, running));
     }
 

@@ -52,7 +52,7 @@ pub(crate) async fn run(arguments: Arguments) -> Result<()> {
     copy_plugin(&arguments.bin_dir)?;
     let listener = listen().context(SOCKET)?;
     let admin = telemetry::listen(arguments.admin).await.context("--admin")?;
-    tokio::spawn(Admin::new(Registry::new("cni"), Readiness::new()).serve(admin, shutdown.clone()));
+    telemetry::spawn(Admin::new(Registry::new("cni"), Readiness::new()).serve(admin, shutdown.clone()));
     let work = async {
         tokio::join!(
             keep_configured(&arguments.bin_dir),
@@ -109,7 +109,7 @@ async fn serve(listener: UnixListener, client: &Client) {
             continue;
         };
         let answering = Box::pin(tokio::time::timeout(TIMEOUT, answer(stream, client.clone())));
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             if let Err(error) = answering.await.unwrap_or_else(|late| Err(late.into())) {
                 tracing::warn!(error = format!("{error:#}"), "cannot set up capture for a new pod");
             }

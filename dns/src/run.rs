@@ -76,7 +76,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let shim = Shim::new(client.view(), zones, forwarder, metrics);
 
     let watched = client.clone();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         watched.ready().await;
         drop(waiting);
     });
@@ -84,7 +84,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let admin_api = admin_api.document(|GetPodResolver| pod_resolver::check(system_name_servers()));
     let admin_api = Control::start(config.listen_admin, None, &shutdown).announce_on(admin_api);
     let admin_shutdown = shutdown.clone();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         if let Err(error) = admin_api.serve(admin, admin_shutdown).await {
             tracing::error!(%error, "the admin listener failed");
         }

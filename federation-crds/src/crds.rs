@@ -78,15 +78,6 @@ pub fn cluster_property_crd() -> CustomResourceDefinition {
     crd
 }
 
-/// The text of a CRD's file.
-pub fn to_yaml(crd: &CustomResourceDefinition) -> Result<String, serde_saphyr::ser::Error> {
-    let body = serde_saphyr::to_string(crd)?;
-    Ok(format!(
-        "# Generated from federation-crds/src. To regenerate: ISTHMUS_WRITE_CRDS=1 cargo test -p \
-         isthmus-federation-crds\n{body}"
-    ))
-}
-
 /// Adds both served versions (v1beta1 is stored) and the labels that identify the release.
 fn mcs(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
     crd.metadata.labels = Some(

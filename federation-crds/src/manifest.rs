@@ -98,13 +98,6 @@ macro_rules! kinds {
                 }
             }
 
-            /// The object as one YAML document, which [`parse_manifests`](crate::parse_manifests) reads back.
-            pub fn to_yaml(&self) -> Result<String, serde_saphyr::ser::Error> {
-                match self {
-                    $(Self::$kind(object) => serde_saphyr::to_string(object.as_ref()),)+
-                }
-            }
-
             /// The object as JSON, which [`parse_served`](crate::parse_served) reads back.
             pub fn to_json(&self) -> serde_json::Result<Value> {
                 match self {

@@ -133,7 +133,7 @@ impl Edge {
             listeners: Mutex::default(),
             movable: MovableConnections::default(),
         });
-        tokio::spawn(edge.clone().follow(parts.views));
+        telemetry::spawn(edge.clone().follow(parts.views));
         edge
     }
 

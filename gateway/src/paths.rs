@@ -99,7 +99,7 @@ impl Paths {
             peers.entry(target).or_insert_with_key(|target| {
                 let stop = CancellationToken::new();
                 let peer = Arc::new(Peer::new(&self.context, target.clone()));
-                tokio::spawn(Arc::clone(self).run_peer(Arc::clone(&peer), stop.clone()));
+                telemetry::spawn(Arc::clone(self).run_peer(Arc::clone(&peer), stop.clone()));
                 (peer, stop.drop_guard())
             });
         }
@@ -110,7 +110,7 @@ impl Paths {
         supervisor::keep_up(&self.context, &self.peers, &peer, stop).await;
         self.forget_metrics(&peer);
         for connection in peer.slots().filter_map(|slot| slot.current()) {
-            tokio::spawn(drain::drain_removed(Arc::clone(&self.context), peer.target.clone(), connection));
+            telemetry::spawn(drain::drain_removed(Arc::clone(&self.context), peer.target.clone(), connection));
         }
     }
 

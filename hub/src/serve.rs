@@ -106,10 +106,12 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let node = Node { inner: Arc::new(Inner { mesh: config.mesh_id.clone(), consensus, credentials, metrics }) };
 
     let background = CancellationToken::new();
-    tokio::spawn(background.clone().run_until_cancelled_owned(Arc::clone(&trust).run(node.clone())));
-    tokio::spawn(background.clone().run_until_cancelled_owned(crate::address_sweeps::run(node.clone())));
-    tokio::spawn(background.clone().run_until_cancelled_owned(Box::pin(crate::cluster_profiles::run(node.clone()))));
-    tokio::spawn(admin::update_gauges(node.clone(), background.clone()));
+    telemetry::spawn(background.clone().run_until_cancelled_owned(Arc::clone(&trust).run(node.clone())));
+    telemetry::spawn(background.clone().run_until_cancelled_owned(crate::address_sweeps::run(node.clone())));
+    telemetry::spawn(
+        background.clone().run_until_cancelled_owned(Box::pin(crate::cluster_profiles::run(node.clone()))),
+    );
+    telemetry::spawn(admin::update_gauges(node.clone(), background.clone()));
     // Open admin connections outlive the listeners, so the guard must outlive a node that fails before it has a leader.
     let mut no_leader = Some(no_leader);
     let become_ready = async {
@@ -177,7 +179,7 @@ async fn serve_listeners(
     let join = server()
         .add_service(JoinServer::new(join_service).max_decoding_message_size(256 * 1024))
         .serve_with_incoming_shutdown(join, draining.clone().cancelled_owned());
-    let admin = tokio::spawn(admin.serve(listeners.admin, shutdown.clone()));
+    let admin = telemetry::spawn(admin.serve(listeners.admin, shutdown.clone()));
     let overdue = async {
         draining.cancelled().await;
         tokio::select! {

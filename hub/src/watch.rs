@@ -64,7 +64,7 @@ pub(crate) async fn start(
     }
     let (sender, receiver) = mpsc::channel(2);
     let watcher = Watcher { node: node.clone(), feed: feed.clone(), cursor, news: feed.subscribe(viewer) };
-    tokio::spawn(watcher.run(caller, sender, draining));
+    telemetry::spawn(watcher.run(caller, sender, draining));
     Ok(ReceiverStream::new(receiver))
 }
 

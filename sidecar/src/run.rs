@@ -145,7 +145,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let workers = Workers::start(telemetry::worker_threads(None)).map_err(RunError::Workers)?;
     let shares = shares_of_process(&registry).map_err(RunError::Workers)?;
     let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers).with_shares(shares);
-    tokio::spawn(await_pod_termination(life.clone()));
+    telemetry::spawn(await_pod_termination(life.clone()));
     let directory: Arc<dyn Directory> =
         Arc::new(DiscoveryDirectory { client: client.clone(), by_address: config.capture.is_some() });
     let outbound = Outbound::start(OutboundConfig {
@@ -181,12 +181,12 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
     for (forward, listener) in listeners.forwards.drain(..) {
-        tokio::spawn(forward.serve(listener, outbound.clone(), life.clone()));
+        telemetry::spawn(forward.serve(listener, outbound.clone(), life.clone()));
     }
     let explicit = ExplicitProxy::new(outbound, life.clone(), config.bind);
     serve(listeners, Handlers { inbound, explicit, transparent, datagrams }, admin, &shutdown);
     tracing::info!(workload = %workload, mtls = %config.listen_mtls, "serving");
-    tokio::spawn(become_ready(client, control, waiting));
+    telemetry::spawn(become_ready(client, control, waiting));
     let drain = config.drain;
     shutdown.spawn(async move {
         life.draining.cancelled().await;
@@ -217,7 +217,7 @@ async fn serve_pod(config: &Config, admin: Admin, dialer: Dialer, shutdown: &Shu
         return Ok(admin);
     }
     let status = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), telemetry::STATUS_PORT);
-    tokio::spawn(admin.clone().serve_status(status, shutdown.clone()));
+    telemetry::spawn(admin.clone().serve_status(status, shutdown.clone()));
     let admin = admin.with_quit();
     let Some(dns) = &config.dns_capture else { return Ok(admin) };
     let relay = DnsRelay::start(dns, dialer).await;
@@ -329,30 +329,30 @@ async fn await_pod_termination(life: Lifecycle) {
 fn serve(listeners: Listeners, handlers: Handlers, admin: Admin, shutdown: &Shutdown) {
     let Handlers { inbound, explicit, transparent, datagrams } = handlers;
     let ended = shutdown.clone();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         if let Err(error) = admin.serve(listeners.admin, ended).await {
             tracing::error!(%error, "the admin listener failed");
         }
     });
     if let Some(listener) = listeners.outbound {
-        tokio::spawn(async move { explicit.serve(listener).await });
+        telemetry::spawn(async move { explicit.serve(listener).await });
     }
     for listener in listeners.captured_outbound {
         let transparent = transparent.clone();
-        tokio::spawn(async move { transparent.serve_outbound(listener).await });
+        telemetry::spawn(async move { transparent.serve_outbound(listener).await });
     }
     for listener in listeners.captured_inbound {
         let transparent = transparent.clone();
-        tokio::spawn(async move { transparent.serve_inbound(listener).await });
+        telemetry::spawn(async move { transparent.serve_inbound(listener).await });
     }
     for listener in listeners.captured_datagrams {
         let datagrams = datagrams.clone();
-        tokio::spawn(async move { datagrams.serve(listener).await });
+        telemetry::spawn(async move { datagrams.serve(listener).await });
     }
     let mtls = inbound.clone();
-    tokio::spawn(async move { mtls.serve_mtls(listeners.mtls).await });
+    telemetry::spawn(async move { mtls.serve_mtls(listeners.mtls).await });
     for (number, listener) in listeners.plain {
         let inbound = inbound.clone();
-        tokio::spawn(async move { inbound.serve_plain(listener, number).await });
+        telemetry::spawn(async move { inbound.serve_plain(listener, number).await });
     }
 }

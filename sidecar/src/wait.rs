@@ -51,7 +51,7 @@ mod tests {
         let block = readiness.block("first certificate");
         let listener = TcpListener::bind("0.0.0.0:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        tokio::spawn(Admin::new(Registry::default(), readiness).serve(listener, Shutdown::manual()));
+        telemetry::spawn(Admin::new(Registry::default(), readiness).serve(listener, Shutdown::manual()));
         assert!(!is_ready(loopback_of(address)).await.unwrap());
         let mut waiting = Box::pin(wait_until_ready(address));
         assert!(tokio::time::timeout(Duration::from_millis(10), &mut waiting).await.is_err());

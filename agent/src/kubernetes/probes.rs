@@ -12,7 +12,7 @@ pub(crate) fn answer_probes(admin: &TcpListener, registry: Registry) -> std::io:
     let listener = TcpListener::from_std(admin.as_fd().try_clone_to_owned()?.into())?;
     let (readiness, shutdown) = (Readiness::new(), Shutdown::manual());
     let guard = shutdown.ended().drop_guard();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let _not_ready = readiness.block("mesh membership and the cluster's objects");
         Admin::new(registry, readiness).serve(listener, shutdown).await
     });

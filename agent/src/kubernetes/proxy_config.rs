@@ -224,7 +224,7 @@ mod tests {
         server.put("pods/off/web-0", json!({"metadata": {"labels": {"app": "web"}}}));
         server.put("pods/single/web-0", json!({"metadata": {"labels": {"isthmus.dev/meshed": "true"}}}));
         let (files, shutdown) = (files(), CancellationToken::new());
-        let running = tokio::spawn(run(server.client(), files.clone(), shutdown.clone()));
+        let running = telemetry::spawn(run(server.client(), files.clone(), shutdown.clone()));
 
         let map = |namespace: &str| format!("configmaps/{namespace}/{NAME}");
         let is_current = |server: &ApiServer, namespace: &str| {

@@ -41,8 +41,8 @@ impl AgentReplica {
         let (leads_tx, leads) = watch::channel(false);
         let followed = Arc::clone(secrets);
         let tasks = [
-            tokio::spawn(async move { followed.follow().await }),
-            tokio::spawn(lead(holds, Arc::clone(secrets), leads_tx)),
+            telemetry::spawn(async move { followed.follow().await }),
+            telemetry::spawn(lead(holds, Arc::clone(secrets), leads_tx)),
         ];
         let leadership = Leadership::new(leads.clone(), secrets.versions());
         Self { leads, leadership, bucket_holder, away_since, health, _tasks: tasks.map(AbortOnDropHandle::new) }

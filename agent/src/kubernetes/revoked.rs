@@ -22,7 +22,7 @@ const RETRY_DELAY: std::time::Duration = std::time::Duration::from_secs(1);
 pub(super) async fn start(client: kube::Client, data_dir: &Path, stop: &CancellationToken) -> Option<()> {
     let (written, mut first) = watch::channel(());
     let following = follow(Api::namespaced(client, SYSTEM_NAMESPACE), data_dir.join(DIRECTORY), written);
-    tokio::spawn(stop.clone().run_until_cancelled_owned(following));
+    telemetry::spawn(stop.clone().run_until_cancelled_owned(following));
     first.changed().await.ok()
 }
 

@@ -131,7 +131,7 @@ impl Cluster {
 
     /// The agent serves. From now on the hub and the watches decide whether it should lead.
     pub(crate) fn start_serving(&self, hub_answers: watch::Receiver<bool>) {
-        tokio::spawn(report_health(hub_answers, self.objects(), self.replica.health.clone()));
+        telemetry::spawn(report_health(hub_answers, self.objects(), self.replica.health.clone()));
     }
 
     /// What a rotation of the CA reads and writes.
@@ -157,19 +157,19 @@ impl Cluster {
         let path = config.state_dir().join("last-valid.json");
         let (stored, record) = watch::channel(Arc::new(last_valid::load(&path)));
         let keep = last_valid::keep(path, self.objects(), self.leadership(), stored);
-        tokio::spawn(stop.clone().run_until_cancelled_owned(keep));
+        telemetry::spawn(stop.clone().run_until_cancelled_owned(keep));
         let (client, objects) = (self.client.clone(), self.objects.clone());
-        tokio::spawn(super::watch::run(client, objects, away_since, record, metrics, stop.clone()));
+        telemetry::spawn(super::watch::run(client, objects, away_since, record, metrics, stop.clone()));
         let data_dir = config.data_dir.clone();
         let (client, ended) = (self.client.clone(), stop.clone());
-        tokio::spawn(async move { accepted::follow(client, &data_dir, ended).await });
+        telemetry::spawn(async move { accepted::follow(client, &data_dir, ended).await });
         let (client, ended, cluster, authority) =
             (self.client.clone(), stop.clone(), config.cluster.clone(), authority.clone());
         let keep = move |current: &Authority| {
             proxy_config::run(client.clone(), proxy_config::proxy_files(&cluster, current), ended.clone()).boxed()
         };
         let keep_files = move || with_current(authority.clone(), keep.clone()).boxed();
-        tokio::spawn(while_leading(self.replica.leads.clone(), keep_files));
+        telemetry::spawn(while_leading(self.replica.leads.clone(), keep_files));
 
         let addresses = watch::Sender::new(Arc::default());
         let known = addresses.subscribe();
@@ -180,7 +180,7 @@ impl Cluster {
             signed_exports: state.signed_exports.clone(),
             may_write: self.replica.leads.clone(),
         };
-        tokio::spawn(imports::run(self.client.clone(), sources, addresses, stop.clone()));
+        telemetry::spawn(imports::run(self.client.clone(), sources, addresses, stop.clone()));
         self.start_gateway_api(config, state.in_force.clone(), stop);
         let sources = StatusSources {
             in_force: state.in_force,
@@ -190,11 +190,11 @@ impl Cluster {
             facts: state.facts,
             may_write: self.replica.leads.clone(),
         };
-        tokio::spawn(status::run(self.client.clone(), sources, stop.clone()));
+        telemetry::spawn(status::run(self.client.clone(), sources, stop.clone()));
 
         let views = watch::Sender::new(Arc::new(ClusterView::default()));
         let mut view = views.subscribe();
-        tokio::spawn(combine(self.objects(), known, views));
+        telemetry::spawn(combine(self.objects(), known, views));
         tokio::select! {
             () = stop.cancelled() => None,
             changed = view.changed() => changed.ok().map(|()| view),
@@ -217,14 +217,14 @@ impl Cluster {
             };
             gateway_api::run(client, GatewaySources { in_force, objects, may_write, pods, namespaces }).await;
         };
-        tokio::spawn(stop.clone().run_until_cancelled_owned(controller.boxed()));
+        telemetry::spawn(stop.clone().run_until_cancelled_owned(controller.boxed()));
     }
 
     /// Has the agent that leads write the cluster's ClusterProperties.
     pub(crate) fn start_properties(&self, cluster: &ClusterName, mesh: &MeshId, stop: &CancellationToken) {
         let (client, cluster, mesh) = (self.client.clone(), cluster.clone(), mesh.clone());
         let write = move || properties::write(client.clone(), cluster.clone(), mesh.clone()).boxed();
-        tokio::spawn(stop.clone().run_until_cancelled_owned(while_leading(self.replica.leads.clone(), write)));
+        telemetry::spawn(stop.clone().run_until_cancelled_owned(while_leading(self.replica.leads.clone(), write)));
     }
 
     /// Starts the webhooks that add sidecars to pods and validate configuration.
@@ -238,7 +238,7 @@ impl Cluster {
     ) {
         let (client, authority, stop) = (self.client.clone(), authority.clone(), stop.clone());
         let (chosen, leads) = (proxy_options(config), self.replica.leads.clone());
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             if let Err(error) = webhook::run(client, (listener, chosen), authority, (leads, in_force), stop).await {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,

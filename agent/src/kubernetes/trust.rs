@@ -137,7 +137,7 @@ impl FollowedSecret {
         let (seen, texts) = watch::channel(None);
         let mut changes =
             Box::pin(watch_object(Api::namespaced(client.clone(), SYSTEM_NAMESPACE), name).default_backoff());
-        let task = tokio::spawn(async move {
+        let task = telemetry::spawn(async move {
             while let Some(change) = changes.next().await {
                 match change {
                     Ok(secret) => drop(seen.send_replace(secret.map(texts_of_secret))),

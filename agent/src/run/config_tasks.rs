@@ -32,7 +32,7 @@ pub(super) async fn follow_cluster(wiring: &Wiring<'_>, cluster: &Cluster, sende
     let compile = move |view: &ClusterView, current: &Content| view.compile(current, &trust_domain);
     let first = compile(&view.borrow(), &Content::default());
     first.into_iter().for_each(|first| senders.publish(first));
-    tokio::spawn(senders.follow(view, compile));
+    telemetry::spawn(senders.follow(view, compile));
     Some(())
 }
 
@@ -44,8 +44,13 @@ pub(super) fn follow_directory(
     senders: ContentSenders,
 ) {
     let (files, trust_domain) = (wiring.receivers.files.clone(), wiring.trust_domain.clone());
-    tokio::spawn(source::follow(directory.to_owned(), manifests_path(wiring.config), files_tx, wiring.stop.clone()));
-    tokio::spawn(senders.follow(files, move |files, current| current.updated(files, &trust_domain)));
+    telemetry::spawn(source::follow(
+        directory.to_owned(),
+        manifests_path(wiring.config),
+        files_tx,
+        wiring.stop.clone(),
+    ));
+    telemetry::spawn(senders.follow(files, move |files, current| current.updated(files, &trust_domain)));
 }
 
 /// Publishes the first snapshot, then starts the task that publishes the later snapshots.
@@ -74,7 +79,7 @@ pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, al
     };
     // The first snapshot is complete before the first client can connect.
     publisher.publish(&read_registrations(&config.data_dir.join("bootstrap")));
-    tokio::spawn(publisher.run(wiring.stop.clone()));
+    telemetry::spawn(publisher.run(wiring.stop.clone()));
 }
 
 /// The inputs and outputs of these tasks, as `/debug` shows them.

@@ -26,7 +26,7 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
         metrics: metrics.clone(),
         leadership: leadership.clone(),
     };
-    tokio::spawn(importer.run(stop.clone()));
+    telemetry::spawn(importer.run(stop.clone()));
     let exporter = Exporter {
         cluster: config.cluster.clone(),
         authority: authority.clone(),
@@ -42,7 +42,7 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
         metrics: metrics.clone(),
         leadership: leadership.clone(),
     };
-    tokio::spawn(exporter.run(stop.clone()));
+    telemetry::spawn(exporter.run(stop.clone()));
     let connector = HubConnector {
         data_dir: config.data_dir.clone(),
         configured_addresses: config.hub_addresses.clone(),
@@ -54,6 +54,6 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
         leadership: leadership.clone(),
         shutdown: stop.clone(),
     };
-    tokio::spawn(connector.run());
+    telemetry::spawn(connector.run());
     answers
 }

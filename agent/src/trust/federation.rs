@@ -40,8 +40,8 @@ impl Federation {
         let trust_domains = refresher.status.subscribe();
         let (status, endpoint) = watch::channel(None);
         let serving = Endpoint { ip, credentials: credentials.clone(), status }.run(content);
-        tokio::spawn(stop.clone().run_until_cancelled_owned(serving));
-        tokio::spawn(stop.clone().run_until_cancelled_owned(refresher.run()));
+        telemetry::spawn(stop.clone().run_until_cancelled_owned(serving));
+        telemetry::spawn(stop.clone().run_until_cancelled_owned(refresher.run()));
         Ok(Self { credentials: credentials.clone(), endpoint, trust_domains })
     }
 

@@ -25,9 +25,9 @@ pub(crate) fn credentials(
     let svid = watch::Sender::new(Some(Arc::new(issue(&authority.borrow().ca, ttl)?)));
     let bundles = watch::Sender::new(bundles_of(&authority.borrow()));
     let credentials = Credentials::new(svid.subscribe(), bundles.subscribe());
-    tokio::spawn(stop.clone().run_until_cancelled_owned(renew(authority.clone(), svid, move |ca| issue(ca, ttl))));
+    telemetry::spawn(stop.clone().run_until_cancelled_owned(renew(authority.clone(), svid, move |ca| issue(ca, ttl))));
     let mut authority = authority.clone();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while authority.changed().await.is_ok() {
             bundles.send_replace(bundles_of(&authority.borrow()));
         }

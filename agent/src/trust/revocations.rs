@@ -43,7 +43,7 @@ pub(crate) fn start(
         return Err(RevocationsError::Damaged(data_dir.join(DIRECTORY).join(name)));
     }
     trust.send_if_modified(|trust| update(trust, list));
-    tokio::spawn(stop.clone().run_until_cancelled_owned(follow(data_dir.to_owned(), trust.clone())));
+    telemetry::spawn(stop.clone().run_until_cancelled_owned(follow(data_dir.to_owned(), trust.clone())));
     Ok(())
 }
 
@@ -86,7 +86,7 @@ pub(crate) fn enforcing(credentials: &Credentials, mut trust: watch::Receiver<Ar
     };
     let mut bundles = credentials.watch_bundles();
     let (sender, combined) = watch::channel(combine(&bundles.borrow(), &trust.borrow()));
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         loop {
             tokio::select! {
                 Ok(()) = bundles.changed() => {}

@@ -58,10 +58,10 @@ async fn main() -> Result<(), Box<dyn Error>> {
         if client.service(&name(0)?, Duration::from_secs(60)).await != ResourcePresence::Present {
             return Err(format!("client {number} did not get load/s0").into());
         }
-        tokio::spawn(report(client, name(0)?, lines.clone()));
+        telemetry::spawn(report(client, name(0)?, lines.clone()));
     }
     println!("ready");
-    tokio::spawn(report_traffic(started));
+    telemetry::spawn(report_traffic(started));
     let mut batch = Vec::new();
     while to_print.recv_many(&mut batch, usize::MAX).await > 0 {
         std::io::stdout().write_all(std::mem::take(&mut batch).concat().as_bytes())?;

@@ -149,9 +149,9 @@ impl Client {
         );
         let issuer = issue::Issuer::new(config.credential.clone(), bundles_rx, svid_tx, metrics.clone(), config.dialer);
         let missed_rotation = Arc::clone(&issuer.missed_rotation);
-        tokio::spawn(issuer.run(shutdown.clone()));
-        tokio::spawn(cache.run(saved_rx, shutdown.clone()));
-        tokio::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
+        telemetry::spawn(issuer.run(shutdown.clone()));
+        telemetry::spawn(cache.run(saved_rx, shutdown.clone()));
+        telemetry::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
         let limiter = if config.role == Role::Dns { RateLimiter::default() } else { RateLimiter::new(registry) };
         let tokens = rate_limits::TokenClient {
             limiter: limiter.clone(),
@@ -161,7 +161,7 @@ impl Client {
             credentials: credentials.clone(),
             dialer: config.dialer,
         };
-        tokio::spawn(shutdown.clone().run_until_cancelled_owned(tokens.run(view.clone())));
+        telemetry::spawn(shutdown.clone().run_until_cancelled_owned(tokens.run(view.clone())));
         let (channel_tx, channel) = watch::channel(None);
         let follower = stream::StreamTask {
             channel: channel_tx,
@@ -178,7 +178,7 @@ impl Client {
             metrics,
             shutdown,
         };
-        tokio::spawn(follower.run());
+        telemetry::spawn(follower.run());
         Ok(Self { role: config.role, view, state: known, credentials, unmeshed_identities, shared, channel, limiter })
     }
 
@@ -217,7 +217,7 @@ impl Client {
 
     /// Blocks `readiness` whenever the proxy's certificate has expired, until the client is shut down.
     pub fn report_expiry(&self, readiness: &telemetry::Readiness) {
-        tokio::spawn(readiness::block_while_expired(self.credentials.watch_svid(), readiness.clone()));
+        telemetry::spawn(readiness::block_while_expired(self.credentials.watch_svid(), readiness.clone()));
     }
 
     /// Finds out whether a service exists; a sidecar subscribes to it. Waits for the agent's answer up to `timeout`.

@@ -82,7 +82,7 @@ pub struct ConnectionLimits {
 /// Accepts connections until the shutdown, or until the returned stream is dropped. Needs a tokio runtime around it.
 pub fn accept(listener: TcpListener, config: ListenerConfig) -> Incoming {
     let (accepted, incoming) = mpsc::channel(16);
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let shutdown = config.shutdown.clone();
         tokio::select! {
             () = shutdown.cancelled() => {}
@@ -122,7 +122,7 @@ async fn accept_all(
             }
         };
         let (config, accepted) = (Arc::clone(&config), accepted.clone());
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             match handshake.run(config.handshake(tcp)).await {
                 Some(Ok((stream, client))) => {
                     // An error means that the server is gone, and the connection with it.

@@ -90,7 +90,7 @@ fn parse<T: for<'de> Deserialize<'de>>(text: &str) -> Result<Vec<Value>, String>
         _ => return Err("neither a map nor a list".to_owned()),
     };
     for entry in &entries {
-        T::deserialize(entry).map_err(|error| error.to_string())?;
+        serde_json::from_value::<T>(entry.clone()).map_err(|error| error.to_string())?;
         if entry["name"].as_str().is_none_or(str::is_empty) {
             return Err("an entry has no name".to_owned());
         }

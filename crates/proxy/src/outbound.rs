@@ -219,7 +219,7 @@ impl Outbound {
             own_party: PerView::default(),
             config,
         });
-        tokio::spawn(sweep_pools(
+        telemetry::spawn(sweep_pools(
             Arc::downgrade(&engine),
             Arc::clone(&engine.remote_dialer.gateways.watched),
             engine.config.life.ended.clone(),

@@ -220,7 +220,7 @@ impl Admin {
             };
             let serving = Arc::clone(&serving);
             let ended = ended.clone();
-            tokio::spawn(async move {
+            crate::spawn(async move {
                 tokio::select! {
                     () = serve_connection(serving, stream) => {}
                     () = ended.cancelled() => {}
@@ -380,7 +380,7 @@ mod tests {
     async fn start(admin: Admin, shutdown: &Shutdown) -> std::net::SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        tokio::spawn(admin.serve(listener, shutdown.clone()));
+        crate::spawn(admin.serve(listener, shutdown.clone()));
         address
     }
 
@@ -457,7 +457,7 @@ mod tests {
     async fn it_stops_when_the_process_ends() {
         let shutdown = Shutdown::manual();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let serving = tokio::spawn(Admin::new(Registry::default(), Readiness::new()).serve(listener, shutdown.clone()));
+        let serving = crate::spawn(Admin::new(Registry::default(), Readiness::new()).serve(listener, shutdown.clone()));
         shutdown.end();
         assert!(serving.await.unwrap().is_ok());
     }

@@ -89,7 +89,7 @@ impl Control {
         let (address, stop) = (listener.local_addr()?, self.ended.child_token());
         let own = OwnListener::new(address, Access::Control);
         let accepting = accept(TcpListener::from_std(listener)?, own, Arc::clone(&self.handlers), self.ended.clone());
-        tokio::spawn(stop.clone().run_until_cancelled_owned(accepting));
+        crate::spawn(stop.clone().run_until_cancelled_owned(accepting));
         *self.listening() = Some(Listening { address, _stop: stop.drop_guard() });
         Ok(())
     }
@@ -111,7 +111,7 @@ async fn accept(listener: TcpListener, _own: OwnListener, handlers: Arc<Handlers
             continue;
         };
         let handlers = Arc::clone(&handlers);
-        tokio::spawn(ended.clone().run_until_cancelled_owned(async move {
+        crate::spawn(ended.clone().run_until_cancelled_owned(async move {
             handlers.serve(stream).await;
             drop(slot);
         }));

@@ -34,6 +34,7 @@ mod registry;
 mod scrape;
 mod shed;
 mod shutdown;
+mod task;
 mod workers;
 
 pub use accept_errors::warn_accept_failed;
@@ -52,4 +53,5 @@ pub use registry::{Registry, StreamedFamily};
 pub use scrape::MetricsText;
 pub use shed::record_shed_connection;
 pub use shutdown::Shutdown;
+pub use task::spawn;
 pub use workers::{WORKERS_VARIABLE, cpu_limit, worker_threads};

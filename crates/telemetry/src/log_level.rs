@@ -53,7 +53,7 @@ impl Filter {
                 check(&level)?;
                 self.apply(&mut current, &level)?;
                 let at = seconds.map(|seconds| Instant::now() + Duration::from_secs(seconds).min(TEMPORARY_MAX));
-                current.reset = at.map(|at| (at, tokio::spawn(Arc::clone(self).reset_at(at)).abort_handle()));
+                current.reset = at.map(|at| (at, crate::spawn(Arc::clone(self).reset_at(at)).abort_handle()));
             }
         }
         let left = current.reset.as_ref().map(|(at, _)| at.saturating_duration_since(Instant::now()));

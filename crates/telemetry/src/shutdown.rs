@@ -29,7 +29,7 @@ impl Shutdown {
         let mut interrupt = signal(SignalKind::interrupt())?;
         let shutdown = Self::manual();
         let stopped = shutdown.clone();
-        tokio::spawn(async move {
+        crate::spawn(async move {
             loop {
                 let name = tokio::select! {
                     _ = terminate.recv() => "SIGTERM",
@@ -75,7 +75,7 @@ impl Shutdown {
         F: Future + Send + 'static,
         F::Output: Send + 'static,
     {
-        self.work.spawn(work)
+        self.work.spawn(crate::task::boxed(work))
     }
 
     /// How many pieces of work run.
@@ -104,6 +104,8 @@ impl Shutdown {
 
 #[cfg(test)]
 mod tests {
+    use rustix::process::{Signal, getpid, kill_process};
+
     use super::*;
 
     #[tokio::test(start_paused = true)]
@@ -135,18 +137,18 @@ mod tests {
         assert!(shutdown.draining().is_cancelled());
         assert!(!shutdown.finish(Duration::from_secs(3600)).await);
     }
-    fn signal_self(name: &str) {
-        let sent = std::process::Command::new("kill").args([name, &std::process::id().to_string()]).status();
-        assert!(sent.unwrap().success());
+
+    fn signal_self(signal: Signal) {
+        kill_process(getpid(), signal).unwrap();
     }
 
     #[tokio::test]
     async fn the_first_signal_drains_and_the_second_ends() {
         let shutdown = Shutdown::on_signals().unwrap();
-        signal_self("-TERM");
+        signal_self(Signal::TERM);
         shutdown.draining().cancelled().await;
         assert!(!shutdown.ended().is_cancelled());
-        signal_self("-INT");
+        signal_self(Signal::INT);
         shutdown.ended().cancelled().await;
     }
 }

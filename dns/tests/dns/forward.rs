@@ -47,7 +47,7 @@ async fn equal_queries_share_one_upstream_query() {
     let clients: Vec<_> = (0..20)
         .map(|_| {
             let address = shim.address;
-            tokio::spawn(async move { over_udp(address, &question("www.example.", RecordType::A)).await.0 })
+            telemetry::spawn(async move { over_udp(address, &question("www.example.", RecordType::A)).await.0 })
         })
         .collect();
     wait_for(|| shim.registry.encode().contains("isthmus_dns_cache_total{result=\"joined\"} 19")).await;

@@ -69,7 +69,7 @@ pub(crate) async fn start_with(
     let forwarder = Forwarder::new(upstreams, cache, metrics.clone());
     let shim = Arc::new(Shim::new(receiver, Zones { cluster: true }, forwarder, metrics));
     let stop = CancellationToken::new();
-    tokio::spawn(serve(shim, udp, tcp, tcp_limits, stop.clone()));
+    telemetry::spawn(serve(shim, udp, tcp, tcp_limits, stop.clone()));
     Running { address, view: sender, registry, _stop: stop.drop_guard() }
 }
 
@@ -112,7 +112,7 @@ pub(crate) async fn upstream(
     let (udp, tcp) = sockets().await;
     let address = udp.local_addr().unwrap();
     let over_udp = answer.clone();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let mut buffer = vec![0; 4096];
         while let Ok((length, client)) = udp.recv_from(&mut buffer).await {
             let query = Message::from_vec(&buffer[..length]).unwrap();
@@ -121,7 +121,7 @@ pub(crate) async fn upstream(
             }
         }
     });
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Ok((mut stream, _)) = tcp.accept().await {
             let mut buffer = vec![0; usize::from(stream.read_u16().await.unwrap())];
             stream.read_exact(&mut buffer).await.unwrap();
@@ -140,7 +140,7 @@ pub(crate) async fn slow_upstream(
 ) -> SocketAddr {
     let udp = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let address = udp.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let mut buffer = vec![0; 4096];
         while let Ok((length, client)) = udp.recv_from(&mut buffer).await {
             let answer = answer(&Message::from_vec(&buffer[..length]).unwrap());

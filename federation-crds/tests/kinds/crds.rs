@@ -3,18 +3,20 @@
 use std::path::Path;
 
 use federation_crds::Kind;
-use federation_crds::crds::{Strictness, crds, is_lenient, istio_crds, misfits, to_yaml};
+use federation_crds::crds::{Strictness, crds, is_lenient, istio_crds, misfits};
 use serde_json::json;
 
 /// Set to write the files instead of comparing them.
 const WRITE: &str = "ISTHMUS_WRITE_CRDS";
+const HEADER: &str =
+    "# Generated from federation-crds/src. To regenerate: ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds";
 
 #[test]
 fn the_committed_crds_are_those_of_the_types() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("crds");
     for (name, crd) in crds() {
         let path = dir.join(name);
-        let expected = to_yaml(&crd).unwrap();
+        let expected = format!("{HEADER}\n{}", serde_saphyr::to_string(&json!(crd)).unwrap());
         if std::env::var_os(WRITE).is_some() {
             std::fs::write(&path, &expected).unwrap();
         }

@@ -61,7 +61,8 @@ fn all_implemented_kinds_are_read_and_written_back() {
     );
     let Manifest::ServiceExport(export) = &manifests[2] else { panic!("not an export") };
     assert_eq!(export_to(export), Some(vec!["west".to_owned(), "north".to_owned()]));
-    let text: Vec<String> = manifests.iter().map(|manifest| manifest.to_yaml().unwrap()).collect();
+    let text: Vec<String> =
+        manifests.iter().map(|manifest| serde_saphyr::to_string(&manifest.to_json().unwrap()).unwrap()).collect();
     assert_eq!(parse_manifests(&text.join("---\n"), "again.yaml").unwrap(), manifests);
 }
 

@@ -47,7 +47,7 @@ impl Edge {
     ) -> io::Result<SocketAddr> {
         let listener = DatagramListener::bind(address)?;
         let address = listener.address;
-        tokio::spawn(self.clone().serve_datagrams(listener, port, life));
+        telemetry::spawn(self.clone().serve_datagrams(listener, port, life));
         Ok(address)
     }
 

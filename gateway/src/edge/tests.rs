@@ -355,7 +355,7 @@ async fn mesh_peers_reach_the_same_servers_on_one_port() {
     let world = World::new(&ca, view(&listeners, &[]));
     let mtls = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = mtls.local_addr().unwrap();
-    tokio::spawn(world.edge.clone().serve_mesh(mtls));
+    telemetry::spawn(world.edge.clone().serve_mesh(mtls));
     let peer = connect_hbone(address, &world.trust.web()).await.unwrap();
     for (port, expected) in [(80, "200 plain"), (443, "200 mesh")] {
         let connecting = peer.connect(&format!("egress.istio-system:{port}"), Vec::new()).await.unwrap();
@@ -379,7 +379,7 @@ async fn a_mesh_peer_is_not_a_trusted_hop() {
     let world = World::new(&ca, first);
     let mtls = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = mtls.local_addr().unwrap();
-    tokio::spawn(world.edge.clone().serve_mesh(mtls));
+    telemetry::spawn(world.edge.clone().serve_mesh(mtls));
     let forged = "a.example\r\nx-forwarded-for: 6.6.6.6";
     let plain = TcpStream::connect(world.at(80).await).await.unwrap();
     assert_eq!(ask(plain, forged).await.unwrap(), "200 6.6.6.6echoed", "a proxy in front is trusted");
@@ -451,7 +451,7 @@ async fn only_a_mesh_peer_keeps_its_request_id() {
     assert_eq!(answer.strip_prefix("200 ").map(str::len), Some(36), "{answer}");
     let mtls = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = mtls.local_addr().unwrap();
-    tokio::spawn(world.edge.clone().serve_mesh(mtls));
+    telemetry::spawn(world.edge.clone().serve_mesh(mtls));
     let peer = connect_hbone(address, &world.trust.web()).await.unwrap();
     let connecting = peer.connect("egress.istio-system:80", Vec::new()).await.unwrap();
     assert_eq!(ask(connecting.io, own).await.unwrap(), "200 mine");

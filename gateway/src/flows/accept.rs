@@ -65,7 +65,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
         };
         let context = Arc::clone(&context);
         let serve = serve.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             match share.unless_shed(Box::pin(pending.run(handshake(&context, stream, spec)))).await.flatten() {
                 None => {}
                 Some(Ok((stream, peer))) if stream.tls().get_ref().1.alpn_protocol() == Some(api::LANE_ALPN) => {

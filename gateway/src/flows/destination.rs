@@ -125,7 +125,7 @@ fn begin_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, mut io: Tunnel
         // The flow header is not read in this case.
         let message = "the cluster has too many streams open".to_owned();
         let reply = header::denied_reply(Denial::Overloaded, message, context.full_name());
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let refusing = async {
                 let _ = write_reply(&mut io, &reply).await;
                 let _ = io.shutdown().await;
@@ -174,7 +174,7 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
             return send_reply_and_close(&mut io, &header::accepted_reply(accepted)).await;
         }
         // In a task of its own, for it is no flow: it neither counts in the quota nor delays a drain.
-        Ok(Admitted::WatchPods(cluster)) => return drop(tokio::spawn(serve_pod_watch(context, peer, cluster, io))),
+        Ok(Admitted::WatchPods(cluster)) => return drop(telemetry::spawn(serve_pod_watch(context, peer, cluster, io))),
         Ok(Admitted::Flow(flow, withdrawn, pod, share, offer)) => {
             let _in_use = context.pods_in_use.try_acquire(&pod);
             forward_flow(&context, io, (*flow, withdrawn), offer, &share, &mut record).await;

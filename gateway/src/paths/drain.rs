@@ -48,7 +48,7 @@ pub(super) async fn drain_connection(
                 let context = Arc::clone(context);
                 let target = target.clone();
                 let connection = Arc::clone(connection);
-                tokio::spawn(async move {
+                telemetry::spawn(async move {
                     let _ = timeout(PROBE_TIMEOUT, probe(&context, &target, &connection)).await;
                 });
             }

@@ -56,7 +56,12 @@ impl Paths {
     pub(crate) fn record_success(self: &Arc<Self>, pods: &RemotePods, connection: &Connection, header: &Header) {
         let failed = self.reachability().record_success(pods, &connection.labels().remote_gateway, Instant::now());
         for gateway in failed {
-            tokio::spawn(check(Arc::clone(self), pods.clone(), gateway, Header { is_move: false, ..header.clone() }));
+            telemetry::spawn(check(
+                Arc::clone(self),
+                pods.clone(),
+                gateway,
+                Header { is_move: false, ..header.clone() },
+            ));
         }
     }
 

@@ -156,7 +156,7 @@ impl Supervisor {
     ) {
         let credentials = self.context.credentials.clone();
         let connection = Arc::clone(connection);
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let schedule_replacement = async {
                 let extend = |left| connection.set_renew_at(Instant::now() + left);
                 tokio::select! {
@@ -185,7 +185,7 @@ impl Supervisor {
         let credentials = context.credentials.clone();
         let guarded = Arc::clone(connection);
         let mut view = context.view.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             tokio::select! {
                 reason = credentials.wait_for_expiry(&peer) => {
                     tracing::info!(peer = %peer.id, %reason, "connection closed");
@@ -284,7 +284,7 @@ impl Supervisor {
         let context = Arc::clone(&self.context);
         let target = self.peer.target.clone();
         let has_restarted = self.slot.current().is_some_and(|new| new.report().instance != old.report().instance);
-        tokio::spawn(async move { drain_connection(&context, &target, &old, has_restarted).await });
+        telemetry::spawn(async move { drain_connection(&context, &target, &old, has_restarted).await });
     }
 
     fn install(&self, connection: Arc<Connection>) -> Arc<Connection> {
@@ -296,7 +296,7 @@ impl Supervisor {
         let context = Arc::clone(&self.context);
         let target = self.peer.target.clone();
         let watched = Arc::clone(&connection);
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             tokio::select! {
                 result = watch_pods(&context, &target, &watched) => tracing::debug!(?result, "the pod watch ended"),
                 _ = watched.wire.closed() => {}
@@ -345,7 +345,7 @@ impl Supervisor {
             PathAction::Probe => {
                 let supervisor = self.clone();
                 let connection = Arc::clone(connection);
-                tokio::spawn(async move {
+                telemetry::spawn(async move {
                     let probing = probe(&supervisor.context, &supervisor.peer.target, &connection);
                     match timeout(PROBE_TIMEOUT, probing).await {
                         Ok(Err(error)) if error == mesh::model::Denial::Draining.as_str() => {

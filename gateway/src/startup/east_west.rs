@@ -138,8 +138,8 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     });
     let ended = parts.shutdown.ended();
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
-    tokio::spawn(states);
-    tokio::spawn(super::splice_names::warn_of_unknown(parts.lanes.splice_with.clone(), parts.view.clone()));
+    telemetry::spawn(states);
+    telemetry::spawn(super::splice_names::warn_of_unknown(parts.lanes.splice_with.clone(), parts.view.clone()));
     let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, hbone.ip());
     // What the connections to one remote gateway carry, so that the shares hold when only one is left.
     let link_streams =
@@ -183,16 +183,16 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         hints: Mutex::default(),
         lane_offers: LaneOffers::default(),
     });
-    tokio::spawn(paths.follow(ended.clone()));
-    tokio::spawn(unmeshed_servers.follow(ended));
-    tokio::spawn(Arc::clone(&listeners).follow());
-    tokio::spawn(source::listen(Arc::clone(&context), parts.hbone));
-    tokio::spawn(destination::quic::listen(Arc::clone(&context), endpoint.clone()));
+    telemetry::spawn(paths.follow(ended.clone()));
+    telemetry::spawn(unmeshed_servers.follow(ended));
+    telemetry::spawn(Arc::clone(&listeners).follow());
+    telemetry::spawn(source::listen(Arc::clone(&context), parts.hbone));
+    telemetry::spawn(destination::quic::listen(Arc::clone(&context), endpoint.clone()));
     if let Some(tcp) = parts.tcp {
-        tokio::spawn(destination::tcp::listen(Arc::clone(&context), tcp));
+        telemetry::spawn(destination::tcp::listen(Arc::clone(&context), tcp));
     }
     let reverse = ReverseConnections::default();
-    tokio::spawn(reverse.clone().follow(Arc::clone(&context)));
+    telemetry::spawn(reverse.clone().follow(Arc::clone(&context)));
     Ok(RunningGateway { context, endpoint, hbone, listeners, reverse, live })
 }
 
@@ -347,9 +347,9 @@ pub(super) async fn run(
     let control = Control::start(config.admin, Some(running.live.tap_opener()), &shutdown);
     let admin = running.admin(control.announce_on(Admin::new(registry, readiness)));
     let reporter = running.report_traffic(&client);
-    tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
-    let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
-    tokio::spawn(async move {
+    telemetry::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
+    let serving = telemetry::spawn(admin.serve(admin_listener, shutdown.clone()));
+    telemetry::spawn(async move {
         client.ready().await;
         drop(waiting);
     });

@@ -75,11 +75,11 @@ pub(super) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let control = Control::start(config.admin, Some(live.tap_opener()), &shutdown);
     let admin = edge.admin(control.announce_on(Admin::new(registry, readiness)));
     let reporter = client.report_traffic(move || live.take());
-    tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
-    let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
-    tokio::spawn(edge.serve_mesh(mtls));
+    telemetry::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
+    let serving = telemetry::spawn(admin.serve(admin_listener, shutdown.clone()));
+    telemetry::spawn(edge.serve_mesh(mtls));
     tracing::info!(%workload, mtls = %listen_config.mtls, bind = %listen_config.bind, "serving");
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         client.ready().await;
         drop(waiting);
     });

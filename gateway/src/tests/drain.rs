@@ -16,7 +16,7 @@ async fn a_draining_source_gateway_finishes_flows_and_takes_no_more() {
     let mut flow = open(&hbone, &request("reviews")).await;
     flow.answer.await.unwrap();
     world.east.shutdown.drain();
-    let finished = tokio::spawn(world.east.running.finish(Duration::from_secs(20)));
+    let finished = telemetry::spawn(world.east.running.finish(Duration::from_secs(20)));
     while hbone.is_usable() {
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
@@ -38,7 +38,7 @@ async fn a_draining_destination_gateway_denies_new_flows_and_finishes_old_ones()
     world.west.shutdown.drain();
     let denied = denial(&hbone, &request("reviews")).await;
     assert!(["draining", "cluster-unreachable"].contains(&denied.reason.as_str()), "{denied:?}");
-    let finished = tokio::spawn(world.west.running.finish(Duration::from_secs(20)));
+    let finished = telemetry::spawn(world.west.running.finish(Duration::from_secs(20)));
     flow.io.write_all(b"still here").await.unwrap();
     flow.io.shutdown().await.unwrap();
     let mut received = String::new();

@@ -129,7 +129,7 @@ async fn over_tcp_a_stream_without_a_header_and_one_that_is_too_long_end() {
 async fn a_flood_of_incomplete_handshakes_keeps_nobody_out() {
     let (west, trust) = west(50, 300).await;
     let target = west.quic();
-    let flood = tokio::spawn(async move {
+    let flood = telemetry::spawn(async move {
         // The first packet of real handshakes, from sockets that never answer.
         let config = quinn::ClientConfig::new(
             Trust::new().east_gateway().quic_client_config(PeerPolicy::AnyKnown, &[api::TUNNEL_ALPN]).unwrap(),

@@ -16,7 +16,7 @@ use super::world::*;
 async fn a_flow_reaches_the_other_cluster_and_each_direction_ends_on_its_own() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let world = World::new(listener.local_addr().unwrap()).await;
-    let server = tokio::spawn(async move {
+    let server = telemetry::spawn(async move {
         let (mut stream, _) = listener.accept().await.unwrap();
         let mut question = String::new();
         stream.read_to_string(&mut question).await.unwrap();
@@ -107,7 +107,7 @@ async fn a_hundred_megabytes_arrive_whole() {
 async fn a_server_that_speaks_first_is_heard() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let world = World::new(listener.local_addr().unwrap()).await;
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let (mut stream, _) = listener.accept().await.unwrap();
         stream.write_all(b"220 hello").await.unwrap();
         let _ = stream.read_u8().await;

@@ -38,7 +38,7 @@ async fn fragile(trust: &Trust) -> SocketAddr {
     };
     let (endpoint, _) = endpoint(&options, &trust.west_gateway()).unwrap();
     let address = endpoint.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Some(incoming) = endpoint.accept().await {
             let connection = incoming.await.unwrap();
             while let Ok((mut send, mut recv)) = connection.accept_bi().await {

@@ -24,11 +24,11 @@ async fn flows_recover_soon_after_a_blackhole_whatever_was_in_flight() {
     let mut busy = Vec::new();
     for _ in 0..3 {
         let (mut reader, mut writer) = flow(&hbone).await.0.split();
-        busy.push(AbortOnDropHandle::new(tokio::spawn(async move {
+        busy.push(AbortOnDropHandle::new(telemetry::spawn(async move {
             let block = vec![7; 1 << 16];
             while writer.write_all(&block).await.is_ok() {}
         })));
-        busy.push(AbortOnDropHandle::new(tokio::spawn(async move {
+        busy.push(AbortOnDropHandle::new(telemetry::spawn(async move {
             let mut block = vec![0; 1 << 16];
             while reader.read(&mut block).await.is_ok_and(|count| count > 0) {}
         })));

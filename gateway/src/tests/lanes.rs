@@ -242,7 +242,7 @@ async fn only_the_peer_of_an_open_flow_gets_its_lane_and_only_once() {
 async fn cutting_relay(to: SocketAddr, cut: CancellationToken) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let (mut near, mut far) = (listener.accept().await.unwrap().0, TcpStream::connect(to).await.unwrap());
         cut.run_until_cancelled(tokio::io::copy_bidirectional(&mut near, &mut far)).await;
         let discard = async |mut socket: TcpStream| {

@@ -11,10 +11,10 @@ use super::world::*;
 async fn choosy() -> std::net::SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         loop {
             let (mut stream, _) = listener.accept().await.unwrap();
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 if stream.read_u8().await.is_ok_and(|first| first == b's') {
                     return std::future::pending().await;
                 }

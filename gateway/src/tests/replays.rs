@@ -32,13 +32,13 @@ fn west(trust: &Trust, behavior: FlowBehavior) -> (quinn::Endpoint, Arc<AtomicUs
     let flows = Arc::new(AtomicUsize::new(0));
     let listening = endpoint.clone();
     let counted = Arc::clone(&flows);
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Some(incoming) = listening.accept().await {
             let flows = Arc::clone(&counted);
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 let connection = incoming.await.unwrap();
                 while let Ok((send, recv)) = connection.accept_bi().await {
-                    tokio::spawn(stream(connection.clone(), send, recv, behavior, Arc::clone(&flows)));
+                    telemetry::spawn(stream(connection.clone(), send, recv, behavior, Arc::clone(&flows)));
                 }
             });
         }

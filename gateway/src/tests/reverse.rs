@@ -143,7 +143,7 @@ async fn a_proxy_that_decrypts_tls_is_named() {
     let inspector = gateway("east.demo", forged, east_view(&[]), echo().await).await.quic();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://user:secret@{}", listener.local_addr().unwrap());
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let mut client = listener.accept().await?.0;
         client.read_buf(&mut Vec::with_capacity(1024)).await?;
         client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?;

@@ -115,11 +115,11 @@ async fn small_flows_keep_away_from_bulk() {
     }
     let (bulk, path) = flow(&gateways.hbone).await;
     let (mut reader, mut writer) = bulk.split();
-    let writing = tokio::spawn(async move {
+    let writing = telemetry::spawn(async move {
         let block = vec![7; 1 << 20];
         while writer.write_all(&block).await.is_ok() {}
     });
-    let reading = tokio::spawn(async move {
+    let reading = telemetry::spawn(async move {
         let mut block = vec![0; 1 << 20];
         while reader.read(&mut block).await.is_ok_and(|count| count > 0) {}
     });
@@ -228,7 +228,7 @@ async fn a_destination_that_drains_finishes_what_came_over_tcp() {
     gateways.west.shutdown.drain();
     let refused = denial(&gateways.hbone, &request("reviews")).await;
     assert!(["draining", "cluster-unreachable"].contains(&refused.reason.as_str()), "{refused:?}");
-    let finished = tokio::spawn(gateways.west.running.finish(Duration::from_secs(20)));
+    let finished = telemetry::spawn(gateways.west.running.finish(Duration::from_secs(20)));
     io.write_all(b"still here").await.unwrap();
     io.shutdown().await.unwrap();
     let mut received = String::new();

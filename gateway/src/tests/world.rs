@@ -314,7 +314,7 @@ impl OwnTime {
     pub(crate) fn begin() -> Self {
         let micros = Arc::new(AtomicU64::new(0));
         let counted = Arc::clone(&micros);
-        let counting = tokio::spawn(async move {
+        let counting = telemetry::spawn(async move {
             let mut last_tick = Instant::now();
             loop {
                 tokio::time::sleep(Duration::from_millis(10)).await;
@@ -416,10 +416,10 @@ pub(crate) async fn ask(hbone: &HboneConnection, question: &[u8]) -> Result<Vec<
 pub(crate) async fn echo() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         loop {
             let (mut stream, _) = listener.accept().await.unwrap();
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 let (mut reader, mut writer) = stream.split();
                 let _ = tokio::io::copy(&mut reader, &mut writer).await;
                 let _ = writer.shutdown().await;

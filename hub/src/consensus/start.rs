@@ -59,7 +59,7 @@ impl Consensus {
             metrics: metrics.clone(),
             initial_feature_level: settings.initial_feature_level,
         };
-        tokio::spawn(writer.run());
+        telemetry::spawn(writer.run());
         Ok(Arc::new(Self {
             leases: Leases::new(settings.lease_ttl),
             settings,

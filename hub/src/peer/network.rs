@@ -97,7 +97,7 @@ impl Target {
     /// openraft would let the next entry wait a round trip for this call. If it is lost, a heartbeat says the same.
     fn announce_commit(&self, request: AppendEntriesRequest<TypeConfig>) {
         let (target, appends) = (self.clone(), self.appends.load(Ordering::Relaxed));
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             tokio::time::sleep(COMMIT_DELAY).await;
             if target.appends.load(Ordering::Relaxed) == appends {
                 let _ = target.append(request).await;

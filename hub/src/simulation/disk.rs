@@ -134,7 +134,7 @@ impl Volume for Process {
 
     fn spawn_worker(&self, name: &str, mut jobs: Jobs) -> io::Result<()> {
         let (process, is_for_snapshots) = (self.clone(), name.ends_with("snapshots"));
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             while let Some(job) = jobs.recv().await {
                 let least = if is_for_snapshots { process.host().snapshot_latency_ms } else { 0 };
                 let most = least + process.host().latency_ms + 3;

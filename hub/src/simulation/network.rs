@@ -123,7 +123,7 @@ impl Transport for Socket {
             return Err(Status::unavailable("the process has ended"));
         }
         // A task of its own: a request arrives even if its sender has given up or died.
-        let trip = tokio::spawn(self.network.clone().round_trip(self.from, address.parse().unwrap(), message));
+        let trip = telemetry::spawn(self.network.clone().round_trip(self.from, address.parse().unwrap(), message));
         match trip.await.unwrap() {
             Some(answer) => answer,
             None if self.network.dice.percent(70) => Err(Status::unavailable("connection reset")),

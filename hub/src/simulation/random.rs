@@ -46,7 +46,7 @@ async fn story(world: &Arc<World>) -> Summary {
     };
     let agents: JoinSet<()> = CLUSTERS.into_iter().map(agent).collect();
     let stop = CancellationToken::new();
-    let operator = tokio::spawn(Operator::new(world).run(stop.clone()));
+    let operator = telemetry::spawn(Operator::new(world).run(stop.clone()));
     cause_faults(world, FAULTS_PER_SEED).await;
 
     world.note("the faults end");

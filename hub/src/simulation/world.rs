@@ -160,7 +160,7 @@ impl World {
                 world.slots().entry(id).and_modify(|slot| slot.exit = Some(error.to_string()));
             }
         };
-        tokio::spawn(tracing::Instrument::instrument(life, tracing::info_span!("node", id)));
+        telemetry::spawn(tracing::Instrument::instrument(life, tracing::info_span!("node", id)));
     }
 
     async fn run(&self, settings: Settings, process: &Process) -> anyhow::Result<()> {
@@ -178,7 +178,7 @@ impl World {
             () = self.observe(&node.replica) => Ok(()),
             error = serve => Err(error),
         };
-        tokio::spawn(async move { node.stop().await });
+        telemetry::spawn(async move { node.stop().await });
         result
     }
 

@@ -120,7 +120,7 @@ impl HubCertificates for CertificateService {
         })?;
         tracing::info!(target: "audit", actor = %caller.id, action = "set-roots", ?roots, "roots stored");
         if let Some(root) = new_issuer.filter(|_| caller.operator.is_some()) {
-            tokio::spawn(record_rotation(self.node.clone(), caller.id.to_string(), root));
+            telemetry::spawn(record_rotation(self.node.clone(), caller.id.to_string(), root));
         }
         Ok(Response::new(pb::SetRootsResponse {}))
     }

@@ -41,7 +41,7 @@ impl Feed {
             replica.read(|state| (state.resources().clone(), state.revision(), state.history_id()));
         let published = Published { projections: Projections::new(resources, revision, PAST_BYTES_MAX), history_id };
         let feed = Self { replica, published: Arc::new(RwLock::new(published)), signals: Arc::default() };
-        tokio::spawn(ended.run_until_cancelled_owned(feed.clone().follow()));
+        telemetry::spawn(ended.run_until_cancelled_owned(feed.clone().follow()));
         feed
     }
 

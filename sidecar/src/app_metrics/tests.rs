@@ -28,7 +28,7 @@ impl Pod {
             serve_on(Admin::new(registry.clone(), Readiness::new()), Some(target), &registry, Dialer::unmarked());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let pod = Self { admin: listener.local_addr().unwrap(), application };
-        tokio::spawn(admin.serve(listener, Shutdown::manual()));
+        telemetry::spawn(admin.serve(listener, Shutdown::manual()));
         pod
     }
 

@@ -31,7 +31,7 @@ impl Shim {
     /// `name` is `host:port`.
     pub(super) fn new(name: String, dialer: Dialer) -> Self {
         let ((found, address), lookup) = (watch::channel(None), Arc::new(Notify::new()));
-        tokio::spawn(look_up_on_request(name, Arc::clone(&lookup), found));
+        telemetry::spawn(look_up_on_request(name, Arc::clone(&lookup), found));
         Self { address, lookup, dialer }
     }
 

@@ -20,7 +20,7 @@ enum Server {
 async fn start(server: Server) -> SocketAddr {
     let socket = Dialer::unmarked().bind_udp("127.0.0.1:0".parse().unwrap()).await.unwrap();
     let address = socket.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let mut buffer = [0; 512];
         while let Ok((length, client)) = socket.recv_from(&mut buffer).await {
             let query = Message::from_vec(&buffer[..length]).unwrap();

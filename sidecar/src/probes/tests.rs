@@ -16,10 +16,12 @@ use super::*;
 async fn application() -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let service = service_fn(|request| async move { Ok::<_, std::convert::Infallible>(answer(&request)) });
-            tokio::spawn(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service));
+            telemetry::spawn(
+                hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service),
+            );
         }
     });
     port
@@ -79,7 +81,7 @@ async fn https_needs_no_certificate_that_anybody_trusts() {
     let tls = credentials.server_config_without_client_cert(&[]).unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let stream = listener.accept().await.unwrap().0;
         let stream = identity::accept_tls_without_client_cert(tls, stream, Duration::from_secs(5)).await.unwrap();
         let service = service_fn(|request| async move { Ok::<_, std::convert::Infallible>(answer(&request)) });
@@ -97,7 +99,7 @@ async fn grpc_services_must_be_serving() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     let incoming = tonic::transport::server::TcpIncoming::from(listener);
-    tokio::spawn(tonic::transport::Server::builder().add_service(health).serve_with_incoming(incoming));
+    telemetry::spawn(tonic::transport::Server::builder().add_service(health).serve_with_incoming(incoming));
     for (service, expected) in [("", 200), ("shop.Cart", 200), ("shop.Order", 502), ("shop.Unknown", 502)] {
         let probe = json!({"grpc": {"port": port, "service": service}, "timeoutSeconds": 5});
         assert_eq!(run(probe).await, expected, "{service}");

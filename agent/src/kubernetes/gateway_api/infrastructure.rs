@@ -12,7 +12,6 @@ use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{Service, ServiceAccount};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use mesh::model::Labels;
-use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use super::metadata::{MANAGED_BY, digest, is_harmless, is_inherited, is_reserved, object_name};
@@ -243,11 +242,13 @@ fn request_address(gateway: &ApiGateway, service: &mut Value) -> Result<(), Stri
 }
 
 fn check_types(part: Part, object: &Value) -> Result<(), serde_json::Error> {
+    // Decoding from a reference would compile a second decoder for pods.
+    let object = object.clone();
     match part {
-        Part::ServiceAccount => ServiceAccount::deserialize(object).map(drop),
-        Part::Deployment => Deployment::deserialize(object).map(drop),
-        Part::Service => Service::deserialize(object).map(drop),
-        Part::HorizontalPodAutoscaler => HorizontalPodAutoscaler::deserialize(object).map(drop),
-        Part::PodDisruptionBudget => PodDisruptionBudget::deserialize(object).map(drop),
+        Part::ServiceAccount => serde_json::from_value::<ServiceAccount>(object).map(drop),
+        Part::Deployment => serde_json::from_value::<Deployment>(object).map(drop),
+        Part::Service => serde_json::from_value::<Service>(object).map(drop),
+        Part::HorizontalPodAutoscaler => serde_json::from_value::<HorizontalPodAutoscaler>(object).map(drop),
+        Part::PodDisruptionBudget => serde_json::from_value::<PodDisruptionBudget>(object).map(drop),
     }
 }

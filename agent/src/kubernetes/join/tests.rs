@@ -58,7 +58,7 @@ impl Hub {
         let operator = OperatorCredential::load(&directory.join("operator.json")).expect("written");
         let hub = Self { server: server.clone(), operator, joins: Arc::default() };
         let incoming = accept_anonymous(listener, tls, CancellationToken::new());
-        tokio::spawn(
+        telemetry::spawn(
             tonic::transport::Server::builder().add_service(JoinServer::new(hub.clone())).serve_with_incoming(incoming),
         );
         let file = json!({"hub": [address], "token": "t1.secret", "ca_hash": identity::root_hash(ca.root_der()), "trust_domain": null});

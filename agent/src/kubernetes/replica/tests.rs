@@ -50,7 +50,7 @@ impl Agent {
             metrics: Metrics::default(),
             leadership: self.replica.leadership.clone(),
         };
-        tokio::spawn(importer.run(CancellationToken::new()));
+        telemetry::spawn(importer.run(CancellationToken::new()));
         imported
     }
 
@@ -79,7 +79,7 @@ impl Agent {
             metrics: Metrics::default(),
             leadership: self.replica.leadership.clone(),
         };
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             exporter.run(CancellationToken::new()).await;
             drop((content, local));
         });

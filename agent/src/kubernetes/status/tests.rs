@@ -216,7 +216,7 @@ fn start(client: Client) -> Running {
     let sources =
         StatusSources { in_force: in_force_rx, objects, local, signed_exports, facts, may_write: may_write_rx };
     let stop = CancellationToken::new();
-    tokio::spawn(run(client, sources, stop.clone()));
+    telemetry::spawn(run(client, sources, stop.clone()));
     let others = Box::new((objects_tx, local_tx, signed_tx, facts_tx));
     Running { in_force, may_write, _others: others, _stop: stop.drop_guard() }
 }

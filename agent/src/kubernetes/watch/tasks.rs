@@ -88,8 +88,8 @@ impl Tasks {
             let (sender, names) = watch::channel(names);
             let (client, namespace, changes) = (self.client.clone(), place.1.clone(), self.changes.clone());
             let task = match place.0 {
-                Kind::Secret => tokio::spawn(secrets::follow::<Secret>(client, namespace, names, changes)),
-                _ => tokio::spawn(secrets::follow::<ConfigMap>(client, namespace, names, changes)),
+                Kind::Secret => telemetry::spawn(secrets::follow::<Secret>(client, namespace, names, changes)),
+                _ => telemetry::spawn(secrets::follow::<ConfigMap>(client, namespace, names, changes)),
             };
             self.secrets.insert(place, (sender, AbortOnDropHandle::new(task)));
         }
@@ -106,33 +106,33 @@ fn start(watch: &Watch, version: &str, client: &Client, reports: Reports) -> Opt
                 let client = owned.clone();
                 async move { follow::definition(&client, &definition.name_any()).await }
             };
-            tokio::spawn(follow(Api::all(client.clone()), config, reports, read))
+            telemetry::spawn(follow(Api::all(client.clone()), config, reports, read))
         }
         Watch::Nodes => {
             let read = |node: PartialObjectMeta<Node>| Ok(Some(read::node(&node)));
-            tokio::spawn(follow(Api::all(owned), config, reports, at_once(read)))
+            telemetry::spawn(follow(Api::all(owned), config, reports, at_once(read)))
         }
         Watch::Pods => {
             let read = |pod: Pod| Ok(PodRecord::read(pod).map(Content::Pod));
-            tokio::spawn(follow(Api::all(owned), config, reports, at_once(read)))
+            telemetry::spawn(follow(Api::all(owned), config, reports, at_once(read)))
         }
         Watch::Manifests(Kind::Service) => {
-            tokio::spawn(follow(Api::all(owned), not_ours, reports, at_once(read::service)))
+            telemetry::spawn(follow(Api::all(owned), not_ours, reports, at_once(read::service)))
         }
         Watch::Manifests(Kind::EndpointSlice) => {
-            tokio::spawn(follow(Api::all(owned), not_ours, reports, at_once(read::endpoint_slice)))
+            telemetry::spawn(follow(Api::all(owned), not_ours, reports, at_once(read::endpoint_slice)))
         }
         Watch::Manifests(Kind::ConfigMap) => {
             let config = config.fields("metadata.name=istio");
-            tokio::spawn(follow(Api::namespaced(owned, ROOT_NAMESPACE), config, reports, at_once(read::config_map)))
+            telemetry::spawn(follow(Api::namespaced(owned, ROOT_NAMESPACE), config, reports, at_once(read::config_map)))
         }
         Watch::Manifests(Kind::Namespace) => {
-            tokio::spawn(follow(Api::all(owned), config, reports, at_once(read::namespace)))
+            telemetry::spawn(follow(Api::all(owned), config, reports, at_once(read::namespace)))
         }
         Watch::Manifests(kind) => {
             let (kind, resource) = (*kind, kind.descriptor().resource(version));
             let read = at_once(move |object: DynamicObject| read::custom(kind, object));
-            tokio::spawn(follow(Api::all_with(owned, &resource), config, reports, read))
+            telemetry::spawn(follow(Api::all_with(owned, &resource), config, reports, read))
         }
         Watch::Secret(_) => return None,
     })

@@ -7,6 +7,7 @@ use k8s_openapi::api::core::v1::{Namespace as ApiNamespace, Pod};
 use kube::core::DynamicObject;
 use kube::core::admission::{AdmissionRequest, AdmissionResponse, AdmissionReview, Operation};
 use kube::{Api, ResourceExt as _};
+use serde::de::{DeserializeOwned, Error as _};
 
 /// How long a pod waits for its namespace to be read.
 const NAMESPACE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -28,6 +29,12 @@ pub(super) enum ReviewError {
     Patch(#[source] kube::core::admission::SerializePatchError),
 }
 
+/// Decodes from text, as kube does. Decoding from bytes would compile a second decoder for pods.
+pub(super) fn decode<T: DeserializeOwned>(body: &[u8]) -> Result<T, ReviewError> {
+    let text = std::str::from_utf8(body).map_err(serde_json::Error::custom);
+    text.and_then(serde_json::from_str).map_err(ReviewError::Malformed)
+}
+
 /// Decides about the pod of a review. Whatever is no new pod is allowed as it is.
 pub(super) async fn review(
     body: &[u8],
@@ -35,7 +42,7 @@ pub(super) async fn review(
     options: &Options,
     namespaces: Option<&Api<ApiNamespace>>,
 ) -> Result<AdmissionReview<DynamicObject>, ReviewError> {
-    let review: AdmissionReview<Pod> = serde_json::from_slice(body).map_err(ReviewError::Malformed)?;
+    let review: AdmissionReview<Pod> = decode(body)?;
     let request: AdmissionRequest<Pod> = review.try_into().map_err(|_| ReviewError::NoRequest)?;
     let mut allowed = AdmissionResponse::from(&request);
     let Some(pod) = request.object.as_ref().filter(|_| request.operation == Operation::Create) else {

@@ -70,7 +70,7 @@ pub(super) async fn serve(
     let mut connections = grpc_listener::accept(listener, config);
     while let Some(connection) = connections.next().await {
         if let Ok(connection) = connection {
-            tokio::spawn(serve_connection(connection, Arc::clone(&webhooks), shutdown.clone()));
+            telemetry::spawn(serve_connection(connection, Arc::clone(&webhooks), shutdown.clone()));
         }
     }
 }

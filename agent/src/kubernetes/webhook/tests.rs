@@ -47,8 +47,11 @@ impl World {
             namespaces: None,
             validator,
         };
-        tokio::spawn(serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()));
-        tokio::spawn(ca_bundle::keep(api_server.client(), identity::files::certs_to_pem([ca.root_der()]).into_bytes()));
+        telemetry::spawn(serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()));
+        telemetry::spawn(ca_bundle::keep(
+            api_server.client(),
+            identity::files::certs_to_pem([ca.root_der()]).into_bytes(),
+        ));
         Self { api_server, address, roots, bundle, shutdown, in_force, _directory: directory }
     }
 

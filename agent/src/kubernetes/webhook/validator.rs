@@ -11,7 +11,7 @@ use tokio::sync::{Semaphore, oneshot, watch};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, timeout};
 
-use super::review::ReviewError;
+use super::review::{ReviewError, decode};
 use super::verdict::{Verdict, verdict};
 use super::wait_budget::WaitBudget;
 use crate::kubernetes::status::InForce;
@@ -73,7 +73,7 @@ impl Validator {
         let turn = Arc::clone(&self.turn).acquire_owned().await.ok()?;
         let in_force = self.in_force.borrow().clone()?;
         let (answer, findings) = oneshot::channel();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let began = Instant::now();
             drop(answer.send(spawn_blocking(move || in_force.findings_of(&manifest)).await.ok()));
             // Analysis gets half of one core at most.
@@ -92,7 +92,7 @@ struct Decision {
 
 /// Blocking: an object may have megabytes.
 fn decide(body: &[u8]) -> Result<Decision, ReviewError> {
-    let review: AdmissionReview<DynamicObject> = serde_json::from_slice(body).map_err(ReviewError::Malformed)?;
+    let review: AdmissionReview<DynamicObject> = decode(body)?;
     let request: AdmissionRequest<DynamicObject> = review.try_into().map_err(|_| ReviewError::NoRequest)?;
     let kind = Kind::find(&request.kind.group, &request.kind.kind).filter(|_| request.sub_resource.is_none());
     let verdict = match kind.zip(request.object.as_ref()) {

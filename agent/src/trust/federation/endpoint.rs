@@ -107,7 +107,7 @@ impl Endpoint {
         let config = ListenerConfig { name: "bundle", tls, client_auth, limits: LIMITS, refused: None, shutdown };
         let mut connections = grpc_listener::accept(listener, config).filter_map(Result::ok);
         while let Some(connection) = connections.next().await {
-            tokio::spawn(serve_connection(connection, self.credentials.clone()));
+            telemetry::spawn(serve_connection(connection, self.credentials.clone()));
         }
         Ok(())
     }

@@ -119,7 +119,7 @@ mod tests {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let serving = agent.server_config(PeerPolicy::AnyKnown, ALPN).unwrap();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let (tcp, _) = listener.accept().await.unwrap();
             let held = identity::accept_tls(serving, tcp, TIMEOUT).await.unwrap();
             std::future::pending::<()>().await;
@@ -145,9 +145,9 @@ mod tests {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             let address = listener.local_addr().unwrap().to_string();
             let serving = credentials.server_config(PeerPolicy::AnyKnown, ALPN).unwrap();
-            tokio::spawn(
-                async move { identity::accept_tls(serving, listener.accept().await.unwrap().0, TIMEOUT).await },
-            );
+            telemetry::spawn(async move {
+                identity::accept_tls(serving, listener.accept().await.unwrap().0, TIMEOUT).await
+            });
             let config = credentials.client_config(PeerPolicy::AnyKnown, ALPN).unwrap();
             let error = connect(Dialer::unmarked(), &address, config, &credentials, None).await.unwrap_err();
             assert!(error.to_string().contains(&format!("{why}; hint: check the clocks")), "{error:?}");

@@ -34,7 +34,7 @@ pub struct TrafficReporter {
 impl TrafficReporter {
     pub(super) fn start(channel: CurrentChannel, take: impl Fn() -> Vec<EdgeCounts> + Send + Sync + 'static) -> Self {
         let reporter = Self { channel, take: Arc::new(take) };
-        tokio::spawn(reporter.clone().run());
+        telemetry::spawn(reporter.clone().run());
         reporter
     }
 
@@ -109,7 +109,7 @@ mod tests {
             request
         });
         let incoming = tokio_stream::once(Ok::<_, Infallible>(server)).chain(tokio_stream::pending());
-        tokio::spawn(Server::builder().layer(count).add_routes(routes).serve_with_incoming(incoming));
+        telemetry::spawn(Server::builder().layer(count).add_routes(routes).serve_with_incoming(incoming));
         let mut client = Some(TokioIo::new(client));
         let connect = tower::service_fn(move |_| std::future::ready(client.take().ok_or("closed")));
         let channel = Endpoint::from_static("http://agent").connect_with_connector(connect).await.unwrap();

@@ -44,8 +44,8 @@ pub(super) fn start(
             let _elapsed = tokio::time::timeout(MIN_WRITE_INTERVAL, shared.agent_unavailable.notified()).await;
         }
     };
-    tokio::spawn(cache::save_changes(path, copies, encode, pause, shutdown));
-    tokio::spawn(report(copy.subscribe(), metrics));
+    telemetry::spawn(cache::save_changes(path, copies, encode, pause, shutdown));
+    telemetry::spawn(report(copy.subscribe(), metrics));
     copy
 }
 

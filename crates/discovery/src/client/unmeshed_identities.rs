@@ -68,7 +68,7 @@ impl IdentityIssuer {
         let (bundles, metrics) = (self.bundles.clone(), self.metrics.clone());
         let issuer = Issuer::new(self.credential.clone(), bundles.clone(), svid_tx, metrics, self.dialer);
         let stop = self.shutdown.child_token();
-        tokio::spawn(issuer.for_unmeshed_identity(identity.clone()).run(stop.clone()));
+        telemetry::spawn(issuer.for_unmeshed_identity(identity.clone()).run(stop.clone()));
         IssuedIdentity { credentials: Credentials::new(svid, bundles), _until_dropped: stop.drop_guard() }
     }
 }

@@ -164,7 +164,7 @@ impl RateLimits for RateLimitServer {
         let client = client.ok_or_else(|| Status::unauthenticated("a client certificate is required"))?;
         let (answers, stream) = responses::channel(1);
         let server = self.clone();
-        tokio::spawn(self.draining.clone().run_until_cancelled_owned(async move {
+        telemetry::spawn(self.draining.clone().run_until_cancelled_owned(async move {
             if let Err(status) = server.serve(client.id.clone(), request.into_inner(), &answers).await {
                 let _proxy_left = answers.send(Box::new(Err(status))).await;
             }

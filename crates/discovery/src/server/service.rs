@@ -140,7 +140,7 @@ impl AggregatedDiscoveryService for Server {
                 .register(peer.chain().first().map(|der| der.as_ref().into()).unwrap_or_default()),
             level,
         };
-        tokio::spawn(stream.run(peer.id.clone()));
+        telemetry::spawn(stream.run(peer.id.clone()));
         let mut response = Response::new(rx);
         announce_level(response.metadata_mut());
         Ok(response)

@@ -39,7 +39,7 @@ impl StandbyServer {
         draining: CancellationToken,
     ) -> standby_server::StandbyServer<Self> {
         let (sender, generations) = watch::channel(None);
-        tokio::spawn(publish(snapshots, sender, draining));
+        telemetry::spawn(publish(snapshots, sender, draining));
         standby_server::StandbyServer::new(Self { generations }).max_decoding_message_size(MAX_MESSAGE)
     }
 }
@@ -59,7 +59,7 @@ impl Standby for StandbyServer {
             return Err(Status::permission_denied("only sidecars and ingress and egress gateways have a standby copy"));
         }
         let (updates, stream) = responses::channel(1);
-        tokio::spawn(send_updates(self.generations.clone(), versions, updates));
+        telemetry::spawn(send_updates(self.generations.clone(), versions, updates));
         Ok(Response::new(stream))
     }
 }
@@ -131,7 +131,7 @@ mod tests {
         let (snapshots, draining) = (watch::Sender::new(None), CancellationToken::new());
         let (sender, mut generations) = watch::channel(None);
         let _proxies = vec![generations.clone(); 1000];
-        tokio::spawn(publish(snapshots.subscribe(), sender, draining.clone()));
+        telemetry::spawn(publish(snapshots.subscribe(), sender, draining.clone()));
         let mut delay_of = async |name: &str| {
             let (mut snapshot, began) = (Snapshot::default(), tokio::time::Instant::now());
             snapshot.insert(Kind::Service, name.into(), &api::discovery::Service::default());

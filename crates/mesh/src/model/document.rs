@@ -10,6 +10,7 @@
 mod inbound;
 mod step;
 
+use serde::Deserializer;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use serde_path_to_error::Track;
@@ -73,12 +74,11 @@ pub struct DocumentError {
 
 /// Reads a document. The texts name what is not in effect because this version does not know it.
 pub fn read_document<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, Vec<String>), DocumentError> {
-    let mut unknown = Vec::new();
     let mut reader = serde_json::Deserializer::from_slice(bytes);
-    if let Ok(value) = serde_ignored::deserialize(&mut reader, |path| unknown.push(field(&path)))
+    if let Ok(read) = with_unknown_fields(&mut reader)
         && reader.end().is_ok()
     {
-        return Ok((value, unknown));
+        return Ok(read);
     }
     let document = serde_json::from_slice(bytes).map_err(|why| DocumentError { path: ".".to_owned(), why })?;
     read_parts(document)
@@ -88,10 +88,9 @@ pub fn read_document<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, Vec<String
 fn read_parts<T: DeserializeOwned>(mut document: Value) -> Result<(T, Vec<String>), DocumentError> {
     let mut not_understood = Vec::new();
     loop {
-        let (mut track, mut unknown) = (Track::new(), Vec::new());
-        let reader = serde_path_to_error::Deserializer::new(&document, &mut track);
-        let why = match serde_ignored::deserialize(reader, |path| unknown.push(field(&path))) {
-            Ok(value) => {
+        let mut track = Track::new();
+        let why = match with_unknown_fields(serde_path_to_error::Deserializer::new(&document, &mut track)) {
+            Ok((value, unknown)) => {
                 not_understood.extend(unknown);
                 return Ok((value, not_understood));
             }
@@ -104,6 +103,17 @@ fn read_parts<T: DeserializeOwned>(mut document: Value) -> Result<(T, Vec<String
             None => return Err(DocumentError { path: path.to_string(), why }),
         }
     }
+}
+
+/// Deserializes a value, and lists the fields that its type ignores.
+fn with_unknown_fields<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    reader: D,
+) -> Result<(T, Vec<String>), D::Error> {
+    let mut unknown = Vec::new();
+    // A closure has another type for each `T`, so the types that documents share would be compiled once for each of them.
+    let record: &mut dyn FnMut(serde_ignored::Path<'_>) = &mut |path| unknown.push(field(&path));
+    let value = serde_ignored::deserialize(reader, record)?;
+    Ok((value, unknown))
 }
 
 /// The path of an unknown field; the library marks options and variants on the way by `?`.

@@ -66,7 +66,7 @@ mod tests {
             let (mut requests, connection) = h2::client::handshake(client).await.unwrap();
             let request = http::Request::get("http://a/").header("x-large", vec![0xf9; MESH_HEAD_MAX]);
             let _response = requests.send_request(request.body(()).unwrap(), true).unwrap();
-            tokio::spawn(connection);
+            telemetry::spawn(connection);
             // The client writes the head before the server's settings exist.
             tokio::task::yield_now().await;
             let mut builder = h2::server::Builder::new();

@@ -140,7 +140,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_idle_connection_is_closed_and_one_with_a_slow_response_is_not() {
         let (client_io, server_io) = tokio::io::duplex(64 * 1024);
-        let server = tokio::spawn(async move {
+        let server = telemetry::spawn(async move {
             let handle = |_| async {
                 tokio::time::sleep(Duration::from_secs(3 * 3600)).await;
                 Response::new(body::full("late"))
@@ -148,7 +148,7 @@ mod tests {
             serve(Box::new(server_io), &ListenerLimits::default(), &Lifecycle::default(), handler(handle)).await;
         });
         let (mut requests, connection) = http2::handshake(TokioExecutor::new(), TokioIo::new(client_io)).await.unwrap();
-        let client = tokio::spawn(connection);
+        let client = telemetry::spawn(connection);
         let request = || Request::get("http://a/").body(body::empty()).unwrap();
         let answer = requests.send_request(request()).await.unwrap();
         assert_eq!(answer.into_body().collect().await.unwrap().to_bytes(), "late");
@@ -163,12 +163,12 @@ mod tests {
     /// Whether a connection survives 10,000 requests, of which `at_once` are cancelled every 10 ms.
     async fn survives_resets(limits: ListenerLimits, at_once: usize) -> bool {
         let (client_io, server_io) = tokio::io::duplex(64 * 1024);
-        let server = tokio::spawn(async move {
+        let server = telemetry::spawn(async move {
             let handle = |_| std::future::pending();
             serve(Box::new(server_io), &limits, &Lifecycle::default(), handler(handle)).await
         });
         let (mut requests, connection) = h2::client::handshake(client_io).await.unwrap();
-        tokio::spawn(connection);
+        telemetry::spawn(connection);
         for _ in 0..10_000 / at_once {
             let request = |_| requests.send_request(Request::get("http://a/").body(()).unwrap(), true);
             let _cancelled: Vec<_> = (0..at_once).map(request).collect();
@@ -202,7 +202,9 @@ mod tests {
                 std::future::pending().await
             }
         });
-        tokio::spawn(async { serve(Box::new(io), &ListenerLimits::default(), &Lifecycle::default(), handle).await });
+        telemetry::spawn(async {
+            serve(Box::new(io), &ListenerLimits::default(), &Lifecycle::default(), handle).await
+        });
         for _ in 0..2000 {
             assert_eq!(reports.recv().await, Some(0), "handlers of earlier requests");
         }
@@ -220,12 +222,12 @@ mod tests {
                 }
                 Box::pin(async { Response::new(body::full("complete")) })
             });
-            tokio::spawn(async {
+            telemetry::spawn(async {
                 serve(Box::new(server_io), &ListenerLimits::default(), &Lifecycle::default(), handle).await
             });
             let handshake = h2::client::Builder::new().initial_window_size(0).handshake::<_, bytes::Bytes>(client_io);
             let (mut requests, connection) = handshake.await.unwrap();
-            tokio::spawn(connection);
+            telemetry::spawn(connection);
             let (response, _) = requests.send_request(Request::get("http://a/").body(()).unwrap(), true).unwrap();
             let mut body = response.await.unwrap().into_body();
             let is_reset = tokio::time::timeout(Duration::from_secs(30), body.data()).await.is_ok();
@@ -246,7 +248,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_expectation_behind_a_pipelined_request_gets_no_automatic_continue() {
         let (mut client, io) = tokio::io::duplex(64);
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let handle = |request: Request<Body>| async move {
                 let _withheld = tokio::time::timeout(Duration::from_secs(1), request.into_body().collect()).await;
                 Response::new(body::full("x".repeat(1000)))
@@ -264,7 +266,7 @@ mod tests {
     /// For how many seconds a connection is served whose client sends these pieces, 4 s apart, and the responses.
     async fn served(pieces: &[&str], closes: bool) -> (u64, String) {
         let (mut client, io) = tokio::io::duplex(4096);
-        let server = tokio::spawn(async move {
+        let server = telemetry::spawn(async move {
             let handle = |request: Request<Body>| async move {
                 let millis = if request.uri() == "/slow" { 100_000 } else { 10 };
                 tokio::time::sleep(Duration::from_millis(millis)).await;
@@ -328,7 +330,7 @@ mod tests {
             let life = Lifecycle::default();
             let draining = life.draining.clone();
             let handle = handler(|_| async { Response::new(body::empty()) });
-            tokio::spawn(async move { serve(io, &ListenerLimits::default(), &life, handle).await });
+            telemetry::spawn(async move { serve(io, &ListenerLimits::default(), &life, handle).await });
             if !request.is_empty() {
                 client.write_all(request.as_bytes()).await.unwrap();
                 client.read_u8().await.unwrap();

@@ -122,7 +122,7 @@ pub(crate) async fn forward_upgrade(
         }));
     }
     let server = hyper::upgrade::on(&mut response);
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         join(client, (server, abort_server), record, denied).await;
         drop(hold);
     });

@@ -66,7 +66,7 @@ impl RemotePod {
     pub(super) fn test(self: &Arc<Self>, address: SocketAddr) {
         let Ok(turn) = Arc::clone(&self.port(address.port()).testing).try_lock_owned() else { return };
         let pod = Arc::clone(self);
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let connecting = async { timeout(SLOW_CONNECT, dial::Dialer::unmarked().connect(address)).await? };
             drop(pod.watch_connect(address, connecting).await);
             sleep(TEST_INTERVAL).await;

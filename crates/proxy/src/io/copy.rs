@@ -412,7 +412,7 @@ mod tests {
     async fn each_direction_ends_on_its_own() {
         let (mut client, a) = duplex(1024);
         let (b, mut server) = duplex(1024);
-        let copy = tokio::spawn(copy(a, b, None));
+        let copy = telemetry::spawn(copy(a, b, None));
         client.write_all(b"question").await.unwrap();
         client.shutdown().await.unwrap();
         let mut question = String::new();
@@ -467,7 +467,7 @@ mod tests {
     async fn an_idle_copy_ends_and_a_moving_one_does_not() {
         let (mut client, a) = duplex(1024);
         let (b, mut server) = duplex(1024);
-        let copy = tokio::spawn(copy(a, b, Some(Duration::from_secs(10))));
+        let copy = telemetry::spawn(copy(a, b, Some(Duration::from_secs(10))));
         for _ in 0..5 {
             tokio::time::sleep(Duration::from_secs(8)).await;
             client.write_all(b"x").await.unwrap();
@@ -486,7 +486,7 @@ mod tests {
         let (tx, mut rx) = tokio::sync::mpsc::unbounded_channel();
         let idle = Duration::from_secs(35);
         let started = Instant::now();
-        let copy = tokio::spawn(async move {
+        let copy = telemetry::spawn(async move {
             let report = |moved| tx.send((Instant::now(), moved)).unwrap();
             copy_reporting(&mut a, &mut b, &Share::default(), Some(idle), report, std::future::pending::<()>()).await.0
         });
@@ -511,9 +511,9 @@ mod tests {
         let sent: Vec<u8> = (0..3_000_000u32).map(|i| (i % 251) as u8).collect();
         let (mut client, a) = duplex(1 << 20);
         let (b, mut server) = duplex(1 << 20);
-        tokio::spawn(copy(a, b, None));
+        telemetry::spawn(copy(a, b, None));
         let expected = sent.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             client.write_all(&sent).await.unwrap();
             client.shutdown().await.unwrap();
             // Kept open for the other direction.

@@ -257,7 +257,7 @@ mod tests {
         let life = Lifecycle::default().with_workers(&threads);
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (address, accepting) = (listener.local_addr().unwrap(), life.clone());
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let tell_worker = |mut accepted: AcceptedConnection| async move {
                 accepted.stream.write_u8(u8::try_from(crate::io::workers::current()).unwrap()).await.unwrap();
                 let _closed = accepted.stream.read_u8().await;

@@ -182,7 +182,7 @@ mod tests {
         let mut results = Vec::new();
         for pipe in [1, 1024] {
             let ((mut writer, mut reader), input) = (tokio::io::duplex(pipe), [header, b"GET /"].concat());
-            tokio::spawn(async move { writer.write_all(&input).await });
+            telemetry::spawn(async move { writer.write_all(&input).await });
             results.push(match read(&mut reader).await {
                 Ok((addresses, rest)) => {
                     let mut rest = rest.to_vec();

@@ -42,7 +42,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn wakes_of_a_neighbour_poll_nothing_and_its_own_are_not_lost() {
-        let polls = tokio::spawn(async {
+        let polls = telemetry::spawn(async {
             let (mut timer, mut polls) = (pin!(tokio::time::sleep(Duration::from_secs(1))), 0);
             let counted = poll_fn(|cx| {
                 polls += 1;

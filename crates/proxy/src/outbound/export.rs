@@ -10,7 +10,7 @@ impl Outbound {
     /// workload's requests, but route rules and the egress hosts of a Sidecar do not apply.
     pub fn export(&self, exporter: Exporter) {
         let client = self.own_calls();
-        tokio::spawn(exporter.run(Arc::new(move |collector, request| {
+        telemetry::spawn(exporter.run(Arc::new(move |collector, request| {
             let client = client.clone();
             // The exporter's own timeout, which includes the response's body, expires first.
             Box::pin(async move { client.call(&collector.destination, request, 2 * collector.timeout).await })

@@ -328,7 +328,7 @@ mod tests {
         let address = |last: u8| Source::Address([192, 0, 2, last].into());
         let first = flood(&shares, &address(1), Cost::FLOW);
         let newest = first.last().unwrap().clone();
-        let waiting = tokio::spawn(async move { newest.shed().await });
+        let waiting = telemetry::spawn(async move { newest.shed().await });
         tokio::task::yield_now().await;
         let _others = [2, 3].map(|last| flood(&shares, &address(last), Cost::FLOW));
         waiting.await.unwrap();

@@ -229,7 +229,7 @@ mod tests {
         let (sender, mut admitted) = tokio::sync::mpsc::unbounded_channel();
         for _ in 0..10 {
             let (breaker, pool, sender) = (breaker.clone(), pool.clone(), sender.clone());
-            tokio::spawn(async move { sender.send(breaker.admit_request(&pool, || true).await) });
+            telemetry::spawn(async move { sender.send(breaker.admit_request(&pool, || true).await) });
         }
         while breaker.lock().pending < 10 {
             tokio::task::yield_now().await;
@@ -258,7 +258,7 @@ mod tests {
         let waiting: Vec<_> = (0..3)
             .map(|_| {
                 let (breaker, pool, exclusive) = (breaker.clone(), pool.clone(), exclusive.clone());
-                tokio::spawn(async move { breaker.admit_request(&pool, exclusive).await })
+                telemetry::spawn(async move { breaker.admit_request(&pool, exclusive).await })
             })
             .collect();
         while breaker.lock().pending < 3 {
@@ -283,7 +283,7 @@ mod tests {
         let waiting: Vec<_> = (0..2)
             .map(|_| {
                 let (breaker, pool) = (breaker.clone(), pool.clone());
-                tokio::spawn(async move { breaker.admit_request(&pool, || true).await })
+                telemetry::spawn(async move { breaker.admit_request(&pool, || true).await })
             })
             .collect();
         while breaker.lock().pending < 2 {

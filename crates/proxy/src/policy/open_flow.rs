@@ -78,7 +78,7 @@ pub fn relevant_changes(
     let (signal, changes) = watch::channel(());
     views.mark_unchanged();
     let mut before = current();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         loop {
             tokio::select! {
                 changed = views.changed() => if changed.is_err() { return },

@@ -137,7 +137,7 @@ pub(crate) fn view_with(config: &str) -> mesh::model::View {
         ports: Vec::new(),
         mtls: mesh::model::MtlsMode::default(),
         locality: String::new(),
-        config: Arc::new(serde_json::from_str(config).unwrap()),
+        config: Arc::new(serde_json::from_value(config.parse().unwrap()).unwrap()),
     };
     mesh::model::View { workload: Some(Arc::new(workload)), ..Default::default() }
 }

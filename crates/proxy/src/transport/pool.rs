@@ -427,7 +427,7 @@ mod tests {
     async fn callers_that_wait_for_a_dial_share_its_failure() {
         let pool: Arc<Pool<u8, Fake>> = Arc::new(Pool::new(Policy::SHARED));
         let (tx, rx) = tokio::sync::oneshot::channel::<()>();
-        let first = tokio::spawn({
+        let first = telemetry::spawn({
             let pool = pool.clone();
             async move {
                 let dial = || async {
@@ -439,7 +439,7 @@ mod tests {
         });
         tokio::task::yield_now().await;
         let dialled = Arc::new(AtomicBool::new(false));
-        let second = tokio::spawn({
+        let second = telemetry::spawn({
             let (pool, dialled) = (pool.clone(), dialled.clone());
             async move {
                 let dial = || async {

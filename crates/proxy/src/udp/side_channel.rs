@@ -86,7 +86,7 @@ pub(crate) fn split_side_channel<S: AsyncRead + AsyncWrite + Send + 'static>(
     let (outgoing, incoming) =
         (Arc::new(DropOldestQueue::new(QUEUE_CAPACITY)), Arc::new(DropOldestQueue::new(QUEUE_CAPACITY)));
     let raw = RawDatagramChannel { outgoing: Arc::clone(&outgoing), incoming: Arc::clone(&incoming) };
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         if let Err(error) = relay_capsules(io, remote, &outgoing, &incoming).await {
             tracing::debug!(%error, "a datagram stream failed");
         }
@@ -232,7 +232,7 @@ mod tests {
         let ((mut client, one), (mut server, two)) = (split_side_channel(local), split_side_channel(remote));
         let text = vec![7; 100_000];
         let sent = text.clone();
-        let writing = tokio::spawn(async move {
+        let writing = telemetry::spawn(async move {
             client.write_all(&sent).await.unwrap();
             client.shutdown().await.unwrap();
             client

@@ -159,7 +159,7 @@ async fn a_cancelled_call_is_the_clients_failure_before_and_during_the_response(
         {
             let (mut calls, connection) =
                 h2::client::handshake(TcpStream::connect(bench.at).await.unwrap()).await.unwrap();
-            let connection = tokio::spawn(connection);
+            let connection = telemetry::spawn(connection);
             let (mut response, mut upload) = calls.send_request(call(path).body(()).unwrap(), false).unwrap();
             upload.send_data(Bytes::from_static(&[0; 5]), false).unwrap();
             bench.arrivals.recv().await.unwrap();

@@ -65,7 +65,7 @@ async fn the_first_introduction_holds_for_the_connection_and_the_certificate_ove
     let (tls, _) = identity::connect_tls(config, stream, PATIENCE).await.unwrap();
     let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls));
     let (mut sender, connection) = handshake.await.unwrap();
-    tokio::spawn(connection);
+    telemetry::spawn(connection);
     // An older proxy sends no introduction.
     let cases = [(None, ""), (Some("pod=a,namespace=x,cluster=y"), "a"), (None, "a"), (Some("pod=b"), "a")];
     for (index, (introduction, workload)) in cases.into_iter().enumerate() {

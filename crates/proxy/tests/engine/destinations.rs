@@ -64,7 +64,7 @@ async fn an_upgrade_goes_to_the_subset_of_its_rule() {
     for version in ["v1", "v2"] {
         let app = app_with(move |mut request: Request<body::Body>| async move {
             let upgraded = hyper::upgrade::on(&mut request);
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 let mut io = hyper_util::rt::TokioIo::new(upgraded.await.unwrap());
                 io.write_all(version.as_bytes()).await.unwrap();
             });

@@ -26,7 +26,7 @@ async fn echo_after(failure: Failure) -> (Option<String>, u32, u32) {
     let world = World::new();
     let app = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let good = Server::start_meshed(&world, "west", "reviews", Protocol::Tcp, app.local_addr().unwrap()).await;
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let (mut stream, _) = app.accept().await.unwrap();
         let (mut reading, mut writing) = stream.split();
         tokio::io::copy(&mut reading, &mut writing).await.unwrap();
@@ -66,7 +66,7 @@ async fn fail(world: &World, stream: TcpStream, failure: Failure) {
     let config = world.credentials("west", &own).server_config(peers, &[b"h2"]).unwrap();
     let Ok((tls, _)) = identity::accept_tls(config, stream, Duration::from_secs(30)).await else { return };
     let (arrived, mut requests) = tokio::sync::mpsc::unbounded_channel();
-    let connection = tokio::spawn(async move {
+    let connection = telemetry::spawn(async move {
         let pass_on = move |incoming| {
             arrived.send(incoming).unwrap();
             std::future::ready(())

@@ -59,7 +59,7 @@ async fn the_response_announces_the_close_before_a_long_or_chunked_body() {
 #[tokio::test(start_paused = true)]
 async fn a_client_that_reads_only_after_a_long_upload_gets_the_response() {
     let (mut client, listener) = tokio::io::duplex(4096);
-    tokio::spawn(async {
+    telemetry::spawn(async {
         let reject = proxy::http::serve::handler(|_| async { Response::new(body::empty()) });
         proxy::http::serve::serve(Box::new(listener), &Default::default(), &Default::default(), reject).await
     });

@@ -100,9 +100,9 @@ async fn a_huge_response_header_fails_alone() {
 async fn http2_app() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let at = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            tokio::spawn(serve_http2(stream));
+            telemetry::spawn(serve_http2(stream));
         }
     });
     at

@@ -35,7 +35,7 @@ impl HighLatencyMesh {
         let at = self.client.capture("reviews").await;
         let begun = Instant::now();
         let one = |_| {
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 assert_eq!(collect(http1(at, get("/")).await).await.status(), 200);
                 begun.elapsed()
             })
@@ -73,9 +73,9 @@ async fn a_request_during_a_long_response_uses_a_spare_connection() {
 async fn an_opaque_flow_has_its_first_response_after_two_round_trips() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let app = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 let (mut reading, mut writing) = stream.split();
                 let _ = tokio::io::copy(&mut reading, &mut writing).await;
             });

@@ -153,7 +153,7 @@ async fn two_hundred_requests_at_once_are_all_answered() {
     let server = Server::start_meshed(&world, "east", "reviews", Protocol::Http, http_app("one").await).await;
     let client = Client::start(&world, ViewBuilder::cluster("east").local("reviews", Protocol::Http, &[server.ip]));
     let at = client.capture("reviews").await;
-    let requests = (0..200).map(|_| tokio::spawn(async move { http1(at, post("/echo", vec![1; 10_000])).await }));
+    let requests = (0..200).map(|_| telemetry::spawn(async move { http1(at, post("/echo", vec![1; 10_000])).await }));
     for request in requests.collect::<Vec<_>>() {
         let response = collect(request.await.unwrap()).await;
         assert_eq!((response.status(), response.body().len()), (StatusCode::OK, 10_000));
@@ -236,7 +236,7 @@ async fn draining_ends_connections_and_finishes_requests() {
     let mut response =
         sender.send_request(Request::post("http://reviews:9080/echo").body(frames).unwrap()).await.unwrap();
     let life = server.life.clone();
-    let drained = tokio::spawn(async move { life.drain(std::time::Duration::from_secs(20)).await });
+    let drained = telemetry::spawn(async move { life.drain(std::time::Duration::from_secs(20)).await });
     server.life.draining.cancelled().await;
     tx.send(Ok(Frame::data(Bytes::from("late")))).await.unwrap();
     assert_eq!(response.body_mut().frame().await.unwrap().unwrap().into_data().unwrap(), "late");
@@ -252,7 +252,7 @@ async fn an_upgraded_connection_relays_bytes_both_ways_under_the_authenticated_i
         let identity = request.headers()["x-forwarded-client-cert"].clone();
         assert_eq!(request.headers()["upgrade"], "echo");
         let upgraded = hyper::upgrade::on(&mut request);
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let io = hyper_util::rt::TokioIo::new(upgraded.await.unwrap());
             let (mut reader, mut writer) = tokio::io::split(io);
             tokio::io::copy(&mut reader, &mut writer).await.unwrap();

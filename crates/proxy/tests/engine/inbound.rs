@@ -134,7 +134,7 @@ async fn opaque_connections_are_refused_before_the_application_is_connected_to()
     let dialled = Arc::new(std::sync::atomic::AtomicU32::new(0));
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let (app, count) = (listener.local_addr().unwrap(), dialled.clone());
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while listener.accept().await.is_ok() {
             count.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         }
@@ -465,7 +465,7 @@ async fn a_policy_change_closes_a_busy_and_a_silent_connection_to_an_undeclared_
     let mut busy = send((server.ip, PORT).into(), [0; 64]).await;
     let (mut of_busy, _) = app.accept().await.unwrap();
     of_busy.read_u8().await.unwrap();
-    tokio::spawn(async move { tokio::io::copy(&mut tokio::io::repeat(0), &mut busy).await });
+    telemetry::spawn(async move { tokio::io::copy(&mut tokio::io::repeat(0), &mut busy).await });
 
     let deny = rules(AuthorizationAction::Deny, Vec::new(), Vec::new());
     server.view.send_replace(Arc::new(with_rules(Protocol::Auto, vec![deny]).0));

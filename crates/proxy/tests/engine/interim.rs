@@ -101,7 +101,7 @@ async fn clients_get_no_interim_response_that_they_cannot_expect() {
 
 async fn ask_over_http2(at: SocketAddr) -> (ResponseFuture, h2::SendStream<Bytes>) {
     let (mut requests, connection) = h2::client::handshake(TcpStream::connect(at).await.unwrap()).await.unwrap();
-    tokio::spawn(connection);
+    telemetry::spawn(connection);
     let request = Request::put("http://a/file").header("expect", "100-continue").header("content-length", 5);
     requests.send_request(request.body(()).unwrap(), false).unwrap()
 }
@@ -134,7 +134,7 @@ async fn an_http2_server_can_send_interim_responses() {
     let mut client = send(sidecar.capture("a").await, "GET / HTTP/1.1\r\nhost: a\r\n\r\n").await;
     let mut connection = h2::server::handshake(app.accept().await.unwrap().0).await.unwrap();
     let (_request, mut respond) = connection.accept().await.unwrap().unwrap();
-    tokio::spawn(async move { connection.accept().await });
+    telemetry::spawn(async move { connection.accept().await });
     respond.send_informational(Response::builder().status(103).body(()).unwrap()).unwrap();
     respond.send_response(Response::new(()), true).unwrap();
     expect_status(&mut client, "103").await;

@@ -63,11 +63,11 @@ impl TlsApp {
         let (at, counted) = (listener.local_addr().unwrap(), handshakes.clone());
         let arrived = Arc::new(AtomicU32::new(0));
         let requests = arrived.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let (acceptor, counted, open) = (acceptor.clone(), counted.clone(), open.clone());
                 let requests = requests.clone();
-                tokio::spawn(async move {
+                telemetry::spawn(async move {
                     let Ok(stream) = acceptor.accept(stream).await else { return };
                     counted.fetch_add(1, Ordering::SeqCst);
                     let answer = move |request: Request<body::Body>| {

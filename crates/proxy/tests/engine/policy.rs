@@ -172,7 +172,7 @@ async fn a_request_that_times_out_gets_504_and_an_attempt_that_times_out_is_retr
     policy.per_try_timeout = Some(Duration::from_secs(2));
     let rule = HttpRule { timeout: None, retry: Some(policy.into()), ..slow };
     let client = Client::start(&world, routed(unmeshed(&[app]), rule));
-    let opener = tokio::spawn(async move {
+    let opener = telemetry::spawn(async move {
         arrivals.recv().await.unwrap();
         arrivals.recv().await.unwrap();
         // Attempts that timed out still wait at the server.
@@ -301,7 +301,7 @@ async fn requests_beyond_max_connections_and_max_pending_requests_overflow() {
     let policy = TrafficPolicy { pool, ..TrafficPolicy::default() };
     let client = Client::start(&world, with_policy(unmeshed(&[app]), policy));
     let at = client.capture("reviews").await;
-    let send = || tokio::spawn(async move { collect(http1(at, get("/")).await).await });
+    let send = || telemetry::spawn(async move { collect(http1(at, get("/")).await).await });
     let running = [send(), send()];
     arrivals.recv().await.unwrap();
     arrivals.recv().await.unwrap();

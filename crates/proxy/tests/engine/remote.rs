@@ -89,7 +89,7 @@ async fn concurrent_requests_use_streams_of_their_own_up_to_a_bound() {
     let client = Client::start(&world, view);
     let at = client.capture("reviews").await;
     let requests: Vec<_> =
-        (0..200).map(|_| tokio::spawn(async move { http1(at, post("/echo", vec![1; 50_000])).await })).collect();
+        (0..200).map(|_| telemetry::spawn(async move { http1(at, post("/echo", vec![1; 50_000])).await })).collect();
     for request in requests {
         assert_eq!(collect(request.await.unwrap()).await.body().len(), 50_000);
     }
@@ -102,7 +102,7 @@ async fn opaque_flows_cross_clusters_and_each_side_closes_for_itself() {
     let world = World::new();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let app = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
             let mut all = Vec::new();
             stream.read_to_end(&mut all).await.unwrap();
@@ -124,7 +124,7 @@ async fn opaque_flows_survive_a_blackhole_between_clusters() {
     let world = World::new();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let app = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let (mut stream, _) = listener.accept().await.unwrap();
         let (mut reading, mut writing) = stream.split();
         let _ = tokio::io::copy(&mut reading, &mut writing).await;
@@ -308,7 +308,7 @@ async fn a_request_on_a_path_that_goes_down_is_retried_elsewhere() {
     let (_stuck, first, view) = west(&world, Protocol::Http, stuck).await;
     let client = Client::start(&world, view.clone());
     let at = client.capture("reviews").await;
-    let waiting = tokio::spawn(async move { collect(http1(at, get("/")).await).await });
+    let waiting = telemetry::spawn(async move { collect(http1(at, get("/")).await).await });
     while first.flows.load(Ordering::Relaxed) == 0 || client.outbound.pools().iter().all(|entry| entry.kind != "remote")
     {
         tokio::task::yield_now().await;
@@ -342,7 +342,7 @@ async fn a_request_survives_paths_that_go_down_one_after_the_other() {
     let good = Server::start_meshed(&world, "west", "reviews", Protocol::Http, http_app("good").await).await;
     let client = Client::start(&world, view);
     let at = client.capture("reviews").await;
-    let waiting = tokio::spawn(async move { collect(http1(at, get("/")).await).await });
+    let waiting = telemetry::spawn(async move { collect(http1(at, get("/")).await).await });
     let flows = || first.flows.load(Ordering::Relaxed);
     while flows() == 0 || first.events.receiver_count() == 0 {
         tokio::task::yield_now().await;
@@ -387,7 +387,7 @@ async fn requests_leave_a_path_that_is_superseded_and_those_in_flight_continue()
     let (_old, gateway, view) = west(&world, Protocol::Http, app.await).await;
     let client = Client::start(&world, view);
     let at = client.capture("reviews").await;
-    let slow = tokio::spawn(async move { collect(http1(at, get("/slow")).await).await });
+    let slow = telemetry::spawn(async move { collect(http1(at, get("/slow")).await).await });
     has_arrived.wait_for(|arrived| *arrived).await.unwrap();
     let new = Server::start_meshed(&world, "west", "reviews", Protocol::Http, http_app("over QUIC").await).await;
     gateway.behavior.send_replace(Behavior::Pipe((new.ip, MTLS_PORT).into()));

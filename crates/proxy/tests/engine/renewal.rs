@@ -189,7 +189,7 @@ async fn a_connection_to_a_gateway_closes_when_neither_the_pool_nor_a_flow_needs
     let at: SocketAddr = listener.local_addr().unwrap();
     let gateway = ViewBuilder::cluster("east").gateway("g", at).0.gateways.values().next().unwrap().clone();
     let config = world.credentials("east", &gateway.identity).server_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
-    let served = tokio::spawn(async move {
+    let served = telemetry::spawn(async move {
         let (tls, _) = identity::accept_tls(config, listener.accept().await.unwrap().0, LIMIT).await.unwrap();
         let keep_open = |incoming: hbone::Incoming| async move {
             let _stream = incoming.accept(Vec::new());
@@ -233,7 +233,7 @@ async fn a_proof_from_another_connection_ends_the_connection() {
         tls.write_all(&[HTTP2_PREFACE, &settings, &length[1..], &[0xf5, 0, 0, 0, 0, 0], &proof].concat())
             .await
             .unwrap();
-        connections.push(tokio::spawn(is_told_to_go_away(tls)));
+        connections.push(telemetry::spawn(is_told_to_go_away(tls)));
     }
     let other = connections.remove(1);
     let own = connections.remove(0);
@@ -280,7 +280,7 @@ async fn proofs_pass_between_the_frames_of_a_busy_connection_and_do_not_disturb_
             let _ended = tokio::io::copy(&mut reader, &mut writer).await;
         };
         let draining = drain.clone();
-        tokio::spawn(async move { hbone::serve(far, &hbone::Settings::default(), draining, echo).await });
+        telemetry::spawn(async move { hbone::serve(far, &hbone::Settings::default(), draining, echo).await });
         let connection = hbone::HboneConnection::handshake(near, &hbone::Settings::default()).await.unwrap();
         let hbone::Connecting { io, answer } = connection.connect("a:1", Vec::new()).await.unwrap();
         answer.await.unwrap();

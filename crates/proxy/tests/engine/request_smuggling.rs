@@ -23,10 +23,10 @@ impl OriginServer {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let (at, seen) = (listener.local_addr().unwrap(), Arc::<Mutex<Vec<String>>>::default());
         let memory = seen.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let memory = memory.clone();
-                tokio::spawn(async move {
+                telemetry::spawn(async move {
                     let mut stream = BufReader::new(stream);
                     while let Some(request) = read_request(&mut stream).await {
                         memory.lock().unwrap().push(request);

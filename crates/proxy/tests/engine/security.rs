@@ -124,7 +124,7 @@ async fn handshakes_beyond_the_limit_per_source_queue() {
     let credentials = world.credentials("east", &id("east", "web"));
     let one = |stream| {
         let config = credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let (mut tls, _) = identity::connect_tls(config, stream, Duration::from_secs(5)).await.unwrap();
             // With TLS 1.3 a client knows only by the first byte whether its handshake was accepted.
             tls.write_all(proxy::io::detect::HTTP2_PREFACE).await.unwrap();
@@ -148,7 +148,7 @@ async fn a_proxy_may_assert_its_clients_identity_in_its_own_cluster_only() {
         let (tls, _) = identity::connect_tls(config, stream, Duration::from_secs(5)).await.unwrap();
         let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls));
         let (mut sender, connection) = handshake.await.unwrap();
-        tokio::spawn(connection);
+        telemetry::spawn(connection);
         let request = http::Request::get(format!("http://reviews:{PORT}/"))
             .header("x-forwarded-client-cert", "URI=spiffe://somebody")
             .body(proxy::http::body::empty())
@@ -168,7 +168,7 @@ async fn a_gateway_without_path_events_is_still_left_when_its_root_is_removed() 
     let gateway = view.0.gateways.values().next().unwrap().clone();
     let config = world.credentials("east", &gateway.identity).server_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
     let (events_ended, mut ended) = tokio::sync::mpsc::unbounded_channel();
-    let served = tokio::spawn(async move {
+    let served = telemetry::spawn(async move {
         let (tls, _) = identity::accept_tls(config, listener.accept().await.unwrap().0, PATIENCE).await.unwrap();
         let mut connection = h2::server::handshake(tls).await.unwrap();
         let mut flows = Vec::new();

@@ -13,9 +13,9 @@ where
 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let at = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            tokio::spawn(handle(stream));
+            telemetry::spawn(handle(stream));
         }
     });
     at
@@ -111,7 +111,7 @@ async fn two_hundred_flows_at_once_pass() {
     let server = Server::start_meshed(&world, "east", "db", Protocol::Tcp, app(greeter).await).await;
     let client = Client::start(&world, ViewBuilder::cluster("east").local("db", Protocol::Tcp, &[server.ip]));
     let at = client.capture("db").await;
-    let flows: Vec<_> = (0..200).map(|_| tokio::spawn(check_greeter(at, 20_000))).collect();
+    let flows: Vec<_> = (0..200).map(|_| telemetry::spawn(check_greeter(at, 20_000))).collect();
     for flow in flows {
         flow.await.unwrap();
     }

@@ -19,7 +19,7 @@ use crate::world::{Server, *};
 async fn echo() -> SocketAddr {
     let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
     let at = socket.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let mut datagram = vec![0; 65_536];
         loop {
             let (length, from) = socket.recv_from(&mut datagram).await.unwrap();
@@ -44,7 +44,7 @@ impl Flow {
             OriginalDestination { host, port: PORT, source: None, transparent: false, udp: true };
         let outbound = client.outbound.clone();
         let deliver = Box::new(move |payload: &[u8]| deliver.try_send(Bytes::copy_from_slice(payload)).is_ok());
-        let ended = tokio::spawn(async move { outbound.datagrams(from, deliver, original_destination).await });
+        let ended = telemetry::spawn(async move { outbound.datagrams(from, deliver, original_destination).await });
         Self { to, back, ended }
     }
 

@@ -301,8 +301,8 @@ impl Server {
         let plain = TcpListener::bind((ip, PORT)).await.unwrap();
         let one = inbound.clone();
         let two = inbound;
-        tokio::spawn(async move { one.serve_mtls(mtls).await });
-        tokio::spawn(async move { two.serve_plain(plain, PORT).await });
+        telemetry::spawn(async move { one.serve_mtls(mtls).await });
+        telemetry::spawn(async move { two.serve_plain(plain, PORT).await });
         Self { ip, life, records, view }
     }
 
@@ -376,7 +376,7 @@ impl Client {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let at = listener.local_addr().unwrap();
         let outbound = self.outbound.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             while let Ok((stream, peer)) = listener.accept().await {
                 let original_destination = OriginalDestination {
                     host: host.clone(),
@@ -386,7 +386,7 @@ impl Client {
                     udp: false,
                 };
                 let outbound = outbound.clone();
-                tokio::spawn(async move { outbound.stream(Box::new(stream), original_destination).await });
+                telemetry::spawn(async move { outbound.stream(Box::new(stream), original_destination).await });
             }
         });
         at
@@ -402,7 +402,7 @@ impl Client {
 pub(crate) async fn http1(at: SocketAddr, mut request: Request<Body>) -> Response<Incoming> {
     let stream = TcpStream::connect(at).await.unwrap();
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.unwrap();
-    tokio::spawn(connection);
+    telemetry::spawn(connection);
     request.headers_mut().entry("host").or_insert("reviews.default.svc.clusterset.local:9080".parse().unwrap());
     sender.send_request(request).await.unwrap()
 }
@@ -411,7 +411,7 @@ pub(crate) async fn http2(at: SocketAddr) -> hyper::client::conn::http2::SendReq
     let stream = TcpStream::connect(at).await.unwrap();
     let (sender, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(stream)).await.unwrap();
-    tokio::spawn(connection);
+    telemetry::spawn(connection);
     sender
 }
 
@@ -448,10 +448,10 @@ where
 {
     let listener = TcpListener::bind(at).await.unwrap();
     let at = listener.local_addr().unwrap();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let handle = handle.clone();
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 serve(
                     Box::new(stream),
                     &ListenerLimits::default(),
@@ -541,7 +541,7 @@ impl Gateway {
         let stop = life.ended.clone();
         let count = flows.clone();
         let draining = life.draining.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             loop {
                 let accepted = tokio::select! {
                     accepted = listener.accept() => accepted,
@@ -554,7 +554,7 @@ impl Gateway {
                 let stop = stop.clone();
                 let count = count.clone();
                 let drain = draining.child_token();
-                tokio::spawn(async move {
+                telemetry::spawn(async move {
                     let Ok((tls, _)) = identity::accept_tls(config, stream, Duration::from_secs(5)).await else {
                         return;
                     };

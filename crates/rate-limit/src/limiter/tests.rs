@@ -26,7 +26,7 @@ fn limit(namespace: &str, timeout: Option<Duration>, key: &str) -> ApplicableRat
 fn send(limiter: &RateLimiter, limits: &[&ApplicableRateLimit]) -> JoinHandle<(bool, Duration)> {
     let limiter = limiter.clone();
     let limits: Vec<_> = limits.iter().copied().cloned().collect();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let began = Instant::now();
         (limiter.take(&limits).await.statuses.iter().all(|status| status.allowed), began.elapsed())
     })

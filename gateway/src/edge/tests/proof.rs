@@ -48,7 +48,7 @@ async fn mesh_peers_must_satisfy_the_server() {
     let world = World::new(&ca, view(&listeners, &[]));
     let mtls = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = mtls.local_addr().unwrap();
-    tokio::spawn(world.edge.clone().serve_mesh(mtls));
+    telemetry::spawn(world.edge.clone().serve_mesh(mtls));
     let web = connect_hbone(address, &world.trust.web()).await.unwrap();
     let connecting = web.connect("egress.istio-system:443", Vec::new()).await.unwrap();
     connecting.answer.await.unwrap();
@@ -88,7 +88,7 @@ async fn a_mesh_connection_outlives_a_certificate_that_its_peer_renews() {
     let world = World::new(&Ca::new(), view(&listeners, &[]));
     let mtls = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = mtls.local_addr().unwrap();
-    tokio::spawn(world.edge.clone().serve_mesh(mtls));
+    telemetry::spawn(world.edge.clone().serve_mesh(mtls));
     let expiry = std::time::SystemTime::now() + Duration::from_secs(6);
     let [renewed, not_renewed] = [expiry, expiry + Duration::from_secs(1)]
         .map(|expiry| Renewable::new(&world.trust, &world.trust.east, WEB, expiry));

@@ -44,7 +44,7 @@ impl Site {
         let world = World::new(&Ca::new(), with_rules(view));
         let stream = TcpStream::connect(world.at(80).await).await.unwrap();
         let (requests, connection) = h2::client::handshake(stream).await.unwrap();
-        tokio::spawn(connection);
+        telemetry::spawn(connection);
         Self { world, app, requests }
     }
 

@@ -14,7 +14,7 @@ async fn connect(app: SocketAddr) -> (World, SendRequest<Bytes>) {
     let world = World::new(&Ca::new(), with_reviews(view(&[listener(80, &[routing])], &[]), app));
     let (requests, connection) =
         h2::client::handshake(TcpStream::connect(world.at(80).await).await.unwrap()).await.unwrap();
-    tokio::spawn(connection);
+    telemetry::spawn(connection);
     until(|| requests.is_extended_connect_protocol_enabled().then_some(())).await;
     (world, requests)
 }

@@ -42,7 +42,7 @@ pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
             continue;
         };
         let context = Arc::clone(&context);
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let accepted = handshake(&context, incoming).await;
             drop(permit);
             match accepted {

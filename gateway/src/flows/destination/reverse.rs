@@ -41,7 +41,7 @@ impl ReverseConnections {
                 diallers.entry(target).or_insert_with_key(|target| {
                     let dialler =
                         Arc::new(Dialler { target: target.clone(), quic: Slot::default(), tcp: Slot::default() });
-                    let task = tokio::spawn(Arc::clone(&dialler).run(Arc::clone(&context)));
+                    let task = telemetry::spawn(Arc::clone(&dialler).run(Arc::clone(&context)));
                     (dialler, AbortOnDropHandle::new(task))
                 });
             }

@@ -39,7 +39,7 @@ impl DatagramDemux {
         Arc::new_cyclic(|own: &Weak<Self>| {
             let own = own.clone();
             let from = connection.clone();
-            let receiving = tokio::spawn(async move {
+            let receiving = telemetry::spawn(async move {
                 while let Ok(datagram) = from.read_datagram().await {
                     let Some(own) = own.upgrade() else { return };
                     own.dispatch(datagram);

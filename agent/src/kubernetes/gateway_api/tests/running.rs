@@ -21,7 +21,7 @@ fn start(server: &ApiServer) -> AbortOnDropHandle<()> {
     server.put(ROUTE, route("web"));
     let in_force = watch::channel(Some(Arc::new(compile(&[gateway(), route("web")])))).1;
     let controller = Controller::new(requests(server), Some(injection::Options::new("isthmus:1")), Mirror::default());
-    AbortOnDropHandle::new(tokio::spawn(controller.run(in_force)))
+    AbortOnDropHandle::new(telemetry::spawn(controller.run(in_force)))
 }
 
 async fn until_gateway_has(server: &ApiServer, condition: &str) {

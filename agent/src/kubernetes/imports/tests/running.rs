@@ -37,7 +37,7 @@ impl Running {
             signed_exports,
             may_write: may_write_rx,
         };
-        tokio::spawn(run(server.client(), sources, addresses_tx, stop.clone()));
+        telemetry::spawn(run(server.client(), sources, addresses_tx, stop.clone()));
         Self { server, snapshots, facts, may_write, addresses, _stop: stop.drop_guard(), _signed_exports }
     }
 

@@ -28,7 +28,7 @@ fn agent(server: &ApiServer, state: &Path) -> (Running, watch::Receiver<Arc<Last
     let path = state.join("last-valid.json");
     let (stored, record) = watch::channel(Arc::new(last_valid::load(&path)));
     let source = start_with(server.clone(), record.clone());
-    tokio::spawn(last_valid::keep(path, source.objects.clone(), Leadership::sole(), stored));
+    telemetry::spawn(last_valid::keep(path, source.objects.clone(), Leadership::sole(), stored));
     (source, record)
 }
 

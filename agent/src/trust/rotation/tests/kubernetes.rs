@@ -60,7 +60,7 @@ async fn start(server: &ApiServer, pod: &str) -> Agent {
         snapshots.send_replace(Some(Arc::new(snapshot(1, now.serial))));
         std::future::pending()
     });
-    let task = tokio::spawn(async move {
+    let task = telemetry::spawn(async move {
         let _held = (crate::state::replicate(disk.path(), secrets), replica);
         tokio::join!(deliver, rotator.run(Instant::now() - Duration::from_secs(10)));
     });

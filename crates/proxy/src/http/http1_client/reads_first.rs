@@ -94,7 +94,7 @@ mod tests {
     async fn an_early_response_arrives_after_the_write_has_failed() {
         for (response, expected) in [("HTTP/1.1 413 No\r\ncontent-length: 0\r\n\r\n", Some(413)), ("", None)] {
             let ((reader, mut responses), (writer, mut requests)) = (tokio::io::duplex(4096), tokio::io::duplex(4096));
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 requests.read_u8().await.unwrap();
                 drop(requests);
                 tokio::time::sleep(Duration::from_millis(1)).await;

@@ -247,17 +247,17 @@ mod tests {
         let count = Arc::new(AtomicUsize::new(0));
         let counting = Arc::clone(&count);
         let server = wrap(InspectWriter::new(server, Box::new(move |_| _ = counting.fetch_add(1, Ordering::Relaxed))));
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let mut connection = h2::server::handshake(server).await.unwrap();
             while let Some(Ok((_, mut respond))) = connection.accept().await {
-                tokio::spawn(async move {
+                telemetry::spawn(async move {
                     let mut body = respond.send_response(http::Response::new(()), false).unwrap();
                     body.send_data(Bytes::from(vec![7; size]), true).unwrap();
                 });
             }
         });
         let (mut requests, connection) = h2::client::handshake(Corked::new(client)).await.unwrap();
-        tokio::spawn(connection);
+        telemetry::spawn(connection);
         let mut readers = tokio::task::JoinSet::new();
         for _ in 0..32 {
             requests = requests.ready().await.unwrap();
@@ -316,7 +316,7 @@ mod tests {
 
     #[tokio::test]
     async fn other_tasks_run_while_a_peer_never_stops_sending() {
-        let other = tokio::spawn(async {});
+        let other = telemetry::spawn(async {});
         // Unlike a socket, a slice knows nothing of tokio's budget.
         let sent = vec![0; 16 * TURN];
         let (mut corked, mut received) = (Corked::new(tokio::io::join(&sent[..], Vec::new())), 0);

@@ -16,7 +16,7 @@ type Call = (Request<Body>, oneshot::Sender<Result<Response<Body>, UpstreamError
 fn start() -> (Exporter, mpsc::UnboundedReceiver<Call>) {
     let (exporter, (calls, received)) =
         (Exporter::new(Signal::Traces, Counter::default(), Family::default()), mpsc::unbounded_channel());
-    tokio::spawn(exporter.clone().run(Arc::new(move |_, request| {
+    telemetry::spawn(exporter.clone().run(Arc::new(move |_, request| {
         let (respond, response) = oneshot::channel();
         calls.send((request, respond)).unwrap();
         Box::pin(async { response.await.unwrap() })

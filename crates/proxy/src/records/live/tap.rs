@@ -46,7 +46,7 @@ impl Taps {
         tracing::info!(filter = ?tap.filter, rate, seconds, "a tap started");
         open.push(Arc::clone(&tap));
         self.is_used.store(true, Ordering::Relaxed);
-        tokio::spawn(Arc::clone(self).run(tap, rate, seconds));
+        telemetry::spawn(Arc::clone(self).run(tap, rate, seconds));
         Ok(receiver)
     }
 

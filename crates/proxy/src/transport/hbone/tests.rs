@@ -13,7 +13,7 @@ where
     F: Future<Output = ()> + Send + 'static,
 {
     let (client, server) = pipe();
-    tokio::spawn(async move { serve(server, &Settings::default(), drain, handler).await });
+    telemetry::spawn(async move { serve(server, &Settings::default(), drain, handler).await });
     HboneConnection::handshake(client, &Settings::default()).await.unwrap()
 }
 
@@ -157,7 +157,7 @@ async fn bulk_respects_flow_control_both_ways() {
     let (mut reader, mut writer) = io.split();
     let sent: Vec<u8> = (0..8_000_000u32).map(|i| (i % 251) as u8).collect();
     let expected = sent.clone();
-    let sending = tokio::spawn(async move {
+    let sending = telemetry::spawn(async move {
         writer.write_all(&sent).await.unwrap();
         writer.shutdown().await.unwrap();
     });

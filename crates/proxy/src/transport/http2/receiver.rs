@@ -241,14 +241,14 @@ mod tests {
         for is_reset in [false, true] {
             let (client, server) = tokio::io::duplex(64 * 1024);
             let (mut requests, connection) = h2::client::handshake(client).await.unwrap();
-            tokio::spawn(connection);
+            telemetry::spawn(connection);
             let (_response, mut sender) =
                 requests.send_request(Request::post("http://a/").body(()).unwrap(), false).unwrap();
             let mut builder = h2::server::Builder::new();
             let mut server = builder.data_frame_budget(usize::MAX).handshake::<_, Bytes>(server).await.unwrap();
             let (request, mut respond) = server.accept().await.unwrap().unwrap();
             let _response = respond.send_response(Response::new(()), false).unwrap();
-            tokio::spawn(async move { server.accept().await.map(drop) });
+            telemetry::spawn(async move { server.accept().await.map(drop) });
             let mut receiver = Receiver::of_flow(request.into_body(), &ConnectionMeter::default());
             let sent: Vec<u8> = (0..=255).cycle().take(20_000).collect();
             for message in sent.chunks(20) {

@@ -20,7 +20,7 @@ const TRANSFER: usize = 48 << 20;
 fn path(window: usize) -> (DuplexStream, DuplexStream) {
     let (near, mut entry) = duplex(window);
     let (far, mut exit) = duplex(window);
-    tokio::spawn(async move { copy_bidirectional_with_sizes(&mut entry, &mut exit, window, window).await });
+    telemetry::spawn(async move { copy_bidirectional_with_sizes(&mut entry, &mut exit, window, window).await });
     (near, far)
 }
 
@@ -32,7 +32,7 @@ async fn exchange_with_pings(window: usize, ping_at: usize) {
     let mut client = Client::handshake(Box::new(near), &settings).await.unwrap();
     let server = Server::handshake(Box::new(far), &settings).await.unwrap();
     let (accept, mut accepted) = mpsc::unbounded_channel();
-    tokio::spawn(server.run(std::future::pending::<()>(), move |request, respond, state| {
+    telemetry::spawn(server.run(std::future::pending::<()>(), move |request, respond, state| {
         accept.send((request, respond, Arc::clone(&state.liveness))).unwrap();
     }));
     let request = Request::post("http://a/").body(()).unwrap();

@@ -71,7 +71,7 @@ impl Negotiation {
                     recent.add(now, std::mem::take(unchecked));
                     let is_due = recent.class(now) == FlowClass::Bulk && !is_memory_tight();
                     let Some(connecting) = is_due.then(dial).flatten() else { return Poll::Pending };
-                    Self::Connecting(AbortOnDropHandle::new(tokio::spawn(connecting)))
+                    Self::Connecting(AbortOnDropHandle::new(telemetry::spawn(connecting)))
                 }
                 Self::Connecting(task) => {
                     let lane = match ready!(Pin::new(task).poll(cx)).map_err(io::Error::other).flatten() {

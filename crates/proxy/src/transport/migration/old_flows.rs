@@ -44,7 +44,7 @@ impl OldFlows {
     /// Closes a flow in a task of its own. The result resolves when the next flow may have the link.
     pub(super) fn close(self: Arc<Self>, flow: impl Io) -> oneshot::Receiver<()> {
         let (yielding, delivered) = oneshot::channel();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let mut closing = pin!(close(flow));
             let mut closed = timeout(YIELD_MAX, &mut closing).await;
             drop(yielding);

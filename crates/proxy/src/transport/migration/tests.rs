@@ -31,7 +31,7 @@ impl World {
         let connections = MovableConnections::default();
         let registration =
             connections.register(KEY, "spiffe://east.demo/ns/default/sa/web".parse().unwrap(), of_server);
-        let server = tokio::spawn(async move {
+        let server = telemetry::spawn(async move {
             let _registration = registration;
             let (mut reader, mut writer) = tokio::io::split(server);
             let count = tokio::io::copy(&mut reader, &mut writer).await?;
@@ -43,7 +43,7 @@ impl World {
     async fn present(&self, claim: Claim) -> (Verdict, DuplexStream) {
         let (mut near, far) = duplex(7);
         let connections = self.connections.clone();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let Some(Opening::Move(flow, claim)) = read_opening(Box::new(far), PARKED_MAX).await else {
                 panic!("no claim")
             };

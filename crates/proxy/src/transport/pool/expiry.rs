@@ -15,7 +15,7 @@ pub const END_GRACE: Duration = Duration::from_secs(3);
 /// does not keep the connection open.
 pub(crate) fn end_with_identity(connection: &Arc<ClientState>, credentials: &Credentials, peer: PeerIdentity) {
     let (connection, credentials) = (Arc::clone(connection), credentials.clone());
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let retire = async {
             credentials.wait_for_max_age(&peer).await;
             connection.retire();

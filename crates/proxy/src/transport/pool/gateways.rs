@@ -321,7 +321,7 @@ impl Gateways {
         let departures = Departures::default();
         let announced = departures.clone();
         let events =
-            tokio::spawn(async move { follow_events(&watched, &name, &on_path_event, paths, &announced).await });
+            telemetry::spawn(async move { follow_events(&watched, &name, &on_path_event, paths, &announced).await });
         Ok(GatewayConnection { hbone, paths: reported, departures, _events: AbortOnDropHandle::new(events) })
     }
 

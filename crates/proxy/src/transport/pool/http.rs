@@ -279,7 +279,7 @@ mod tests {
     async fn a_reset_without_an_error_breaks_a_response_unless_it_was_complete() {
         for is_complete in [false, true] {
             let (connection, server) = connect(None).await;
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 let mut server = h2::server::handshake(server).await.unwrap();
                 let (_request, mut respond) = server.accept().await.unwrap().unwrap();
                 let mut stream = respond.send_response(Response::new(()), false).unwrap();
@@ -298,13 +298,13 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn requests_that_are_cancelled_while_they_wait_for_a_stream_are_not_sent_later() {
         let (connection, server) = connect(None).await;
-        let server = tokio::spawn(async move {
+        let server = telemetry::spawn(async move {
             let mut server =
                 h2::server::Builder::new().max_concurrent_streams(1).handshake::<_, Bytes>(server).await.unwrap();
             let mut paths = Vec::new();
             while let Some(Ok((request, mut respond))) = server.accept().await {
                 paths.push(request.uri().path().to_owned());
-                tokio::spawn(async move {
+                telemetry::spawn(async move {
                     let _read = request.into_body().data().await;
                     tokio::time::sleep(Duration::from_secs(100)).await;
                     respond.send_response(Response::new(()), true)

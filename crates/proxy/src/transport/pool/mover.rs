@@ -73,7 +73,7 @@ impl Mover {
     pub(super) fn start(self, lease: TunnelLease) -> TunnelHold {
         let lease = Arc::new(lease);
         let hold = TunnelHold::Movable(Arc::downgrade(&lease));
-        tokio::spawn(self.run(lease));
+        telemetry::spawn(self.run(lease));
         hold
     }
 

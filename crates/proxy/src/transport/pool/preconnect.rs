@@ -103,7 +103,7 @@ fn start_dial<C: Pooled, F: Future<Output = Result<C, UpstreamError>> + Send + '
     let avoided = pods_to_avoid(&guard.slot, request.pods);
     let dialling = request.ended.clone().run_until_cancelled_owned(dial(avoided.clone()));
     let policy = request.policy;
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let dialled = dialling.await.unwrap_or_else(shutting_down);
         let member = record_dial(&guard.slot, &policy, &avoided, dialled);
         let Some(caller) = caller else { return };

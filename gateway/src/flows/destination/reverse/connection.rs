@@ -34,7 +34,7 @@ impl ReverseConnection {
         let (serving, socket) = match transport {
             Transport::Quic => {
                 let connected = dial::quic(paths, target, 0, api::REVERSE_ALPN).await?;
-                (tokio::spawn(quic::serve(Arc::clone(context), connected, Some(sender))), None)
+                (telemetry::spawn(quic::serve(Arc::clone(context), connected, Some(sender))), None)
             }
             Transport::Tcp => {
                 let dialled = dial::tcp(paths, target, api::REVERSE_TCP_ALPN).connect().await?;
@@ -56,7 +56,7 @@ impl ReverseConnection {
         let connection = Self { is_down: Arc::clone(&is_down), _retire: retired.clone().drop_guard() };
         let flows = io.flows().clone();
         let draining = context.shutdown.draining();
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             tokio::select! {
                 biased;
                 () = draining.cancelled() => drop(serving.detach()),

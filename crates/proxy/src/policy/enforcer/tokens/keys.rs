@@ -170,7 +170,7 @@ impl RemoteKeySet {
         if let Some(keys) = state.keys.filter(|keys| keys.may_contain(id)) {
             if may_try && state.last_fetch.is_none_or(|fetched| now.duration_since(fetched) >= REFRESH_INTERVAL) {
                 let remote = self.clone();
-                tokio::spawn(async move { remote.refresh(now).await });
+                telemetry::spawn(async move { remote.refresh(now).await });
             }
             return Ok(keys);
         }

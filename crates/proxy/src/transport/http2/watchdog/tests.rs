@@ -40,16 +40,16 @@ async fn connect(all: &Arc<WatchedConnections>) -> (HboneConnection, Link, mpsc:
     let (far, server) = duplex(16 << 20);
     let (from_client, to_client) = split(near);
     let (from_server, to_server) = split(far);
-    tokio::spawn(link.clone().carry(from_client, to_server));
-    tokio::spawn(link.clone().carry(from_server, to_client));
+    telemetry::spawn(link.clone().carry(from_client, to_server));
+    telemetry::spawn(link.clone().carry(from_server, to_client));
     let settings = Settings { round_trip: ROUND_TRIP, ..Settings::default() }.across_clusters();
     let (report, uploads) = mpsc::unbounded_channel();
     let handshake = settings.server_builder(4 << 20).handshake::<_, Bytes>(server);
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         let mut server = handshake.await.unwrap();
         while let Some(Ok((request, mut respond))) = server.accept().await {
             let report = report.clone();
-            tokio::spawn(async move {
+            telemetry::spawn(async move {
                 if request.uri().host() != Some("slow") {
                     let size = if request.uri().host() == Some("download") { 4 << 20 } else { 0 };
                     let mut stream = respond.send_response(http::Response::new(()), false).unwrap();
@@ -69,7 +69,7 @@ async fn connect(all: &Arc<WatchedConnections>) -> (HboneConnection, Link, mpsc:
     let connection = HboneConnection::handshake(client, &settings).await.unwrap();
     let ended = connection.state().ended.clone();
     let reset = link.reset.clone().drop_guard();
-    tokio::spawn(async move {
+    telemetry::spawn(async move {
         ended.cancelled().await;
         drop(reset);
     });

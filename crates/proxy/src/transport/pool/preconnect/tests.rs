@@ -143,7 +143,7 @@ async fn only_the_first_burst_waits() {
         let begun = tokio::time::Instant::now();
         let ten = (0..10).map(|_| {
             let (pool, dialer) = (pool.clone(), dialer.clone());
-            tokio::spawn(async move { dialer.get(&pool, true).await })
+            telemetry::spawn(async move { dialer.get(&pool, true).await })
         });
         let mut leases = Vec::new();
         for one in ten.collect::<Vec<_>>() {
@@ -190,7 +190,7 @@ async fn a_caller_that_dialled_gets_a_connection_even_if_others_are_quicker() {
     let mut held = Vec::new();
     let get = |short_request| {
         let (pool, dialer) = (pool.clone(), dialer.clone());
-        tokio::spawn(async move { dialer.get(&pool, short_request).await })
+        telemetry::spawn(async move { dialer.get(&pool, short_request).await })
     };
     let waiting: Vec<_> = [true, true, true, false, false, true].map(get).into();
     for one in waiting {
@@ -213,7 +213,7 @@ async fn a_failure_is_reported_to_all_waiting_callers_and_the_next_one_dials_aga
     let (pool, dials) = (pool(), Arc::new(AtomicUsize::new(0)));
     let get = || {
         let (pool, dials) = (pool.clone(), dials.clone());
-        tokio::spawn(async move {
+        telemetry::spawn(async move {
             let ended = CancellationToken::new();
             let request = PoolRequest { policy: Policy::REMOTE, short_request: true, pods: 1, ended: &ended };
             let dial = |_| {
