@@ -15,6 +15,7 @@ use admin_api::view::MeshIdentity;
 use config::{Finding, LocalCluster, Severity};
 use discovery::Kind;
 use discovery::server::{ConnectedClients, Snapshot};
+use mesh::CollectTree as _;
 use mesh::model::{LocalGateway, Service, virtual_ports};
 use prost::Message;
 use telemetry::{Admin, Readiness, Registry};
@@ -116,7 +117,9 @@ impl DebugState {
     fn generations(&self) -> BTreeMap<String, i64> {
         let compiled = self.compiled.borrow().clone().filter(|_| self.objects.is_some());
         let manifests = compiled.iter().flat_map(|compiled| compiled.inventory.all_manifests());
-        manifests.map(|manifest| (manifest.key().to_string(), manifest.metadata().generation.unwrap_or(0))).collect()
+        manifests
+            .map(|manifest| (manifest.key().to_string(), manifest.metadata().generation.unwrap_or(0)))
+            .collect_tree()
     }
 
     fn exports(&self) -> admin_api::agent::Exports {
@@ -134,7 +137,7 @@ impl DebugState {
             let gateway = api::discovery::LocalGateway::decode(entry.bytes.as_slice()).ok()?;
             Some(LocalGateway::try_from(&gateway).ok()?.hbone_address.ip())
         });
-        let gateways = gateways.collect();
+        let gateways = gateways.collect_tree();
         let services = snapshot.of_kind(Kind::Service).filter_map(|(_, entry)| {
             let service = api::discovery::Service::decode(entry.bytes.as_slice()).ok()?;
             Service::try_from(&service).ok()
@@ -146,7 +149,7 @@ impl DebugState {
     fn snapshot(&self) -> admin_api::agent::Snapshot {
         let Some(snapshot) = self.snapshots.borrow().clone() else { return admin_api::agent::Snapshot::default() };
         let kinds = Kind::ALL.map(|kind| {
-            (kind, snapshot.of_kind(kind).map(|(name, entry)| (name.clone(), entry.version.clone())).collect())
+            (kind, snapshot.of_kind(kind).map(|(name, entry)| (name.clone(), entry.version.clone())).collect_tree())
         });
         admin_api::agent::Snapshot {
             revision: Some(snapshot.revision),

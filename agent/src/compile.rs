@@ -22,6 +22,7 @@ use config::incremental::{RouteCompiler, RouteUpdate, compile_workloads};
 use config::{Compiled, Finding, ImportedService, LocalCluster};
 use discovery::Kind;
 use discovery::server::Snapshot;
+use mesh::CollectTree as _;
 use mesh::model::{ServiceName, Visibility, changed_keys};
 
 use crate::exports::{ExportedConfigs, is_exported};
@@ -120,7 +121,7 @@ impl Compiler {
         let exported = self.local.services.iter().filter(|(_, service)| is_exported(service));
         exported
             .map(|(name, _)| (name.clone(), self.configured.services.get(name).cloned().unwrap_or_default()))
-            .collect()
+            .collect_tree()
     }
 
     /// What became of the objects of the Gateway API.
@@ -140,14 +141,14 @@ impl Compiler {
         self.listeners = allocate(&unmeshed_ports(&self.configured, &self.sources));
         let mut configs = std::mem::take(&mut self.configured.workloads);
         let gateways = configs.iter().filter(|(_, config)| config.gateway.is_some());
-        self.configured.workloads = gateways.map(|(key, config)| (key.clone(), config.clone())).collect();
+        self.configured.workloads = gateways.map(|(key, config)| (key.clone(), config.clone())).collect_tree();
         let losses = self.sources.content.losses();
         lost::close(&mut configs, &keys, &losses);
         self.snapshot.held = lost::held(&losses);
         workloads::put(&mut self.snapshot, &self.sources, &mut self.local, configs, &keys);
         add_configured(&mut self.snapshot, &self.configured);
         self.addresses.touch(addresses_of(&self.sources, &keys));
-        self.put_topology_and_services(&self.local.services.keys().chain(self.imported.keys()).cloned().collect());
+        self.put_topology_and_services(&self.local.services.keys().chain(self.imported.keys()).cloned().collect_tree());
     }
 
     /// `None` if that is not enough. The snapshot and the configuration are then unchanged.
@@ -191,7 +192,7 @@ impl Compiler {
         if !sources.content.inventory.lost.is_empty() {
             return None;
         }
-        workloads::select(&mut self.local, &self.sources, &self.configured.workloads.keys().cloned().collect());
+        workloads::select(&mut self.local, &self.sources, &self.configured.workloads.keys().cloned().collect_tree());
         let mut routes = std::mem::take(&mut self.routes);
         let before = self.input();
         let update =
@@ -203,7 +204,8 @@ impl Compiler {
     /// Puts the gateways with their new routes into the snapshot. Returns the services whose routes changed.
     fn put_routes(&mut self, update: RouteUpdate) -> BTreeSet<ServiceName> {
         let services = update.apply(&mut self.configured);
-        let (gateways, keys) = (self.configured.workloads.clone(), self.configured.workloads.keys().cloned().collect());
+        let (gateways, keys) =
+            (self.configured.workloads.clone(), self.configured.workloads.keys().cloned().collect_tree());
         workloads::select(&mut self.local, &self.sources, &keys);
         workloads::put(&mut self.snapshot, &self.sources, &mut self.local, gateways, &keys);
         services
@@ -246,7 +248,7 @@ fn add_configured(snapshot: &mut Snapshot, configured: &Compiled) {
     for (name, service) in &configured.entries {
         let visible = service.config.entry.as_ref().map(|entry| &entry.visible_to);
         if let Some(Visibility::Namespaces(namespaces)) = visible {
-            let readers = namespaces.iter().map(ToString::to_string).collect();
+            let readers = namespaces.iter().map(ToString::to_string).collect_tree();
             snapshot.entry_readers.insert(name.to_string(), readers);
         }
         let message = api::discovery::Entry { service: Some(api::discovery::Service::from(service)) };

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, MeshId, NameError};
 pub use settings::agent::{Acceptance, GatewayConfig, ListenAddresses};
 use settings::agent::{Agent, File, Kubernetes, Resources, SVID_TTL, SourceSection, connectivity};
@@ -155,11 +156,11 @@ impl Config {
             connectivity: connectivity(raw.outbound_only, ("relays", &raw.relays), ("relay_for", &raw.relay_for))?,
             svid_ttl: Duration::from_secs(ttl),
             acceptance: raw.acceptance,
-            group_labels: raw.group_labels.into_iter().collect(),
+            group_labels: raw.group_labels.into_iter().collect_tree(),
             sidecar_resources: sidecar_resources(raw.sidecar_resources)?,
             capture: if raw.cni { injection::Capture::Cni } else { injection::Capture::InitContainer },
             managed_gateways: raw.managed_gateways || !raw.managed_gateways_in.is_empty(),
-            managed_gateways_in: raw.managed_gateways_in.into_iter().collect(),
+            managed_gateways_in: raw.managed_gateways_in.into_iter().collect_tree(),
             revision: revision
                 .map_err(|why| InvalidField::new("revision", why.to_string(), injection::Revision::HINT))?,
         })

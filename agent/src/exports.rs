@@ -15,6 +15,7 @@ pub(crate) mod signed_exports;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::trust::{Export, Group, Pod, Port, UnmeshedPod};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Endpoint, GroupKey, HostPort, PortTransport, ServiceConfig, ServiceName};
 
 use config::local::Unmeshed;
@@ -150,9 +151,10 @@ fn unmeshed_pods(service: &LocalService) -> Vec<UnmeshedPod> {
 /// service port for itself needs no entry.
 fn target_ports(service: &LocalService) -> BTreeMap<u32, u32> {
     let endpoints = service.endpoints.iter().filter(|_| service.headless);
-    let pairs: BTreeSet<(u16, u16)> = endpoints.flat_map(|it| &it.ports).map(|(port, own)| (*own, *port)).collect();
+    let pairs: BTreeSet<(u16, u16)> =
+        endpoints.flat_map(|it| &it.ports).map(|(port, own)| (*own, *port)).collect_tree();
     let translated = pairs.iter().filter(|(own, _)| !pairs.contains(&(*own, *own)));
-    translated.take(MAX_TARGET_PORTS).map(|(own, port)| ((*own).into(), (*port).into())).collect()
+    translated.take(MAX_TARGET_PORTS).map(|(own, port)| ((*own).into(), (*port).into())).collect_tree()
 }
 
 fn sctp_ports(service: &LocalService) -> Vec<Port> {

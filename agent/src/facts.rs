@@ -12,6 +12,7 @@ use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use api::hub::{Key, Kind, Lease, Resource};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -91,14 +92,14 @@ pub(crate) fn import(
     facts.unused_addresses.expire(&mut facts.hub_facts.addresses, &facts.accepted, mirror, now_ms);
     addresses::add_new(&mut facts.hub_facts.addresses, mirror);
     facts.hub_facts.pods = pods::assign_numbers(&facts.hub_facts.pods, &facts.accepted);
-    facts.hub_facts.stale = mirror.of_kind(Kind::Lease).filter_map(|(_, resource)| stale(resource)).collect();
+    facts.hub_facts.stale = mirror.of_kind(Kind::Lease).filter_map(|(_, resource)| stale(resource)).collect_tree();
     facts.hub_facts.draining = drains(&previous.hub_facts, mirror, now_ms);
     facts
 }
 
 fn drains(previous: &HubFacts, mirror: &HubMirror, now_ms: u64) -> BTreeMap<ClusterName, DrainProgress> {
     let drains = mirror.of_kind(Kind::Drain);
-    drains.filter_map(|(_, resource)| draining(&previous.draining, resource, now_ms)).collect()
+    drains.filter_map(|(_, resource)| draining(&previous.draining, resource, now_ms)).collect_tree()
 }
 
 fn stale(resource: &Resource) -> Option<(ClusterName, u64)> {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
+use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use serde::{Deserialize, Serialize};
 
@@ -46,15 +47,15 @@ impl PortAssignments {
     /// Unix seconds; a clock that goes back only extends the delay.
     pub fn assign(&mut self, wanted: &BTreeSet<ServicePortKey>, now: u64) -> Vec<ServicePortKey> {
         let by_name = |(service, port): &ServicePortKey| (service.to_string(), *port);
-        let names: BTreeSet<(String, u16)> = wanted.iter().map(by_name).collect();
+        let names: BTreeSet<(String, u16)> = wanted.iter().map(by_name).collect_tree();
         for held in &mut self.assignments {
             let is_wanted = names.contains(&(held.service.clone(), held.service_port));
             held.released_at = if is_wanted { None } else { Some(held.released_at.unwrap_or(now)) };
         }
         self.assignments.retain(|held| held.released_at.is_none_or(|at| now.saturating_sub(at) < PORT_REUSE_DELAY));
         let have: BTreeSet<(String, u16)> =
-            self.assignments.iter().map(|held| (held.service.clone(), held.service_port)).collect();
-        let taken: BTreeSet<u16> = self.assignments.iter().map(|held| held.port).collect();
+            self.assignments.iter().map(|held| (held.service.clone(), held.service_port)).collect_tree();
+        let taken: BTreeSet<u16> = self.assignments.iter().map(|held| held.port).collect_tree();
         let mut free = LISTENER_PORTS.filter(|port| !taken.contains(port));
         let mut shares = Shares::new(LISTENER_PORTS.len() as u64);
         self.assignments.iter().for_each(|held| shares.add(held.service.split('/').next().unwrap_or_default(), 1));
@@ -76,7 +77,7 @@ impl PortAssignments {
     /// The ports in use.
     pub fn in_use(&self) -> BTreeMap<ServicePortKey, u16> {
         let used = self.assignments.iter().filter(|held| held.released_at.is_none());
-        used.filter_map(|held| Some(((held.service.parse().ok()?, held.service_port), held.port))).collect()
+        used.filter_map(|held| Some(((held.service.parse().ok()?, held.service_port), held.port))).collect_tree()
     }
 }
 

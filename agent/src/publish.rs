@@ -9,6 +9,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use config::{Finding, LostObject};
 use discovery::server::Snapshot;
 use identity::bootstrap::RegistrationRecord;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, MeshId, MeshInfo};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -164,7 +165,7 @@ impl Publisher {
             addresses: hub.addresses.clone(),
             pods: hub.pods.clone(),
             stale: hub.stale.clone(),
-            shares: hub.draining.iter().map(|(name, drain)| (name.clone(), drain.share_percent)).collect(),
+            shares: hub.draining.iter().map(|(name, drain)| (name.clone(), drain.share_percent)).collect_tree(),
         }
     }
 
@@ -305,7 +306,7 @@ pub(crate) fn read_registrations(directory: &Path) -> BTreeMap<String, WorkloadR
         };
         Some((registered.workload, registration))
     };
-    entries.filter_map(read).collect()
+    entries.filter_map(read).collect_tree()
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use api::hub::{BackupChunk, BackupRequest};
 use hub_client::Advertised;
 use hub_state::backup::{self, Addresses, Backup, Metadata, Source};
 use hub_state::{Permission, State};
+use mesh::CollectTree as _;
 use tokio_stream::Stream;
 use tonic::{Request, Response, Status};
 
@@ -53,7 +54,7 @@ impl BackupService {
             let voter = stored.voter_ids().any(|voter| voter == *id);
             (*id, backup::Node { voter, addresses: Addresses { api, join }, advertised })
         };
-        stored.nodes().map(node).collect()
+        stored.nodes().map(node).collect_tree()
     }
 }
 

@@ -8,6 +8,7 @@ use hub_state::{ClusterRecord, Key, Kind, LeaseRecord, State, Value as Stored};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
@@ -55,7 +56,7 @@ pub(crate) async fn run(node: Node) {
         let wanted = written
             .iter()
             .map(|(name, record, lease)| (name.to_string(), profile(name, &node.inner.mesh, record, lease.as_ref())));
-        let wanted: Profiles = wanted.collect();
+        let wanted: Profiles = wanted.collect_tree();
         match timeout(TIMEOUT, write(&api, &wanted)).await {
             Ok(Ok(())) => {}
             // The cluster has no such kind.
@@ -69,7 +70,7 @@ pub(crate) async fn run(node: Node) {
 
 async fn write(api: &Api<DynamicObject>, wanted: &Profiles) -> kube::Result<()> {
     let ours = api.list(&ListParams::default().labels(&format!("{MANAGER_LABEL}={MANAGER}"))).await?;
-    let live: Profiles = ours.into_iter().map(|profile| (profile.name_any(), profile.data)).collect();
+    let live: Profiles = ours.into_iter().map(|profile| (profile.name_any(), profile.data)).collect_tree();
     for name in live.keys().filter(|name| !wanted.contains_key(*name)) {
         api.delete(name, &DeleteParams::default()).await?;
     }

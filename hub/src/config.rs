@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use hub_client::{Advertised, is_host_port};
 use hub_state::FeatureLevel;
+use mesh::CollectTree as _;
 use mesh::model::MeshId;
 use settings::hub::{AdvertisedEntry, File, HEARTBEAT_INTERVAL_MS, Hub, LEASE_TTL_DEFAULT_MS, MemberEntry};
 use settings::{Component as _, ConfigError, InvalidField, address};
@@ -76,7 +77,7 @@ impl Config {
     pub(crate) fn consensus(&self) -> Settings {
         Settings {
             id: self.node_id,
-            members: self.members.iter().map(|(id, member)| (*id, member.into())).collect(),
+            members: self.members.iter().map(|(id, member)| (*id, member.into())).collect_tree(),
             timing: self.timing,
             lease_ttl: self.lease_ttl,
             snapshot_every: self.snapshot_every,

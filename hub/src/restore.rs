@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 use hub_client::Advertised;
 use hub_state::State;
 use hub_state::backup::{self, Addresses, Backup, Metadata, RESTORE_FILE, Source};
+use mesh::CollectTree as _;
 
 use crate::config::Config;
 use crate::hub_node::HubNode;
@@ -35,7 +36,7 @@ fn restore(config: &Config, file: &[u8]) -> Result<OpenedStorage> {
     let Backup { metadata, state } = Backup::decode(file, identity::sha256)?;
     check(config, &metadata)?;
     let volume = DataDir(config.data_dir.clone());
-    let voters = metadata.nodes.into_iter().map(|(id, node)| (id, hub_node(node))).collect();
+    let voters = metadata.nodes.into_iter().map(|(id, node)| (id, hub_node(node))).collect_tree();
     if storage::seed(&volume, &state, voters)? {
         tracing::info!(revision = state.revision(), "restored the node from a backup");
     }

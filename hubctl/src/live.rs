@@ -20,6 +20,7 @@ use admin_api::live::{
 };
 use futures_util::future::join_all;
 use http::StatusCode;
+use mesh::CollectTree as _;
 
 use crate::installation::{Cluster, Installation, Listener};
 
@@ -137,7 +138,7 @@ async fn ask<R: Route + Sync>(admin: &Listener, route: &R) -> Result<R::Document
 }
 
 fn truncation<'a>(cluster: &Cluster, namespaces: impl Iterator<Item = &'a String>) -> Option<Problem> {
-    let namespaces: std::collections::BTreeSet<&str> = namespaces.map(String::as_str).collect();
+    let namespaces: std::collections::BTreeSet<&str> = namespaces.map(String::as_str).collect_tree();
     let list = Vec::from_iter(namespaces).join(", ");
     let message =
         format!("figures of {list} are too low: the agent dropped older reports to save memory; use a shorter window");

@@ -10,6 +10,7 @@ use federation_crds::{
     FILE_MAX, Manifest, ManifestError, ManifestKey, Purpose, Reading, decode, read_manifests, validate_manifest_set,
 };
 use hint::Hint;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain};
 use serde_json::Value;
 
@@ -110,7 +111,7 @@ pub(crate) fn refusal(errors: &[ManifestError]) -> anyhow::Error {
 
 /// `newer` on top of `older`: an object of the same key is replaced.
 pub(crate) fn overlay(older: Vec<Manifest>, newer: Vec<Manifest>) -> Vec<Manifest> {
-    let replaced: BTreeSet<ManifestKey> = newer.iter().map(Manifest::key).collect();
+    let replaced: BTreeSet<ManifestKey> = newer.iter().map(Manifest::key).collect_tree();
     let mut manifests: Vec<Manifest> =
         older.into_iter().filter(|manifest| !replaced.contains(&manifest.key())).collect();
     manifests.extend(newer);

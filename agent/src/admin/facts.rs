@@ -5,6 +5,7 @@ use admin_api::agent::{
     ImportedCluster, ImportedExport, ImportedGateways, Imports, RefusedFact, SplitWeight,
 };
 use config::LocalCluster;
+use mesh::CollectTree as _;
 
 use crate::exports::conditions::{self, ConditionState};
 use crate::exports::signed_exports::SignedExports;
@@ -72,7 +73,7 @@ pub(super) fn imports(facts: &RemoteFacts) -> Imports {
         clusters: clusters.collect(),
         refused: refused.collect(),
         addresses: facts.hub_facts.addresses.clone().into_iter().collect(),
-        awaited: awaited.collect(),
+        awaited: awaited.collect_tree(),
     }
 }
 

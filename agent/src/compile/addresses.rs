@@ -5,6 +5,7 @@ use std::net::IpAddr;
 
 use discovery::Kind;
 use discovery::server::Snapshot;
+use mesh::CollectTree as _;
 use mesh::model::{AddressEntry, PlainPorts, Pod, Service, ServiceName, SpiffeId};
 
 use super::sources::Inputs;
@@ -54,7 +55,7 @@ impl AddressIndex {
         for address in std::mem::take(&mut self.changed) {
             let mut owners = self.owners.remove(&address).unwrap_or_default();
             owners.sort_by(|(one, _), (other, _)| one.cmp(other));
-            let services: BTreeSet<_> = owners.iter().map(|(name, _)| name.clone()).collect();
+            let services: BTreeSet<_> = owners.iter().map(|(name, _)| name.clone()).collect_tree();
             let pod = meshed_pod(inputs, address).or_else(|| owners.iter().find_map(|(_, pod)| pod.clone()));
             // Sidecars of earlier releases do not read `plain_ports`, and would use mTLS if they knew the pod.
             let needs_mtls = |pod: &Pod| !pod.plain_ports.by_default || !pod.plain_ports.exceptions.is_empty();

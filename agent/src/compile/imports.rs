@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use config::Compiled;
 use config::local::distribution::TrafficDistribution;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterExport, ClusterName, Group, Import, Protocol, ServiceName};
 
 use super::hosts;
@@ -50,7 +51,7 @@ pub(super) fn unmeshed_ports(configured: &Compiled, sources: &Sources) -> BTreeS
         let ports = export.ports.iter().filter(tcp).filter_map(|port| u16::try_from(port.number).ok());
         ports.map(|port| (name.clone(), port)).collect::<Vec<_>>()
     });
-    keys.collect()
+    keys.collect_tree()
 }
 
 /// Whether policy imports a service from a cluster (`ClusterTrafficPolicy.spec.importFrom`).
@@ -64,7 +65,7 @@ pub(super) fn imports_of<'a>(
     inputs: &Inputs<'_>,
     names: &'a BTreeSet<ServiceName>,
 ) -> BTreeMap<&'a ServiceName, BTreeMap<ClusterName, ClusterImport>> {
-    let mut imports: BTreeMap<_, _> = names.iter().map(|name| (name, BTreeMap::new())).collect();
+    let mut imports: BTreeMap<_, _> = names.iter().map(|name| (name, BTreeMap::new())).collect_tree();
     for (cluster, member) in &inputs.sources.accepted.members {
         for (name, export) in member.offered_to(&inputs.sources.mesh.cluster) {
             let Some(own) = imports.get_mut(name).filter(|_| is_imported(inputs, name, cluster)) else { continue };

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use config::{LocalCluster, LocalService};
 use discovery::server::Snapshot;
+use mesh::CollectTree as _;
 use mesh::model::{ServiceName, changed_keys, changed_shared_keys};
 
 use super::sources::{Inputs, Sources};
@@ -42,10 +43,10 @@ impl Compiler {
     fn changed_by_facts(&self, newest: &Sources) -> BTreeSet<ServiceName> {
         let (old, new) = (&self.sources.accepted.members, &newest.accepted.members);
         if self.sources.revocations != newest.revocations || !old.keys().eq(new.keys()) {
-            return self.sources.content.local.services.keys().chain(self.imported.keys()).cloned().collect();
+            return self.sources.content.local.services.keys().chain(self.imported.keys()).cloned().collect_tree();
         }
         let members = old.values().zip(new.values()).filter(|(old, new)| !Arc::ptr_eq(old, new));
-        members.flat_map(|(old, new)| changed_keys(&old.exports, &new.exports)).cloned().collect()
+        members.flat_map(|(old, new)| changed_keys(&old.exports, &new.exports)).cloned().collect_tree()
     }
 }
 

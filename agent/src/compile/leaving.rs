@@ -11,6 +11,7 @@ use api::discovery as wire;
 use config::{LocalCluster, LocalService};
 use discovery::Kind;
 use discovery::server::{EncodedResource, Snapshot};
+use mesh::CollectTree as _;
 use mesh::model::{ServiceName, Workload, WorkloadPort, changed_shared_keys};
 use prost::Message;
 
@@ -101,7 +102,7 @@ impl LeavingPod {
 }
 
 fn services(workload: &Workload) -> BTreeSet<&ServiceName> {
-    workload.ports.iter().flat_map(|port| &port.services).collect()
+    workload.ports.iter().flat_map(|port| &port.services).collect_tree()
 }
 
 /// Whether the same access policies select both versions of a pod. A pod that loses a label can lose a DENY policy with it.

@@ -7,6 +7,7 @@ use config::LocalService;
 use config::resolve::addresses::workload_key;
 use discovery::Kind;
 use discovery::server::Snapshot;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterExport, ClusterName, ExportPolicy, Service, ServiceName, ServicePort, merge_exports};
 
 use super::hosts;
@@ -53,7 +54,7 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
             continue;
         };
         let ports = endpoint.ports.values().chain(&plain.exceptions).copied();
-        endpoint.plain_ports = ports.filter(|port| plain.contains(*port)).collect();
+        endpoint.plain_ports = ports.filter(|port| plain.contains(*port)).collect_tree();
     }
     let headless = headless.or(merged.as_ref().map(|merged| merged.headless)).unwrap_or(false);
     let mut config = inputs.configured.services.get(name).cloned().unwrap_or_default();
@@ -74,14 +75,14 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
         ports: ports.into_values().collect(),
         endpoints,
         export: local.and_then(export_policy),
-        imports: imports.iter().map(|(cluster, imported)| (cluster.clone(), imported.import.clone())).collect(),
+        imports: imports.iter().map(|(cluster, imported)| (cluster.clone(), imported.import.clone())).collect_tree(),
         config: Arc::new(config),
     }
 }
 
 fn listeners(inputs: &Inputs<'_>, name: &ServiceName) -> BTreeMap<u16, u16> {
     let range = (name.clone(), 0)..=(name.clone(), u16::MAX);
-    inputs.listeners.range(range).map(|((_, port), own)| (*port, *own)).collect()
+    inputs.listeners.range(range).map(|((_, port), own)| (*port, *own)).collect_tree()
 }
 
 /// Who may use a service, if it is exported.

@@ -6,6 +6,7 @@ use api::trust::GatewaySet;
 use discovery::Kind;
 use discovery::server::Snapshot;
 use discovery::types::MESH_NAME;
+use mesh::CollectTree as _;
 use mesh::model::{Connectivity, LocalGateway, Peering, Reach, RemoteCluster, RemoteGateway, SpiffeId};
 
 use super::imports::is_imported;
@@ -35,7 +36,7 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     let members = inputs.sources.accepted.members.iter().filter(|(_, member)| member.bundle.present);
     let connectivity = |member| gateway_set(member).map(Connectivity::from).unwrap_or_default();
     let announced: BTreeMap<_, _> =
-        members.clone().map(|(name, member)| (name.clone(), connectivity(&**member))).collect();
+        members.clone().map(|(name, member)| (name.clone(), connectivity(&**member))).collect_tree();
     let own = (&inputs.sources.mesh.cluster, &inputs.sources.connectivity);
     for ((name, member), other) in members.zip(&announced) {
         let peering = Peering::between(own, other, &announced);

@@ -8,6 +8,7 @@ use config::{LocalCluster, LocalService};
 use discovery::Kind;
 use discovery::server::{Enforcer, Snapshot};
 use imbl::OrdMap;
+use mesh::CollectTree as _;
 use mesh::model::{
     MtlsMode, SYSTEM_NAMESPACE, ServiceName, SpiffeId, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
 };
@@ -18,7 +19,13 @@ use super::sources::{Sources, WorkloadRegistration};
 /// `<namespace>/<name>` of every workload.
 pub(super) fn all(sources: &Sources) -> BTreeSet<String> {
     let local = &sources.content.local;
-    local.workloads.keys().chain(local.unmeshed_workloads.keys()).chain(sources.registrations.keys()).cloned().collect()
+    local
+        .workloads
+        .keys()
+        .chain(local.unmeshed_workloads.keys())
+        .chain(sources.registrations.keys())
+        .cloned()
+        .collect_tree()
 }
 
 /// Makes these the workloads of `local`, as far as they exist. Those that only registered are configured like all others.

@@ -5,6 +5,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use api::trust::Group;
 use config::ExportedRouting;
+use mesh::CollectTree as _;
 use mesh::model::{Endpoint, HASHED_PODS_MAX, Labels};
 
 /// Groups of one export; the smallest are merged beyond.
@@ -18,9 +19,10 @@ pub(super) fn groups(
     group_labels: &BTreeSet<String>,
     routing: &ExportedRouting,
 ) -> Vec<Group> {
-    let of_splits: BTreeSet<_> = routing.routes.iter().flat_map(|it| &it.splits).flat_map(|it| &it.labels).collect();
-    let selected: BTreeSet<_> = routing.subsets.iter().flatten().chain(of_splits.iter().copied()).collect();
-    let selecting_keys: BTreeSet<&String> = selected.iter().map(|(key, _)| *key).collect();
+    let of_splits: BTreeSet<_> =
+        routing.routes.iter().flat_map(|it| &it.splits).flat_map(|it| &it.labels).collect_tree();
+    let selected: BTreeSet<_> = routing.subsets.iter().flatten().chain(of_splits.iter().copied()).collect_tree();
+    let selecting_keys: BTreeSet<&String> = selected.iter().map(|(key, _)| *key).collect_tree();
     let listed = if routing.lists_pods { hashed_pods(endpoints) } else { BTreeSet::new() };
     let group = |endpoint: &&Endpoint| {
         // Without an authenticated identity there is no account to expect.
@@ -49,7 +51,7 @@ fn exported_labels(endpoint: &Endpoint, group_labels: &BTreeSet<String>, selecti
     let configured =
         group_labels.iter().filter_map(|key| label(key).or_else(|| label(canonical_labels::recommended_for(key)?)));
     let selecting = endpoint.labels.iter().filter(|(key, _)| selecting_keys.contains(key));
-    configured.chain(selecting).map(|(key, value)| (key.clone(), value.clone())).collect()
+    configured.chain(selecting).map(|(key, value)| (key.clone(), value.clone())).collect_tree()
 }
 
 /// The ready pods. Beyond the limit, a hash of the name selects them, so that each version and zone keeps its proportion.
@@ -61,7 +63,7 @@ fn hashed_pods<'a>(endpoints: &[&'a Endpoint]) -> BTreeSet<&'a String> {
         bytes += name.len();
         bytes <= HASHED_BYTES_MAX
     };
-    names.into_iter().take(HASHED_PODS_MAX).take_while(fits).collect()
+    names.into_iter().take(HASHED_PODS_MAX).take_while(fits).collect_tree()
 }
 
 type LabelSet<'a> = BTreeSet<(&'a String, &'a String)>;

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use api::hub::{Key, Kind, Operation, operation};
+use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use prost::Message;
 use tokio::time::Instant;
@@ -64,7 +65,7 @@ impl Subject {
 impl Outbox {
     /// Begins a round with all that the hub lacks.
     pub(super) fn begin_round(&mut self, operations: Vec<Operation>, now: Instant) {
-        let subjects: BTreeSet<Subject> = operations.iter().map(Subject::of).collect();
+        let subjects: BTreeSet<Subject> = operations.iter().map(Subject::of).collect_tree();
         self.refused.retain(|subject, _| subjects.contains(subject));
         let (mut fresh, mut changed, mut retries) = (Vec::new(), Vec::new(), Vec::new());
         for operation in operations {

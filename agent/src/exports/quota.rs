@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::hub::{ClusterQuota, Kind, Operation, operation};
 use api::trust::Export;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message as _;
 
@@ -44,7 +45,7 @@ pub(super) fn hold_back_writes(
         }
     }
     // The hub does not say whom it counts an address against. One that no other cluster uses is taken for ours.
-    let allocated: BTreeSet<&str> = mirror.of_kind(Kind::Address).map(|(key, _)| key.name.as_str()).collect();
+    let allocated: BTreeSet<&str> = mirror.of_kind(Kind::Address).map(|(key, _)| key.name.as_str()).collect_tree();
     allocated.difference(&of_others).for_each(|name| addresses.add(namespace_of(name), 1));
     bytes.raise_total(used.bytes);
     addresses.raise_total(used.addresses);

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use api::hub::{ClusterQuota, TransactRequest};
 use hub_client::{HubClient, HubError};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, ServiceName};
 use rand::RngExt;
 use tokio::sync::watch;
@@ -166,7 +167,7 @@ impl Exporter {
         let (Some(client), Some(mirror)) = (client, mirror) else {
             // What the hub said last stands until it can be asked again.
             let known = self.signed_exports.borrow().refused.reasons.clone();
-            self.report(RefusedExports { reasons: known.into_iter().chain(reasons).collect() }).await?;
+            self.report(RefusedExports { reasons: known.into_iter().chain(reasons).collect_tree() }).await?;
             return Ok(true);
         };
         let mut operations = self.signed_exports.borrow().hub_operations(&mirror);

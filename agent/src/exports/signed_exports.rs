@@ -9,6 +9,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use hub_client::is_marker;
 use identity::{ClusterCa, IssueError, verify_signed};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -71,7 +72,7 @@ impl SignedExports {
 
     /// The exports as signed, for planning.
     pub(crate) fn exports(&self) -> BTreeMap<ServiceName, Export> {
-        self.exports.iter().map(|(name, entry)| (name.clone(), entry.value.clone())).collect()
+        self.exports.iter().map(|(name, entry)| (name.clone(), entry.value.clone())).collect_tree()
     }
 
     /// The exports that every importer would reject, and why.
@@ -86,7 +87,7 @@ impl SignedExports {
                     ),
                 )
             })
-            .collect()
+            .collect_tree()
     }
 
     /// The file that they are stored in.
@@ -245,7 +246,7 @@ impl SignedExports {
         let stored = StoredExports {
             serial: self.serial,
             gateways: self.gateways.as_ref().map(|entry| text(&entry.signed)),
-            exports: self.exports.iter().map(|(name, entry)| (name.clone(), text(&entry.signed))).collect(),
+            exports: self.exports.iter().map(|(name, entry)| (name.clone(), text(&entry.signed))).collect_tree(),
         };
         state::write(&self.path, &stored)
     }

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use api::hub::{Address, Kind};
+use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -33,12 +34,14 @@ pub(crate) struct UnusedAddresses {
 impl UnusedAddresses {
     /// Removes the addresses that have been unused for long.
     pub(super) fn expire(&mut self, known: &mut Addresses, accepted: &AcceptedFacts, mirror: &HubMirror, now_ms: u64) {
-        let listed: BTreeSet<&str> = mirror.of_kind(Kind::Address).map(|(key, _)| key.name.as_str()).collect();
+        let listed: BTreeSet<&str> = mirror.of_kind(Kind::Address).map(|(key, _)| key.name.as_str()).collect_tree();
         let exports = accepted.members.values().flat_map(|member| &member.exports);
-        let imported: BTreeSet<&ServiceName> = exports.filter(|(_, fact)| fact.present).map(|(name, _)| name).collect();
+        let imported: BTreeSet<&ServiceName> =
+            exports.filter(|(_, fact)| fact.present).map(|(name, _)| name).collect_tree();
         let unused =
             known.keys().filter(|name| !imported.contains(name) && !listed.contains(name.to_string().as_str()));
-        self.since_ms = unused.map(|name| (name.clone(), self.since_ms.get(name).copied().unwrap_or(now_ms))).collect();
+        self.since_ms =
+            unused.map(|name| (name.clone(), self.since_ms.get(name).copied().unwrap_or(now_ms))).collect_tree();
         for (name, _) in self.since_ms.extract_if(.., |_, since_ms| now_ms.saturating_sub(*since_ms) >= FORGET_AFTER_MS)
         {
             known.remove(&name);
@@ -48,7 +51,7 @@ impl UnusedAddresses {
 
 /// Adds the addresses of services that have none.
 pub(super) fn add_new(known: &mut Addresses, mirror: &HubMirror) {
-    let mut taken: BTreeSet<IpAddr> = known.values().flatten().copied().collect();
+    let mut taken: BTreeSet<IpAddr> = known.values().flatten().copied().collect_tree();
     let mut spares = (1..0xff_ffff).rev().map(numbered);
     for (key, resource) in mirror.of_kind(Kind::Address) {
         let Ok(name) = key.name.parse::<ServiceName>() else { continue };

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use api::hub::{Key, Kind, Lease, Resource};
 use api::trust::{Bundle, Export, GatewaySet, Signed};
+use mesh::CollectTree as _;
 use mesh::model::ClusterName;
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -68,7 +69,7 @@ impl AwaitedCluster {
             Lag::Missing => "missing",
             Lag::Outdated => "outdated",
         };
-        let facts = self.facts.iter().map(|(name, behind)| (name.clone(), lag(behind).to_owned())).collect();
+        let facts = self.facts.iter().map(|(name, behind)| (name.clone(), lag(behind).to_owned())).collect_tree();
         admin_api::agent::AwaitedCluster { standing: standing.to_owned(), since_ms: self.since_ms, facts }
     }
 }
@@ -87,7 +88,7 @@ impl History {
             let next = if is_restored { found } else { self.awaited.get(cluster)?.narrowed_to(found)? };
             (!next.facts.is_empty() && !next.is_overdue(now_ms)).then(|| (cluster.clone(), next))
         });
-        Self { awaited: awaited.collect(), id: Some(id) }
+        Self { awaited: awaited.collect_tree(), id: Some(id) }
     }
 
     /// Whether the accepted fact stays as it is, whatever the hub has under the key.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, TrustDomain};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -144,7 +145,7 @@ impl Importer {
             let refusal = &refused.refusal;
             (refusal.kind, refusal.cluster.clone(), refusal.name.clone())
         };
-        let known: BTreeMap<_, _> = previous.refused.iter().map(|refused| (of(refused), refused)).collect();
+        let known: BTreeMap<_, _> = previous.refused.iter().map(|refused| (of(refused), refused)).collect_tree();
         for refused in facts.refused.iter().filter(|refused| known.get(&of(refused)) != Some(refused)) {
             self.metrics.refused(&refused.refusal);
             tracing::error!(refusal = %refused.refusal, revision = refused.revision, "rejected a signed fact from the hub");
@@ -171,7 +172,7 @@ fn fingerprints(directory: &Path) -> BTreeMap<ClusterName, String> {
         let cluster: ClusterName = entry.file_name().to_str()?.parse().ok()?;
         Some((cluster, std::fs::read_to_string(entry.path()).ok()?.trim().to_ascii_lowercase()))
     };
-    entries.filter_map(read).collect()
+    entries.filter_map(read).collect_tree()
 }
 
 #[cfg(test)]

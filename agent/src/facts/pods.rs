@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ServiceName};
 
 use crate::imports::AcceptedFacts;
@@ -43,7 +44,7 @@ pub(crate) fn assign_numbers(numbers: &PodNumbers, accepted: &AcceptedFacts) -> 
     if numbers.len() + present.len() > MAX_REMEMBERED_PODS {
         numbers.retain(|key, _| present.contains(key));
     }
-    let mut taken: BTreeSet<u32> = numbers.values().copied().collect();
+    let mut taken: BTreeSet<u32> = numbers.values().copied().collect_tree();
     for key in present {
         if numbers.contains_key(&key) || taken.len() >= MAX_POD_NUMBER as usize {
             continue;

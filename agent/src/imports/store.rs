@@ -8,6 +8,7 @@ use std::sync::Arc;
 use api::trust::{Bundle, Export, GatewaySet, Signed};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -55,9 +56,9 @@ pub(crate) fn save(path: &Path, accepted: &AcceptedFacts) -> Result<(), StateErr
     let member = |member: &AcceptedMember| StoredMember {
         bundle: to_stored(&member.bundle),
         gateways: member.gateways.as_ref().map(to_stored),
-        exports: member.exports.iter().map(|(name, fact)| (name.clone(), to_stored(fact))).collect(),
+        exports: member.exports.iter().map(|(name, fact)| (name.clone(), to_stored(fact))).collect_tree(),
     };
-    let members = accepted.members.iter().map(|(cluster, it)| (cluster.clone(), member(it))).collect();
+    let members = accepted.members.iter().map(|(cluster, it)| (cluster.clone(), member(it))).collect_tree();
     state::write(path, &StoredImports { members, retired: accepted.retired.clone() })
 }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use hub_client::{FIRST_BUNDLE_SERIAL, SignedBundle};
 use identity::{TrustBundle, root_hash};
+use mesh::CollectTree as _;
 
 /// The roots that a bundle has, and those that stand behind it; as fingerprints.
 pub(super) struct Lineage {
@@ -17,7 +18,7 @@ impl Lineage {
     pub(super) fn of(bundle: &SignedBundle) -> Self {
         Self {
             roots: fingerprints(&bundle.trust),
-            endorsers: bundle.endorsers().into_iter().collect(),
+            endorsers: bundle.endorsers().into_iter().collect_tree(),
             is_first: bundle.trust.serial() == FIRST_BUNDLE_SERIAL,
         }
     }
@@ -38,5 +39,5 @@ impl Lineage {
 }
 
 pub(super) fn fingerprints(trust: &TrustBundle) -> BTreeSet<String> {
-    trust.roots().iter().map(|root| root_hash(root)).collect()
+    trust.roots().iter().map(|root| root_hash(root)).collect_tree()
 }

@@ -17,6 +17,7 @@ use kube::api::{ObjectMeta, PartialObjectMeta, Patch, PatchParams};
 use kube::runtime::reflector::{Store, reflector, store};
 use kube::runtime::{WatchStreamExt as _, watcher};
 use kube::{Api, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use tokio::time::Instant;
 use tokio_stream::{Stream, StreamExt as _};
@@ -168,9 +169,9 @@ fn outdated(
             && (name == SYSTEM_NAMESPACE || meshed_pods.are_in(&name) || INJECTION_LABELS.into_iter().any(is_injected))
     };
     let current = maps.iter().filter(|map| map.data.as_ref() == Some(files)).filter_map(|map| map.namespace());
-    let current: BTreeSet<String> = current.collect();
+    let current: BTreeSet<String> = current.collect_tree();
     let needed = namespaces.iter().filter(|namespace| is_needed(namespace)).map(|namespace| namespace.name_any());
-    needed.filter(|name| !current.contains(name)).collect()
+    needed.filter(|name| !current.contains(name)).collect_tree()
 }
 
 /// Follows the metadata of namespaces: what there is, and when it changes.

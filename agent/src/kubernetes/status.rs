@@ -22,6 +22,7 @@ use config::{LocalCluster, Severity};
 use federation_crds::ManifestKey;
 use k8s_openapi::jiff::Timestamp;
 use kube::Client;
+use mesh::CollectTree as _;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -155,7 +156,7 @@ impl Reporter {
         let objects =
             in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
         let objects = objects.map(|manifest| (manifest.key(), manifest.metadata().uid.clone()));
-        let uids = refused.keys().map(|key| (key.clone(), None)).chain(objects).collect();
+        let uids = refused.keys().map(|key| (key.clone(), None)).chain(objects).collect_tree();
         for (key, uid) in std::mem::replace(&mut self.uids, uids) {
             if self.uids.get(&key).is_none_or(|now| uid.is_some() && *now != uid) {
                 known.conditions.remove(&key);

@@ -12,6 +12,7 @@ use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{ListParams, PostParams};
 use kube::runtime::{WatchStreamExt as _, watcher::watch_object};
 use kube::{Api, Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -76,7 +77,7 @@ impl TrustObjects {
                 .filter(|pod| pod.labels().get(NAME_LABEL).is_some_and(|name| injection::is_agent_label(name)))
                 .filter(|pod| runs(pod, SystemTime::now()))
                 .filter_map(|pod| pod.metadata.name)
-                .collect();
+                .collect_tree();
             self.agents_listed_at = Some(Instant::now());
         }
         Ok(self.agents.clone())

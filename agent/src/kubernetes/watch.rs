@@ -31,6 +31,7 @@ use config::SharedInventory;
 use config::resolve::secrets::{WantedSecrets, may_want_others, wanted};
 use federation_crds::Kind;
 use kube::Client;
+use mesh::CollectTree as _;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -194,7 +195,7 @@ impl Source {
             _ => None,
         });
         let secrets = self.secrets.iter().cloned().map(Watch::Secret);
-        built_in.chain(secrets).map(|watch| (watch, "v1")).chain(custom).collect()
+        built_in.chain(secrets).map(|watch| (watch, "v1")).chain(custom).collect_tree()
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use admin_api::agent::FileStatus;
 use config::{Inventory, LostObject};
 use federation_crds::{Manifest, ManifestError, Purpose, TlsTarget, decode, read_manifests, too_large};
+use mesh::CollectTree as _;
 use mesh::model::ObjectRef;
 
 /// Stands for the content of a file that is too large to be read.
@@ -122,9 +123,9 @@ impl Files {
     pub(super) fn unprotected_backends(&self) -> BTreeSet<TlsTarget> {
         let rejected = self.files.values().filter(|file| file.error.is_some()).flat_map(|file| &file.last_read);
         let texts = rejected.map(|bytes| decode(bytes, "").unwrap_or_else(|_| String::from_utf8_lossy(bytes).into()));
-        let mut targets: BTreeSet<_> = texts.flat_map(|text| TlsTarget::all_in(&text)).collect();
+        let mut targets: BTreeSet<_> = texts.flat_map(|text| TlsTarget::all_in(&text)).collect_tree();
         if !targets.is_empty() {
-            let protected: BTreeSet<_> = self.manifests().iter().flat_map(TlsTarget::of_manifest).collect();
+            let protected: BTreeSet<_> = self.manifests().iter().flat_map(TlsTarget::of_manifest).collect_tree();
             targets.retain(|target| !protected.contains(target) && !protected.contains(&target.whole()));
         }
         targets
@@ -168,13 +169,13 @@ impl Files {
     /// The last good texts, for [`Files::restore`].
     pub fn texts(&self) -> BTreeMap<String, String> {
         let good = |(name, file): (&String, &SourceFile)| Some((name.clone(), file.last_good.as_ref()?.text.clone()));
-        self.files.iter().filter_map(good).collect()
+        self.files.iter().filter_map(good).collect_tree()
     }
 
     /// The files with the hashes of their last good texts: whoever wrote a file can tell whether it is in effect.
     pub(super) fn digests(&self) -> BTreeMap<String, String> {
         let digest = |(name, text): (String, String)| (name, identity::root_hash(text.as_bytes()));
-        self.texts().into_iter().map(digest).collect()
+        self.texts().into_iter().map(digest).collect_tree()
     }
 
     /// The state of each file.

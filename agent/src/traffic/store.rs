@@ -9,6 +9,7 @@ use std::ops::Range;
 use admin_api::live::{
     AgentHistory, AgentTraffic, Counts, EdgeCounts, EdgeKey, HISTORY_SECONDS, Observer, Peer, STEP_SECONDS, StepCounts,
 };
+use mesh::CollectTree as _;
 
 use super::pace::Pace;
 use super::tenant::{FINE_SECONDS, Tenant, step_of};
@@ -117,8 +118,10 @@ impl Store {
         let mut steps: Vec<_> = starts.map(|time| StepCounts { time, ..StepCounts::default() }).collect();
         let is_wanted = |edge: &EdgeKey| service.is_none_or(|service| edge.service == service);
         let all = self.tenants.values().flat_map(Tenant::edges).map(|(_, edge)| edge).filter(is_wanted);
-        let plain_servers: BTreeSet<Peer> =
-            all.filter(|edge| edge.observer == Observer::Server && !edge.mtls).map(|edge| edge.destination).collect();
+        let plain_servers: BTreeSet<Peer> = all
+            .filter(|edge| edge.observer == Observer::Server && !edge.mtls)
+            .map(|edge| edge.destination)
+            .collect_tree();
         for tenant in self.tenants.values() {
             let mut parts = vec![Part::Nothing; tenant.id_limit()];
             let wanted = tenant.edges().filter(|(_, edge)| is_wanted(edge));

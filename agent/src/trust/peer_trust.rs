@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use identity::revocation_list::{RevocationList, Subject};
+use mesh::CollectTree as _;
 use mesh::model::{FederatedBundle, Revocations, SpiffeId, TrustDomain};
 
 use crate::imports::{AcceptedFacts, AcceptedMember};
@@ -19,7 +20,7 @@ pub struct PeerTrust {
 impl PeerTrust {
     /// The peers that proxies reject: who is revoked here, and what other members revoked of their own.
     pub(crate) fn revocations(&self, accepted: &AcceptedFacts) -> Revocations {
-        let mut all = Revocations { ids: self.revoked.ids().cloned().collect(), ..Revocations::default() };
+        let mut all = Revocations { ids: self.revoked.ids().cloned().collect_tree(), ..Revocations::default() };
         for (name, member) in &accepted.members {
             if self.revoked.contains(&Subject::Cluster(name.clone())) {
                 all.trust_domains.insert(member.trust.trust_domain().clone());

@@ -11,6 +11,7 @@ use discovery::types::REVOCATIONS_NAME;
 use identity::files::FileError;
 use identity::revocation_list::{DIRECTORY, RevocationList};
 use identity::{Credentials, TrustBundles};
+use mesh::CollectTree as _;
 use mesh::model::Revocations;
 use prost::Message;
 use tokio::sync::watch;
@@ -80,7 +81,7 @@ fn update(trust: &mut Arc<PeerTrust>, mut list: RevocationList) -> bool {
 /// The same credentials, which reject revoked workloads: they get no configuration and no Secrets any more.
 pub(crate) fn enforcing(credentials: &Credentials, mut trust: watch::Receiver<Arc<PeerTrust>>) -> Credentials {
     let combine = |bundles: &TrustBundles, trust: &PeerTrust| {
-        let (mut bundles, ids) = (bundles.clone(), trust.revoked.ids().cloned().collect());
+        let (mut bundles, ids) = (bundles.clone(), trust.revoked.ids().cloned().collect_tree());
         bundles.set_revocations(Arc::new(Revocations { ids, ..Revocations::default() }));
         Arc::new(bundles)
     };

@@ -6,6 +6,7 @@ use std::time::Duration;
 use admin_api::gateway::GetPaths;
 use anyhow::Result;
 use hint::Hint;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Peering, Reach};
 use tokio::time::Instant;
 
@@ -33,7 +34,7 @@ pub struct Import<'a> {
 pub fn imports(plan: &Plan) -> Vec<Import<'_>> {
     let connectivity =
         |cluster: &ClusterPlan| (cluster.name.clone(), cluster.dialling.connectivity().unwrap_or_default());
-    let members: BTreeMap<_, _> = plan.clusters.iter().map(connectivity).collect();
+    let members: BTreeMap<_, _> = plan.clusters.iter().map(connectivity).collect_tree();
     let has_way = |from: &ClusterName, to: &ClusterName| {
         from != to && Peering::between((to, &members[to]), (from, &members[from]), &members).reach != Reach::NoRelay
     };

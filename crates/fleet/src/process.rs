@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use anyhow::{Context, Result};
+use mesh::CollectTree as _;
 use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 use serde::{Deserialize, Serialize};
 
@@ -107,7 +108,7 @@ impl PidRecord {
     /// TCP ports with a listener in its network namespace.
     pub fn listening(&self) -> BTreeSet<u16> {
         let table = |name| std::fs::read_to_string(format!("/proc/{}/net/{name}", self.pid)).unwrap_or_default();
-        [table("tcp"), table("tcp6")].iter().flat_map(|table| table.lines().filter_map(listening_port)).collect()
+        [table("tcp"), table("tcp6")].iter().flat_map(|table| table.lines().filter_map(listening_port)).collect_tree()
     }
 
     /// Its current state.

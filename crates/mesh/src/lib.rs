@@ -12,9 +12,12 @@
 //!
 //! Start reading at [`model::View`], then [`request::route`].
 
+mod collect;
 pub mod model;
 pub mod request;
 pub mod transport;
+
+pub use collect::CollectTree;
 
 #[cfg(test)]
 mod fixture;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hub_state::State;
+use mesh::CollectTree as _;
 use tokio::time::Instant;
 
 use super::admission::{Admission, Inquiry, decide};
@@ -25,7 +26,7 @@ impl Consensus {
             if let Some(restored) = self.replica.read(State::history_id) {
                 answers.retain(|_, answer| answer.status().and_then(|status| status.history_id) == Some(restored));
             }
-            let configured = self.settings.members.keys().copied().collect();
+            let configured = self.settings.members.keys().copied().collect_tree();
             let admission = decide(&Inquiry { id, configured, answers: &answers, waited: began.elapsed() });
             match &admission {
                 Admission::Admitted => {
@@ -85,7 +86,7 @@ impl Consensus {
 
     fn other_configured_members(&self) -> BTreeMap<NodeId, String> {
         let others = self.settings.members.iter().filter(|(id, _)| **id != self.id());
-        others.map(|(id, node)| (*id, node.api.clone())).collect()
+        others.map(|(id, node)| (*id, node.api.clone())).collect_tree()
     }
 }
 

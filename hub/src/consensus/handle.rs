@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hub_state::{FeatureLevel, State};
+use mesh::CollectTree as _;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -76,7 +77,7 @@ impl Consensus {
 
     /// The API addresses of the members.
     pub(super) fn addresses(&self) -> BTreeMap<NodeId, String> {
-        self.members().nodes().map(|(id, node)| (*id, node.api.clone())).collect()
+        self.members().nodes().map(|(id, node)| (*id, node.api.clone())).collect_tree()
     }
 
     pub(super) fn timers(&self) -> MutexGuard<'_, Timers> {
@@ -109,7 +110,7 @@ impl Consensus {
     /// The answers of the nodes at these addresses that come soon; this node answers for itself.
     pub(super) async fn survey(&self, mut nodes: BTreeMap<NodeId, String>) -> BTreeMap<NodeId, Probe> {
         let own = nodes.remove(&self.id()).map(|_| (self.id(), Probe::Status(self.status())));
-        let mut answers: BTreeMap<_, _> = own.into_iter().collect();
+        let mut answers: BTreeMap<_, _> = own.into_iter().collect_tree();
         let mut probes = self.peers.probe_all(nodes);
         let deadline = Instant::now() + self.timing().election_timeout * 3 / 2;
         while let Ok(Some(Ok((id, answer)))) = tokio::time::timeout_at(deadline, probes.join_next()).await {
@@ -148,7 +149,7 @@ impl Consensus {
             last_log_id,
             applied_index,
             members: self.addresses(),
-            voters: self.members().voter_ids().collect(),
+            voters: self.members().voter_ids().collect_tree(),
         }
     }
 }

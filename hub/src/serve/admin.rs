@@ -3,6 +3,7 @@
 use std::future::ready;
 
 use admin_api::hub::{GetRaft, GetState, Raft, State};
+use mesh::CollectTree as _;
 use telemetry::{Admin, Readiness, Registry};
 use tokio_util::sync::CancellationToken;
 
@@ -45,13 +46,13 @@ fn raft(node: &Node) -> Raft {
         applied_index: metrics.last_applied.map(|id| id.index),
         snapshot_index: metrics.snapshot.map(|id| id.index),
         purged_index: metrics.purged.map(|id| id.index),
-        members: node.replica().nodes().into_iter().map(|(id, node)| (id.to_string(), node.api)).collect(),
+        members: node.replica().nodes().into_iter().map(|(id, node)| (id.to_string(), node.api)).collect_tree(),
     }
 }
 
 fn state(node: &Node) -> State {
     node.replica().read(|state| State {
         revision: state.revision(),
-        resources: state.resources().iter().map(|(key, resource)| (key.to_string(), resource.revision)).collect(),
+        resources: state.resources().iter().map(|(key, resource)| (key.to_string(), resource.revision)).collect_tree(),
     })
 }

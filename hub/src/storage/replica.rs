@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use hub_state::{Change, History, Kind, Refusal, State};
+use mesh::CollectTree as _;
 use tokio::sync::watch;
 
 use super::fingerprint::digest_of;
@@ -73,7 +74,7 @@ impl Replica {
 
     /// The members as of the last applied entry.
     pub(crate) fn nodes(&self) -> BTreeMap<NodeId, HubNode> {
-        self.lock().membership.nodes().map(|(id, node)| (*id, node.clone())).collect()
+        self.lock().membership.nodes().map(|(id, node)| (*id, node.clone())).collect_tree()
     }
 
     pub(super) fn applied(&self) -> (Option<LogId>, StoredMembership) {

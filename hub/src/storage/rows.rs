@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use hub_state::{FeatureLevel, RowChange, State, format};
+use mesh::CollectTree as _;
 use serde::{Deserialize, Serialize};
 
 use super::fingerprint::Fingerprint;
@@ -123,7 +124,7 @@ impl RowStore {
     /// The rows as stored, without their prefix.
     pub(super) fn rows(&self) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, StoreError> {
         let pairs = self.store.scan(vec![ROW]..vec![ROW + 1], &mut |_: &Pair| true)?;
-        Ok(pairs.into_iter().map(|(key, value)| (key[1..].to_vec(), value)).collect())
+        Ok(pairs.into_iter().map(|(key, value)| (key[1..].to_vec(), value)).collect_tree())
     }
 }
 

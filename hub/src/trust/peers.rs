@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::hub as pb;
 use hub_client::{HubClient, HubError};
 use identity::Credentials;
+use mesh::CollectTree as _;
 use mesh::model::TrustDomain;
 use tokio::task::JoinSet;
 use tonic::Code;
@@ -45,7 +46,7 @@ impl Peers {
         let reports = calls.join_all().await;
         // Nodes that did not answer get a new connection, because their names may now resolve to other addresses.
         let answered = reports.iter().filter_map(|report| Some((members.get(&report.id)?, report.client.clone()?)));
-        let answered = answered.map(|(member, client)| (member.api.clone(), client)).collect();
+        let answered = answered.map(|(member, client)| (member.api.clone(), client)).collect_tree();
         *self.clients.lock().unwrap_or_else(PoisonError::into_inner) = answered;
         reports
     }

@@ -20,6 +20,7 @@ use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{ConfigMap, Event, Node, PersistentVolumeClaim, Pod, Secret, Service};
 use kube::api::{Api, ListParams, LogParams};
 use kube::{Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::{Namespace, SYSTEM_NAMESPACE};
 use serde_json::{Value, json};
 
@@ -129,7 +130,7 @@ async fn collect(client: &Client) -> Result<Report> {
 async fn add_custom_objects(client: &Client, report: &mut Report) {
     let read = Kind::ALL.iter().map(|kind| kind.descriptor()).filter(|it| it.api.owner != ApiOwner::Kubernetes);
     let installed = all_crds().into_iter().filter_map(|crd| crd.metadata.name);
-    for name in read.map(|it| it.definition_name()).chain(installed).collect::<BTreeSet<_>>() {
+    for name in read.map(|it| it.definition_name()).chain(installed).collect_tree::<BTreeSet<_>>() {
         let file = format!("objects/{name}");
         match objects_of(client, &name, &ListParams::default()).await {
             Ok(found) => {

@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result};
 use api::hub::{DrainClusterRequest, Kind, LeaveClusterRequest, ReadRequest};
 use hint::Hint;
 use hub_client::{HubClient, member_client};
+use mesh::CollectTree as _;
 use serde_json::json;
 use tonic::Code;
 
@@ -73,7 +74,7 @@ async fn only_a_marker_would_disappear(client: &HubClient, cluster: &ClusterName
     let request = ReadRequest { kind: Kind::Export.into(), cluster: String::new(), stale: false };
     let keys = client.read(request).await?.resources.into_iter().filter_map(|resource| resource.key);
     let (own, others): (Vec<_>, Vec<_>) = keys.partition(|key| key.cluster == cluster.as_str());
-    let others: BTreeSet<_> = others.into_iter().map(|key| key.name).collect();
+    let others: BTreeSet<_> = others.into_iter().map(|key| key.name).collect_tree();
     let mut alone = own.iter().filter(|key| !others.contains(&key.name)).peekable();
     Ok(alone.peek().is_some() && alone.all(|key| hub_client::is_marker(&key.name)))
 }

@@ -13,6 +13,7 @@ use admin_api::sidecar::Authorize;
 use admin_api::{Answer, Failure, Raw};
 use anyhow::{Context as _, Result};
 use hint::Hint;
+use mesh::CollectTree as _;
 use serde_json::{Value, json};
 
 use super::proxy::ADMIN_TIMEOUT;
@@ -53,7 +54,7 @@ pub(super) struct Explained {
 impl Explained {
     pub(super) fn document(&self) -> Value {
         let Self { caller, to, answer, servers, gateways, .. } = self;
-        let servers: BTreeMap<&str, Value> = servers.iter().map(|it| (it.name.as_str(), it.document())).collect();
+        let servers: BTreeMap<&str, Value> = servers.iter().map(|it| (it.name.as_str(), it.document())).collect_tree();
         json!({"from": caller, "to": to, "decision": answer, "servers": servers, "gateways": gateways})
     }
 

@@ -13,6 +13,7 @@ use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::Client;
 use kube::api::{Api, ListParams};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use tokio::time::Instant;
 
@@ -236,7 +237,7 @@ impl Plan {
 async fn missing_namespaces(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
     let names = objects.iter().filter_map(|object| object.namespace.as_deref()).chain([ROOT_NAMESPACE]);
     let is_ours = |name: &&str| objects.iter().any(|it| it.resource.kind == "Namespace" && it.name == *name);
-    let missing = changes::missing_namespaces(client, names.filter(|name| !is_ours(name)).collect()).await?;
+    let missing = changes::missing_namespaces(client, names.filter(|name| !is_ours(name)).collect_tree()).await?;
     Ok(missing.into_iter().map(|object| Change::new(Action::Create, object)).collect())
 }
 

@@ -11,6 +11,7 @@ use hub_client::JoinConfig;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Client;
 use kube::api::Api;
+use mesh::CollectTree as _;
 use mesh::model::{CLUSTERSET_ZONE, ClusterName, SYSTEM_NAMESPACE, TrustDomain};
 use tokio::time::Instant;
 
@@ -258,7 +259,7 @@ pub(super) fn gateways(facts: &Facts, options: GatewayOptions) -> Result<Gateway
         replicas,
         service_type,
         addresses,
-        annotations: annotations.into_iter().collect(),
+        annotations: annotations.into_iter().collect_tree(),
         idle_timeout_seconds,
         splice_with,
         sidecar_lanes,

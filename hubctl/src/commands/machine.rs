@@ -11,6 +11,7 @@ use anyhow::{Context as _, Result};
 use hint::Hint;
 use hub_client::JoinConfig;
 use machine::{Directory, Settings, system};
+use mesh::CollectTree as _;
 
 use crate::cli::{CredentialArgs, JoinMachine, Leave, Machine, MachineCommand};
 use crate::context::Context;
@@ -76,7 +77,7 @@ async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {
     let relays: Vec<_> = options.relays.iter().map(ToString::to_string).collect();
     settings::agent::connectivity(true, ("--relay", &relays), ("", &[])).map_err(explain_field)?;
     let variable = |name: &str| Some((name.to_owned(), http_proxy::variable(name)?));
-    let environment: BTreeMap<_, _> = http_proxy::VARIABLES.into_iter().filter_map(variable).collect();
+    let environment: BTreeMap<_, _> = http_proxy::VARIABLES.into_iter().filter_map(variable).collect_tree();
     let configure = |settings: &mut Settings| {
         // Repeating the command without them, as after a reboot, must not cut the machine off.
         if !options.relays.is_empty() {

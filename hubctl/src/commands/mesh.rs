@@ -14,6 +14,7 @@ use anyhow::{Context as _, Result};
 use api::hub::{Address, Cluster, Drain, Kind, Lease, ReadRequest, Resource};
 use api::trust::{Export, GatewaySet, Port, Signed};
 use hub_client::HubClient;
+use mesh::CollectTree as _;
 use prost::Message;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -104,7 +105,7 @@ pub(super) fn member_rows(resources: &[Resource], mut observations: Observations
     let leases: BTreeMap<String, Lease> = of_kind::<Lease>(resources, Kind::Lease)?
         .into_iter()
         .map(|(cluster, _, lease)| (if lease.cluster.is_empty() { cluster } else { lease.cluster.clone() }, lease))
-        .collect();
+        .collect_tree();
     let gateways = signed::<GatewaySet>(resources, Kind::Gateways)?;
     let exports = signed::<Export>(resources, Kind::Export)?;
     let drains = of_kind::<Drain>(resources, Kind::Drain)?;
@@ -138,8 +139,10 @@ pub(super) fn member_rows(resources: &[Resource], mut observations: Observations
 
 pub(super) async fn services(context: &Context) -> Result<u8> {
     let resources = read(context).await?;
-    let addresses: BTreeMap<String, Address> =
-        of_kind::<Address>(&resources, Kind::Address)?.into_iter().map(|(_, name, address)| (name, address)).collect();
+    let addresses: BTreeMap<String, Address> = of_kind::<Address>(&resources, Kind::Address)?
+        .into_iter()
+        .map(|(_, name, address)| (name, address))
+        .collect_tree();
     let mut services: BTreeMap<String, Vec<Export>> = BTreeMap::new();
     for (_, export) in signed::<Export>(&resources, Kind::Export)? {
         services.entry(format!("{}/{}", export.namespace, export.name)).or_default().push(export);
@@ -282,7 +285,7 @@ pub(super) async fn gateways(context: &Context) -> Result<u8> {
 /// How unmeshed endpoints of an export are served: `as <account>` where gateways act on their behalf.
 fn unmeshed(export: &Export) -> String {
     let without: BTreeSet<&str> =
-        export.groups.iter().filter(|group| !group.meshed).map(|group| group.service_account.as_str()).collect();
+        export.groups.iter().filter(|group| !group.meshed).map(|group| group.service_account.as_str()).collect_tree();
     let descriptions = without.iter().map(|account| match *account {
         "" => "denied".to_owned(),
         account => format!("as {account}"),

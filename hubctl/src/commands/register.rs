@@ -6,6 +6,7 @@ use anyhow::Result;
 use hint::Hint;
 use hub_client::MemberFile;
 use identity::bootstrap::{Registration, register_with_agent};
+use mesh::CollectTree as _;
 
 use crate::cli::Register;
 use crate::kubernetes::hub_address;
@@ -35,7 +36,7 @@ pub(super) fn run(options: Register) -> Result<u8> {
         roots_pem: identity::files::read_text(&options.data.join("ca/ca.crt"))?,
         ca_addresses: vec![format!("{host}:{}", options.ca_port)],
         discovery_addresses: vec![format!("{host}:{}", options.discovery_port)],
-        labels: options.labels.into_iter().collect(),
+        labels: options.labels.into_iter().collect_tree(),
         locality: String::new(),
     };
     let credential = register_with_agent(&options.data, &registration)?;

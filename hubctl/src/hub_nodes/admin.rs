@@ -9,6 +9,7 @@ use api::hub::{AddMemberRequest, StatusResponse};
 use futures_util::future::join_all;
 use hint::Hint;
 use hub_client::{HubClient, HubError, OperatorCredential, distinct};
+use mesh::CollectTree as _;
 
 use super::membership::{Membership, Node, Nodes, for_clients};
 use crate::context::Context;
@@ -149,7 +150,7 @@ impl Admin {
 
     async fn ask(&self, addresses: Vec<String>) -> Survey {
         let answers = join_all(addresses.iter().map(|address| self.hub.status_of(address))).await;
-        Survey(addresses.into_iter().zip(answers).collect())
+        Survey(addresses.into_iter().zip(answers).collect_tree())
     }
 
     fn patient(&self) -> HubClient {

@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result};
 use fleet::plan::{HubNode, at, port};
 use fleet::{Fleet, hub_nodes};
 use hint::Hint;
+use mesh::CollectTree as _;
 
 use super::machines::Machines;
 use super::membership::{Addresses, Membership, Node, Nodes};
@@ -25,7 +26,7 @@ impl LocalFleet {
 
     /// The nodes of the fleet's plan, as voters.
     pub(crate) fn planned(&self) -> Nodes {
-        self.fleet.plan().hub.iter().map(|node| (node.id, voter(node.ip))).collect()
+        self.fleet.plan().hub.iter().map(|node| (node.id, voter(node.ip))).collect_tree()
     }
 
     /// Writes a node's files, and ends what runs at its address.

@@ -7,6 +7,7 @@ use api::hub as pb;
 use hint::Hint;
 use hub_client::{Advertised, Member};
 pub(crate) use hub_state::backup::{Addresses, Node};
+use mesh::CollectTree as _;
 
 /// Nodes by id.
 pub(crate) type Nodes = BTreeMap<u64, Node>;
@@ -21,7 +22,7 @@ pub(crate) struct Membership {
 
 impl From<&pb::StatusResponse> for Membership {
     fn from(status: &pb::StatusResponse) -> Self {
-        let nodes: Nodes = status.members.iter().map(|member| (member.id, from_wire(member))).collect();
+        let nodes: Nodes = status.members.iter().map(|member| (member.id, from_wire(member))).collect_tree();
         Self { highest_id: nodes.keys().copied().fold(status.highest_node_id, u64::max), nodes }
     }
 }
@@ -80,7 +81,7 @@ pub(crate) fn voters(members: Vec<Member>) -> Nodes {
         let advertised = advertised.map(|Advertised { api, join }| Addresses { api, join });
         (id, Node { voter: true, addresses: Addresses { api, join }, advertised })
     };
-    members.into_iter().map(voter).collect()
+    members.into_iter().map(voter).collect_tree()
 }
 
 fn from_wire(member: &pb::Member) -> Node {

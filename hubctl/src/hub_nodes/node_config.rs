@@ -4,6 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
+use mesh::CollectTree as _;
 use mesh::model::MeshId;
 use serde::{Deserialize, Serialize};
 
@@ -56,7 +57,7 @@ pub(crate) fn members(text: &str) -> Result<Nodes> {
     let node = |Member { id, api, join, advertised }| {
         (id, Node { voter: true, addresses: Addresses { api, join }, advertised })
     };
-    Ok(serde_saphyr::from_str::<Listed>(text)?.members.into_iter().map(node).collect())
+    Ok(serde_saphyr::from_str::<Listed>(text)?.members.into_iter().map(node).collect_tree())
 }
 
 fn listen(id: u64, nodes: &Nodes) -> Option<Listen> {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::Result;
 use hint::Hint;
+use mesh::CollectTree as _;
 
 use super::{Backend, Cluster, Installation, Listener, Pod};
 
@@ -100,7 +101,7 @@ fn pod<'a>(cluster: &'a Cluster, reference: &str) -> Result<Option<&'a Pod>> {
     if found.is_empty() {
         found.extend(inside().filter(|pod| pod.workload == name));
     }
-    let namespaces: BTreeSet<&str> = found.iter().map(|pod| pod.namespace.as_str()).collect();
+    let namespaces: BTreeSet<&str> = found.iter().map(|pod| pod.namespace.as_str()).collect_tree();
     if namespaces.len() > 1 {
         let names = namespaces.iter().map(|namespace| format!("{}/{namespace}/{name}", cluster.name));
         let hint = format!("use one of {}", names.collect::<Vec<_>>().join(", "));

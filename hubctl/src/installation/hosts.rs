@@ -9,6 +9,7 @@ use admin_api::view::View;
 use admin_api::{gateway, proxy};
 use anyhow::Result;
 use hint::Hint;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use serde::Deserialize;
 
@@ -65,7 +66,7 @@ pub(super) async fn clusters(path: &Path) -> Result<(Vec<Cluster>, Directories)>
     })?;
     let beside = path.parent().unwrap_or(path);
     let directory = |entry: &ClusterEntry| Some((entry.name.to_string(), beside.join(entry.manifests.as_ref()?)));
-    let directories = file.clusters.iter().filter_map(directory).collect();
+    let directories = file.clusters.iter().filter_map(directory).collect_tree();
     Ok((futures_util::future::join_all(file.clusters.iter().map(cluster)).await, directories))
 }
 

@@ -23,6 +23,7 @@ use k8s_openapi::api::core::v1::{Namespace, Pod};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::api::ListParams;
 use kube::{Api, Client};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId, MeshInfo, SYSTEM_NAMESPACE, TrustDomain};
 
 use super::forward;
@@ -127,7 +128,7 @@ async fn cluster(named: &NamedContext) -> Result<(Cluster, Client)> {
     let pods = pods::Pods { system: system.items, meshed: meshed.items };
     let mut cluster =
         pods::cluster(&pods, &forward::Forwarder::new(client.clone()), k8s_openapi::jiff::Timestamp::now());
-    cluster.namespaces = namespaces.items.into_iter().filter_map(|namespace| namespace.metadata.name).collect();
+    cluster.namespaces = namespaces.items.into_iter().filter_map(|namespace| namespace.metadata.name).collect_tree();
     match identity(&cluster).await {
         Some(identity) => {
             cluster.name = identity.cluster;
@@ -195,7 +196,7 @@ pub(super) async fn pods_behind(clients: &Clients, cluster: &str, service: &str)
     let slices = slices.list(&of_service).await.map(|list| list.items).unwrap_or_default();
     let endpoints = slices.into_iter().flat_map(|slice| slice.endpoints.unwrap_or_default());
     let pods = endpoints.filter_map(|endpoint| endpoint.target_ref?.name);
-    pods.collect::<BTreeSet<_>>().into_iter().collect()
+    pods.collect_tree::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// What the agents of all clusters read, with `newer` on top of what one of them has, or each.

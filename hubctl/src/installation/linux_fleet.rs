@@ -10,6 +10,7 @@ use federation_crds::Manifest;
 use fleet::kind::KindCluster;
 use fleet::plan::{ClusterPlan, EDGE_NAMESPACE, EdgePlan, Plan, PodPlan, at, port};
 use fleet::{Fleet, NetworkMode};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId, MeshInfo, SYSTEM_NAMESPACE, Workload};
 use tokio::net::TcpSocket;
 
@@ -57,7 +58,7 @@ impl RunningFleet for Fleet {
     fn names_of_addresses(&self, cluster: &str) -> BTreeMap<IpAddr, String> {
         let plans = self.plan().clusters.iter().filter(|plan| plan.name.as_str() == cluster);
         let pods = plans.flat_map(|plan| &plan.pods);
-        pods.map(|pod| (pod.ip.into(), format!("{}/{}", pod.namespace, pod.name))).collect()
+        pods.map(|pod| (pod.ip.into(), format!("{}/{}", pod.namespace, pod.name))).collect_tree()
     }
 
     fn pods_behind(&self, cluster: &str, service: &str) -> Vec<String> {
@@ -87,7 +88,7 @@ fn cluster(mesh: &Plan, plan: &ClusterPlan) -> Cluster {
         dns: vec![system("dns", "dns", plan.dns)],
         resolver: Listener::Socket(plan.resolver()),
         pods: plan.pods.iter().map(pod).collect(),
-        namespaces: plan.pods.iter().map(|pod| pod.namespace.to_string()).collect(),
+        namespaces: plan.pods.iter().map(|pod| pod.namespace.to_string()).collect_tree(),
     }
 }
 
@@ -153,7 +154,7 @@ fn pods_behind(fleet: &Fleet, cluster: &str, service: &str) -> Vec<String> {
             && metadata["namespace"].as_str().unwrap_or("default") == namespace
     });
     let endpoints = slices.flat_map(|slice| slice["endpoints"].as_array().into_iter().flatten());
-    let pods: BTreeSet<&str> = endpoints.filter_map(|endpoint| endpoint["targetRef"]["name"].as_str()).collect();
+    let pods: BTreeSet<&str> = endpoints.filter_map(|endpoint| endpoint["targetRef"]["name"].as_str()).collect_tree();
     pods.into_iter().map(str::to_owned).collect()
 }
 

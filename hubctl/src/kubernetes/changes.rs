@@ -12,6 +12,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
 use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
+use mesh::CollectTree as _;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -110,7 +111,7 @@ fn add_differences(path: &str, old: &Value, new: &Value, lines: &mut Vec<String>
     }
     match (old, new) {
         (Value::Object(before), Value::Object(after)) => {
-            for key in before.keys().chain(after.keys()).collect::<BTreeSet<_>>() {
+            for key in before.keys().chain(after.keys()).collect_tree::<BTreeSet<_>>() {
                 add_differences(format!("{path}.{key}").trim_start_matches('.'), &old[key], &new[key], lines);
             }
         }
@@ -147,7 +148,7 @@ pub(crate) async fn of_pruning(client: &Client, wanted: &[Object]) -> Result<Vec
     ];
     let ours =
         ListParams::default().labels(&format!("{}={},{}={}", MANAGED_BY.0, MANAGED_BY.1, OF_PROFILE.0, OF_PROFILE.1));
-    let wanted: BTreeSet<String> = wanted.iter().map(Object::full_name).collect();
+    let wanted: BTreeSet<String> = wanted.iter().map(Object::full_name).collect_tree();
     let mut changes = Vec::new();
     for resource in kinds {
         for live in Api::<DynamicObject>::all_with(client.clone(), &resource).list(&ours).await.map_err(explain)? {

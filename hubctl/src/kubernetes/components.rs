@@ -7,6 +7,7 @@ use k8s_openapi::api::apps::v1::{DaemonSet, Deployment};
 use k8s_openapi::api::core::v1::{ConfigMap, Service};
 use kube::Client;
 use kube::api::{Api, ListParams, ObjectMeta};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 
 use super::client::explain;
@@ -25,7 +26,7 @@ pub(crate) async fn optional(client: &Client) -> Result<BTreeSet<String>> {
 
     let objects = deployments.iter().map(|it| &it.metadata).chain(services.iter().map(|it| &it.metadata));
     let found = objects.chain(daemons.iter().map(|it| &it.metadata)).filter_map(component_of);
-    Ok(found.chain(of_agent.filter(expects_cni).map(|_| "cni".to_owned())).collect())
+    Ok(found.chain(of_agent.filter(expects_cni).map(|_| "cni".to_owned())).collect_tree())
 }
 
 fn component_of(object: &ObjectMeta) -> Option<String> {

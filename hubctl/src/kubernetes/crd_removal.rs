@@ -8,6 +8,7 @@ use hint::Hint;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, ListParams, ObjectMeta};
 use kube::{Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 use tokio::time::Instant;
 
@@ -61,7 +62,7 @@ struct Plan {
 
 impl Plan {
     fn new<'a>(installed: impl Iterator<Item = &'a ObjectMeta>) -> Self {
-        let known: BTreeSet<String> = all_crds().iter().map(|crd| crd.name_any()).collect();
+        let known: BTreeSet<String> = all_crds().iter().map(|crd| crd.name_any()).collect_tree();
         let mut plan = Self::default();
         for crd in installed {
             let name = crd.name.clone().unwrap_or_default();

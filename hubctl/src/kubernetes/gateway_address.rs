@@ -8,6 +8,7 @@ use hint::Hint;
 use k8s_openapi::api::core::v1::Service;
 use kube::api::{Api, DeleteParams, ListParams};
 use kube::{Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 use tokio::time::Instant;
 
@@ -36,7 +37,7 @@ pub(crate) fn given(addresses: &[String], replicas: u16, service_type: ServiceTy
         }
         some => return Err(wrong(format!("{replicas} gateways need one address each, but got {}", some.len()))),
     };
-    match all.iter().collect::<BTreeSet<_>>().len() == all.len() {
+    match all.iter().collect_tree::<BTreeSet<_>>().len() == all.len() {
         true => Ok(all),
         false => Err(wrong("two gateways have the same address".to_owned())),
     }
@@ -100,7 +101,7 @@ pub(crate) async fn until_assigned(client: &Client, replicas: u16, deadline: Ins
 
 /// Removes the Services that an installation with more gateways, or with separate Services for TCP, has left.
 pub(crate) async fn remove_surplus(client: &Client, wanted: &[Object], replicas: u16) -> Result<()> {
-    let wanted: BTreeSet<&str> = wanted.iter().map(|service| service.name.as_str()).collect();
+    let wanted: BTreeSet<&str> = wanted.iter().map(|service| service.name.as_str()).collect_tree();
     let api: Api<Service> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
     for service in services(client).await? {
         let name = service.name_any();

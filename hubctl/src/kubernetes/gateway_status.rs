@@ -7,6 +7,7 @@ use federation_crds::Kind;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
+use mesh::CollectTree as _;
 use serde_json::{Value, json};
 
 use super::manifests::MANAGED_BY;
@@ -24,10 +25,13 @@ impl OwnStatus {
             it.data["spec"]["controllerName"] == CONTROLLER
                 || it.labels().get(MANAGED_BY.0).is_some_and(|by| by == "isthmus-agent")
         };
-        let classes: BTreeSet<String> = classes.iter().filter(is_own).map(|it| it.name_any()).collect();
+        let classes: BTreeSet<String> = classes.iter().filter(is_own).map(|it| it.name_any()).collect_tree();
         let is_served = |it: &&DynamicObject| classes.iter().any(|class| it.data["spec"]["gatewayClassName"] == *class);
-        let gateways =
-            gateways.iter().filter(is_served).map(|it| (it.namespace().unwrap_or_default(), it.name_any())).collect();
+        let gateways = gateways
+            .iter()
+            .filter(is_served)
+            .map(|it| (it.namespace().unwrap_or_default(), it.name_any()))
+            .collect_tree();
         Self { classes, gateways }
     }
 

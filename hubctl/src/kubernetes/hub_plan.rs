@@ -9,6 +9,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Node, Service};
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use serde::Deserialize;
 use tokio::time::Instant;
 
@@ -68,7 +69,8 @@ fn adopt(config: &str, installation: &mut HubInstallation) -> Result<()> {
         advertised: Address,
     }
     let Config { members } = serde_saphyr::from_str(config)?;
-    installation.node_ids = (1..).zip(members.iter().map(|member| member.id)).filter(|(pod, id)| pod != id).collect();
+    installation.node_ids =
+        (1..).zip(members.iter().map(|member| member.id)).filter(|(pod, id)| pod != id).collect_tree();
     installation.voters = members.into_iter().map(|member| member.advertised).collect();
     Ok(())
 }

@@ -5,6 +5,7 @@ use std::fmt;
 
 use k8s_openapi::api::core::v1::Node;
 use kube::ResourceExt as _;
+use mesh::CollectTree as _;
 
 use super::settings::PlatformDefaults;
 
@@ -85,7 +86,7 @@ impl Platform {
     /// What a new installation gets here.
     pub(crate) fn defaults(&self) -> PlatformDefaults {
         let aws = |pairs: &[(&str, &str)]| -> BTreeMap<String, String> {
-            pairs.iter().map(|(key, value)| (format!("{AWS}{key}"), (*value).to_owned())).collect()
+            pairs.iter().map(|(key, value)| (format!("{AWS}{key}"), (*value).to_owned())).collect_tree()
         };
         let mut defaults =
             PlatformDefaults { openshift: self.distribution == Distribution::OpenShift, ..Default::default() };

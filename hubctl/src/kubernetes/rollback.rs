@@ -7,6 +7,7 @@ use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{Api, DeleteParams, ListParams};
 use kube::{Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 
 use super::client::explain;
@@ -89,5 +90,5 @@ fn secret_api(client: &Client) -> Api<Secret> {
 
 async fn secret_names(client: &Client) -> Result<BTreeSet<String>> {
     let secrets = secret_api(client).list_metadata(&ListParams::default()).await.map_err(explain)?;
-    Ok(secrets.iter().map(|secret| secret.name_any()).collect())
+    Ok(secrets.iter().map(|secret| secret.name_any()).collect_tree())
 }

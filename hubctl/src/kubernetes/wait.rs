@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::api::{Api, ListParams, LogParams};
 use kube::runtime::{conditions, wait::await_condition};
 use kube::{Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 use tokio::time::Instant;
 
@@ -123,7 +124,7 @@ impl std::fmt::Display for ComponentState {
 /// The present states of components, in their order.
 pub(crate) async fn states(client: &Client, components: &[&str]) -> Result<Vec<ComponentState>> {
     let (mut workloads, everything) = (Vec::new(), ListParams::default());
-    let namespaces: BTreeSet<&str> = components.iter().map(|component| locate(component).0).collect();
+    let namespaces: BTreeSet<&str> = components.iter().map(|component| locate(component).0).collect_tree();
     for namespace in namespaces {
         let deployments: Api<Deployment> = Api::namespaced(client.clone(), namespace);
         let sets: Api<StatefulSet> = Api::namespaced(client.clone(), namespace);

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::live::{Counts, EdgeKey, OTHER, Observer, Peer, Protocol};
+use mesh::CollectTree as _;
 
 use super::reports::Report;
 use super::totals::{Totals, succeeded};
@@ -43,7 +44,7 @@ pub(crate) fn edges(reports: &[Report]) -> BTreeMap<Flow, Figures> {
     let (mut clients, mut servers): (Vec<Report>, Vec<Report>) =
         reports.iter().cloned().partition(Report::is_of_client);
     remove_known_plain_text(&mut servers, &mut clients);
-    let called: BTreeSet<(&Peer, &str)> = clients.iter().map(|it| (&it.edge.source, &*it.edge.service)).collect();
+    let called: BTreeSet<(&Peer, &str)> = clients.iter().map(|it| (&it.edge.source, &*it.edge.service)).collect_tree();
     // Beyond its limit of edges, a proxy no longer names the service or the other end.
     let is_counted_by_client = |edge: &EdgeKey| {
         let is_called = |service| called.contains(&(&edge.source, service));

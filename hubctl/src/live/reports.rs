@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::live::{AgentTraffic, Counts, EdgeCounts, EdgeKey, OTHER, Observer, Peer, Problem, Protocol};
+use mesh::CollectTree as _;
 
 use super::totals::Totals;
 
@@ -75,7 +76,7 @@ fn use_service_names_of_clients(reports: &mut [Report]) {
     for reports in reports.chunk_by_mut(|one, other| pair(one) == pair(other)) {
         let named_by = |observer| -> BTreeSet<&String> {
             let connected = reports.iter().map(|it| &it.edge).filter(|it| it.observer == observer && it.mtls);
-            connected.map(|edge| &edge.service).filter(|service| *service != OTHER).collect()
+            connected.map(|edge| &edge.service).filter(|service| *service != OTHER).collect_tree()
         };
         let (clients, servers) = (named_by(Observer::Client), named_by(Observer::Server));
         let [only_client, only_server] = [&clients - &servers, &servers - &clients].map(Vec::from_iter);

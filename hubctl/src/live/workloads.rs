@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::live::{Observer, Peer, WorkloadTraffic};
+use mesh::CollectTree as _;
 
 use super::edges::Figures;
 use super::reports::Report;
@@ -38,7 +39,7 @@ pub(crate) fn workloads<'a>(reports: impl IntoIterator<Item = &'a Report>) -> BT
     for report in reports {
         workloads.entry(&report.edge.destination).or_default().add(report);
     }
-    workloads.into_iter().map(|(workload, ends)| (workload.clone(), ends.figures())).collect()
+    workloads.into_iter().map(|(workload, ends)| (workload.clone(), ends.figures())).collect_tree()
 }
 
 /// Adds up the workloads of each cluster, with their clients' figures as the other end.

@@ -9,6 +9,7 @@ use futures_util::{FutureExt as _, StreamExt as _};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::DynamicObject;
 use kube::runtime::watcher::{self, Event};
+use mesh::CollectTree as _;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_stream::StreamMap;
@@ -137,7 +138,8 @@ impl Controller {
     fn update_watches(&mut self, in_force: &InForce) {
         let served = status::KINDS.into_iter().filter(|kind| self.requests.versions.contains_key(kind));
         let mirror = &self.mirror;
-        let mut wanted: BTreeSet<Selection> = served.map(|kind| mirror.selection(&Collection::Api(kind), "")).collect();
+        let mut wanted: BTreeSet<Selection> =
+            served.map(|kind| mirror.selection(&Collection::Api(kind), "")).collect_tree();
         if !in_force.gateway_api.gateways.is_empty() {
             wanted.insert(mirror.selection(&Collection::Part(Part::Service), ""));
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use config::gateway_api::{GatewayStatus, Proxies};
 use federation_crds::gateway_api::ApiGateway;
 use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::CollectTree as _;
 use serde_json::Value;
 
 use super::infrastructure::{Infrastructure, Settings};
@@ -74,7 +75,7 @@ pub(super) fn desired(inputs: &Inputs<'_>, settings: Option<Settings<'_>>) -> De
         }
         Ok(infrastructure)
     };
-    managed(inputs).into_iter().map(|(key, gateway, status)| (key.clone(), of(&key, gateway, status))).collect()
+    managed(inputs).into_iter().map(|(key, gateway, status)| (key.clone(), of(&key, gateway, status))).collect_tree()
 }
 
 fn not_allowed(namespace: &str) -> Obstacle {

@@ -11,6 +11,7 @@ use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{Service, ServiceAccount};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use mesh::CollectTree as _;
 use mesh::model::Labels;
 use serde_json::{Value, json};
 
@@ -100,7 +101,7 @@ fn metadata(gateway: &ApiGateway, api_version: &str, name: &str) -> (Value, BTre
     let chosen = gateway.spec.infrastructure.clone().map(|it| (it.labels, it.annotations));
     let (mut labels, mut annotations) = chosen.unwrap_or_default();
     let mut ignored: BTreeSet<String> =
-        labels.keys().chain(annotations.keys()).filter(|key| is_reserved(key)).cloned().collect();
+        labels.keys().chain(annotations.keys()).filter(|key| is_reserved(key)).cloned().collect_tree();
     let written = gateway.metadata.annotations.iter().flatten().chain(&annotations).map(|(key, _)| key);
     ignored.extend(written.filter(|key| UNSUPPORTED.contains(&key.as_str())).cloned());
     labels.retain(|key, _| !ignored.contains(key));
@@ -126,7 +127,7 @@ fn inherited(own: Option<&Labels>) -> impl Iterator<Item = (&str, Value)> {
 
 fn harmless_annotations(metadata: &Value) -> BTreeMap<&str, Value> {
     let all = metadata["annotations"].as_object().into_iter().flatten();
-    all.filter(|(key, _)| is_harmless(key)).map(|(key, value)| (key.as_str(), value.clone())).collect()
+    all.filter(|(key, _)| is_harmless(key)).map(|(key, value)| (key.as_str(), value.clone())).collect_tree()
 }
 
 fn service_account(metadata: &Value) -> Value {

@@ -6,6 +6,7 @@ use config::analyze::codes;
 use config::gateway_api::{CLASS, CONTROLLER, ISTIO_CLASS, ISTIO_CONTROLLER, Status};
 use federation_crds::descriptor::ApiOwner;
 use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::CollectTree as _;
 
 use super::mirror::{Collection, Live, Mirror, Target};
 use crate::kubernetes::status::InForce;
@@ -28,8 +29,8 @@ impl<'a> Inputs<'a> {
         Self {
             compiled: &in_force.gateway_api,
             mirror,
-            without_pods: without_pods.filter_map(|finding| config::key_of(&finding.object)).collect(),
-            manifests: manifests.map(|manifest| (manifest.key(), manifest)).collect(),
+            without_pods: without_pods.filter_map(|finding| config::key_of(&finding.object)).collect_tree(),
+            manifests: manifests.map(|manifest| (manifest.key(), manifest)).collect_tree(),
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use mesh::CollectTree as _;
 use rand::RngExt;
 use serde_json::Value;
 use tokio::time::Instant;
@@ -29,7 +30,7 @@ type Attempt = (Option<String>, Option<Value>);
 impl Ledger {
     /// The lists of writes that are due, of all that are planned.
     pub(super) fn due(&mut self, mut planned: Vec<Vec<Write>>, now: Instant) -> Vec<Vec<Write>> {
-        let targets: BTreeSet<&Target> = planned.iter().flatten().map(|write| &write.target).collect();
+        let targets: BTreeSet<&Target> = planned.iter().flatten().map(|write| &write.target).collect_tree();
         self.done.retain(|target, _| targets.contains(target));
         self.rejected.retain(|target, _| targets.contains(target));
         self.retries.retain(|target| targets.contains(target));

@@ -14,6 +14,7 @@ use k8s_openapi::api::core::v1::{self as core, ServicePort as CorePort, ServiceS
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta, OwnerReference};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use k8s_openapi::jiff::Timestamp;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, HostPort, MergedExport, Protocol, ServicePort};
 use serde_json::{Value, json};
 
@@ -45,7 +46,7 @@ pub(crate) struct Inputs<'a> {
 
 /// The fields that the agent wants to have, by object.
 pub(crate) fn desired(inputs: &Inputs<'_>) -> BTreeMap<PartKey, Value> {
-    inputs.clusterset.services.iter().flat_map(|service| of_service(inputs, service)).collect()
+    inputs.clusterset.services.iter().flat_map(|service| of_service(inputs, service)).collect_tree()
 }
 
 /// The ServiceImports of others: they are left alone, and with them the services' names.
@@ -83,7 +84,7 @@ fn of_service(inputs: &Inputs<'_>, service: &ClustersetService) -> Vec<(PartKey,
     let metadata = |name: &str| ObjectMeta {
         namespace: Some(key.namespace.clone()),
         name: Some(name.to_owned()),
-        labels: Some(labels().into_iter().chain([(SERVICE_NAME.to_owned(), key.name.clone())]).collect()),
+        labels: Some(labels().into_iter().chain([(SERVICE_NAME.to_owned(), key.name.clone())]).collect_tree()),
         owner_references: Some(vec![owner.clone()]),
         ..ObjectMeta::default()
     };
@@ -133,10 +134,10 @@ fn import(inputs: &Inputs<'_>, service: &ClustersetService, ips: &[String]) -> V
     let mut import = ServiceImport::new(service.service.name.name(), spec);
     import.metadata.namespace = Some(service.service.name.namespace().to_string());
     // Exported labels stay on the ServiceImport. On the Service they could make other controllers act for another cluster.
-    import.metadata.labels = Some(merged.labels.clone().into_iter().chain(labels()).collect());
+    import.metadata.labels = Some(merged.labels.clone().into_iter().chain(labels()).collect_tree());
     let derived = (DERIVED_SERVICE.to_owned(), derived_name(&service.service.name));
     let annotations = merged.annotations.clone().into_iter().chain((!merged.headless).then_some(derived));
-    import.metadata.annotations = Some(annotations.collect());
+    import.metadata.annotations = Some(annotations.collect_tree());
     let mut import = value(&import);
     import["apiVersion"] = inputs.import_version.into();
     import

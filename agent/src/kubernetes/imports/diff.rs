@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use mesh::CollectTree as _;
 use serde_json::Value;
 
 use super::objects::{FIELD_MANAGER, Part, PartKey, SERVICE_NAME};
@@ -41,7 +42,7 @@ pub(crate) fn diff(desired: &BTreeMap<PartKey, Value>, observed: &Observed) -> V
     let ours: Vec<(PartKey, &Value)> = observed.ours().filter(|(_, object)| !is_terminating(object)).collect();
     let (wanted, unwanted): (Vec<_>, Vec<_>) = ours.into_iter().partition(|(key, _)| desired.contains_key(key));
     let owners: BTreeSet<&str> =
-        wanted.iter().filter(|(key, _)| key.part == Part::Import).map(|(_, object)| uid(object)).collect();
+        wanted.iter().filter(|(key, _)| key.part == Part::Import).map(|(_, object)| uid(object)).collect_tree();
     for (key, object) in unwanted {
         let owner = object["metadata"]["ownerReferences"][0]["uid"].as_str();
         // The garbage collector deletes what belongs to a ServiceImport that is gone.
@@ -61,7 +62,7 @@ pub(crate) fn postpone_statuses(changes: &mut Vec<(PartKey, Change)>) {
         }
         _ => None,
     };
-    let postponed: BTreeSet<PartKey> = changes.iter().filter_map(status_of).collect();
+    let postponed: BTreeSet<PartKey> = changes.iter().filter_map(status_of).collect_tree();
     changes.retain(|(key, _)| !postponed.contains(key));
 }
 

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::api::{DynamicObject, PartialObjectMeta};
 use kube::runtime::watcher::Event;
+use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use serde_json::Value;
 
@@ -116,7 +117,7 @@ impl Observed {
             let addresses = cluster_ips(object);
             (!addresses.is_empty()).then_some((format!("{namespace}/{name}").parse().ok()?, addresses))
         };
-        self.services.complete.then(|| self.services.objects.iter().filter_map(address).collect())
+        self.services.complete.then(|| self.services.objects.iter().filter_map(address).collect_tree())
     }
 
     fn mirror(&self, part: Part) -> &Mirror<Value> {

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use api::trust::Export;
 use discovery::Kind;
 use discovery::server::Snapshot;
+use mesh::CollectTree as _;
 use mesh::model::{
     ClusterExport, ClusterName, HostEntry, HostPod, LocalGateway, MergedExport, Service, ServiceName, merge_exports,
 };
@@ -55,11 +56,11 @@ impl Clusterset {
             let exported = service.export.as_ref().and_then(|_| own_exports.get(&service.name));
             let exports = imported.chain(exported).filter_map(|export| ClusterExport::try_from(export).ok());
             let exports: Vec<ClusterExport> = exports.collect();
-            let clusters = exports.iter().map(|export| export.cluster.clone()).collect();
+            let clusters = exports.iter().map(|export| export.cluster.clone()).collect_tree();
             let pods = if service.headless { pods(snapshot, name).unwrap_or_default() } else { Vec::new() };
             Some(ClustersetService { merged: merge_exports(&exports)?, clusters, service, pods })
         });
-        Self { services: services.collect(), gateways: gateways.collect() }
+        Self { services: services.collect(), gateways: gateways.collect_tree() }
     }
 }
 

@@ -8,6 +8,7 @@ use std::net::IpAddr;
 
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointConditions, EndpointPort, EndpointSlice};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, HostPod, MergedExport, ServicePort};
 
 use super::objects::{FIELD_MANAGER, SOURCE_CLUSTER};
@@ -178,7 +179,7 @@ fn slice(
     EndpointSlice {
         metadata: ObjectMeta {
             name: Some(format!("{service}-{cluster}-{}-{number}", address_type.to_ascii_lowercase())),
-            labels: Some(metadata.labels.clone().into_iter().flatten().chain(own_labels).collect()),
+            labels: Some(metadata.labels.clone().into_iter().flatten().chain(own_labels).collect_tree()),
             ..metadata.clone()
         },
         address_type: address_type.to_owned(),

@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use mesh::CollectTree as _;
 use serde::{Deserialize, Serialize};
 
 use super::content;
@@ -95,12 +96,12 @@ pub(crate) fn texts_of_secret(secret: Secret) -> BTreeMap<String, String> {
         .into_iter()
         .flatten()
         .map(|(key, value)| (key, String::from_utf8_lossy(&value.0).into_owned()))
-        .collect()
+        .collect_tree()
 }
 
 /// A Secret of the agent that is not a file, such as that of the CA.
 pub(crate) fn secret_of_texts(name: &str, texts: BTreeMap<String, String>) -> Secret {
-    let data = texts.into_iter().map(|(key, text)| (key, ByteString(text.into_bytes()))).collect();
+    let data = texts.into_iter().map(|(key, text)| (key, ByteString(text.into_bytes()))).collect_tree();
     secret(name.to_owned(), None, data)
 }
 
@@ -116,7 +117,7 @@ fn secret(name: String, state: Option<&str>, data: BTreeMap<String, ByteString>)
 
 /// The pieces that the indexes name.
 pub(super) fn piece_names(secrets: &[Secret]) -> BTreeSet<String> {
-    secrets.iter().filter_map(index).flat_map(|index| index.pieces).map(|piece| piece.name).collect()
+    secrets.iter().filter_map(index).flat_map(|index| index.pieces).map(|piece| piece.name).collect_tree()
 }
 
 /// The pieces that no index names any more.
@@ -133,7 +134,7 @@ pub(super) fn unused_pieces(secrets: &[Secret], now: SystemTime) -> Vec<String> 
 /// The files that the Secrets contain.
 pub(super) fn files(secrets: &[Secret]) -> Result<Vec<StoredFile>, SecretsError> {
     let by_name: BTreeMap<&str, &Secret> =
-        secrets.iter().filter_map(|secret| Some((secret.metadata.name.as_deref()?, secret))).collect();
+        secrets.iter().filter_map(|secret| Some((secret.metadata.name.as_deref()?, secret))).collect_tree();
     let file = |(name, secret): (&&str, &&Secret)| Some(read(name, secret, index(secret)?, &by_name));
     by_name.iter().filter_map(file).collect()
 }

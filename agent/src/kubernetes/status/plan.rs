@@ -11,6 +11,7 @@ use federation_crds::descriptor::StatusShape;
 use federation_crds::{Manifest, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
+use mesh::CollectTree as _;
 use mesh::model::{MeshInfo, ServiceName};
 
 use super::conditions::{StatusEvent, dated, events};
@@ -69,7 +70,7 @@ impl Analysis {
     pub(crate) fn new(inventory: &SharedInventory, findings: Vec<Finding>) -> Self {
         let objects = inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
         let version = |it: &Manifest| (it.key(), (it.metadata().uid.clone(), it.metadata().generation));
-        Self { findings, versions: objects.map(version).collect() }
+        Self { findings, versions: objects.map(version).collect_tree() }
     }
 
     fn covers(&self, manifest: &Manifest) -> bool {
@@ -119,7 +120,7 @@ pub(crate) fn plan(
     let in_force = in_force.map(|manifest| (manifest.key(), Some(manifest)));
     // The rejected generation is unknown, and an earlier generation may be in effect.
     let refused = inputs.refused.keys().map(|key| (key.clone(), None));
-    let objects: BTreeMap<ManifestKey, Option<&Manifest>> = in_force.chain(refused).collect();
+    let objects: BTreeMap<ManifestKey, Option<&Manifest>> = in_force.chain(refused).collect_tree();
     let losses = Losses::new(&inputs.in_force.inventory, inputs.local);
     let change = |(key, manifest): (ManifestKey, Option<&Manifest>)| {
         let generation = manifest.and_then(|manifest| manifest.metadata().generation);
@@ -223,7 +224,7 @@ fn findings_state(findings: &[&Finding]) -> ConditionState {
     if findings.is_empty() {
         return ConditionState::new("Findings", false, "NoFindings", "");
     }
-    let codes: BTreeSet<&str> = findings.iter().map(|finding| finding.code.0).collect();
+    let codes: BTreeSet<&str> = findings.iter().map(|finding| finding.code.0).collect_tree();
     let line = |finding: &&Finding| {
         let path = if finding.path.is_empty() { String::new() } else { format!("{}: ", finding.path) };
         let hint = if finding.hint.is_empty() { String::new() } else { format!("; hint: {}", finding.hint) };

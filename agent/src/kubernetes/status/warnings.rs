@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use config::Finding;
 use federation_crds::descriptor::StatusShape;
 use federation_crds::{Kind, ManifestKey};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 
 use crate::facts::RefusedFact;
@@ -39,5 +40,5 @@ pub(crate) fn warnings<'a>(
     let mut clusters = BTreeSet::new();
     let first = facts.iter().filter(|fact| clusters.insert(fact.refusal.cluster.clone()));
     let first = first.map(|fact| Warning { key: agent.clone(), reason: "FactRefused", note: fact.refusal.to_string() });
-    found.chain(invalid).chain(first).collect()
+    found.chain(invalid).chain(first).collect_tree()
 }

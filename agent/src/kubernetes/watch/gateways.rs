@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use k8s_openapi::api::core::v1::{ContainerPort, Pod, Service};
 use kube::ResourceExt as _;
+use mesh::CollectTree as _;
 use mesh::model::{Labels, SYSTEM_NAMESPACE};
 
 use crate::config::{GatewayConfig, is_host_port};
@@ -135,7 +136,7 @@ pub(super) fn gateways<'a>(
     previous: &[GatewayConfig],
 ) -> (Vec<GatewayConfig>, Vec<(String, String)>) {
     let services = services.filter(|service| is_gateway_service(service));
-    let services: BTreeMap<String, &Service> = services.map(|service| (service.name_any(), service)).collect();
+    let services: BTreeMap<String, &Service> = services.map(|service| (service.name_any(), service)).collect_tree();
     let (mut gateways, mut refused) = (Vec::new(), Vec::new());
     for (name, pod) in pods.filter(|(_, pod)| pod.state != State::Terminating) {
         let quic = match pod.outside(services.get(name).copied()) {

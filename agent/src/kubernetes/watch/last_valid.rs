@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use config::SharedInventory;
 use federation_crds::{Kind, Manifest, ManifestKey, parse_served};
+use mesh::CollectTree as _;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
@@ -40,7 +41,7 @@ impl LastValid {
     fn followed_by(&self, inventory: &SharedInventory, refused: &BTreeMap<ManifestKey, String>, budget: usize) -> Self {
         // Another agent may have stored what this one has not put into force yet.
         let stored = |key: &ManifestKey| Some((key.clone(), self.objects.get(&name(key))?.clone()));
-        let mut all: BTreeMap<ManifestKey, String> = refused.keys().filter_map(stored).collect();
+        let mut all: BTreeMap<ManifestKey, String> = refused.keys().filter_map(stored).collect_tree();
         for manifest in inventory.manifests.iter() {
             // Services are many, and few of their fields can be rejected. Endpoints go out of date, and Secrets stay
             // secret.
@@ -64,7 +65,7 @@ impl LastValid {
             total += name.len() + json.len();
             total <= budget
         });
-        Self { objects: fitting.map(|(_, name, json)| (name, json)).collect() }
+        Self { objects: fitting.map(|(_, name, json)| (name, json)).collect_tree() }
     }
 }
 

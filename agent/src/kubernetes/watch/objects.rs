@@ -7,6 +7,7 @@ use std::time::SystemTime;
 use admin_api::agent::FileStatus;
 use config::{LostObject, Outline, SharedInventory};
 use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::CollectTree as _;
 use mesh::model::ObjectRef;
 
 use super::gateways::gateways;
@@ -156,7 +157,7 @@ fn releases(observed: &Observed) -> BTreeSet<Option<String>> {
         Content::Definition(kind, _, release) if is_of_gateway_api(*kind) => Some(release.clone()),
         _ => None,
     };
-    observed.contents(&Watch::Definitions).filter_map(release).collect()
+    observed.contents(&Watch::Definitions).filter_map(release).collect_tree()
 }
 
 fn gateway_api(observed: &Observed) -> BTreeMap<Kind, &'static str> {
@@ -165,7 +166,7 @@ fn gateway_api(observed: &Observed) -> BTreeMap<Kind, &'static str> {
         Content::Definition(kind, version, _) => Some((*kind, *version)),
         _ => None,
     });
-    served.filter(|(kind, _)| is_of_gateway_api(*kind) && is_listed(*kind)).collect()
+    served.filter(|(kind, _)| is_of_gateway_api(*kind) && is_listed(*kind)).collect_tree()
 }
 
 /// The rejected objects, except those of the Gateway API; their lines are `<plural>/<namespace>/<name>`.
@@ -176,7 +177,7 @@ fn refused(lines: &[FileStatus]) -> BTreeMap<ManifestKey, String> {
         let kind = Kind::ALL.iter().copied().find(|kind| kind.descriptor().plural == plural)?;
         Some(ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() })
     };
-    lines.iter().filter_map(|line| Some((key(line)?, line.error.clone()?))).collect()
+    lines.iter().filter_map(|line| Some((key(line)?, line.error.clone()?))).collect_tree()
 }
 
 /// One line for the watch, and one for each object that is rejected.

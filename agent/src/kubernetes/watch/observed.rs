@@ -5,6 +5,7 @@ use std::time::SystemTime;
 
 use config::{Outline, Unread};
 use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::CollectTree as _;
 
 use super::lost;
 use super::pods::PodRecord;
@@ -243,7 +244,7 @@ impl Watched {
     /// Whether the content in effect changed, and whether the status did.
     fn handle(&mut self, change: Change, now: SystemTime) -> (bool, bool) {
         match change {
-            Change::List => self.unconfirmed = self.objects.keys().cloned().collect(),
+            Change::List => self.unconfirmed = self.objects.keys().cloned().collect_tree(),
             Change::Set(key, read) => {
                 self.unconfirmed.remove(&key);
                 return self.set(key, read);

@@ -10,6 +10,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use kube::core::{DynamicObject, PartialObjectMeta};
 use kube::runtime::watcher::Config;
 use kube::{Api, Client, ResourceExt as _};
+use mesh::CollectTree as _;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::task::AbortOnDropHandle;
@@ -62,7 +63,7 @@ impl Tasks {
             }
         }
         if self.started != before || !ended.is_empty() {
-            self.by_id = self.running.iter().map(|(watch, task)| (task.id, watch.clone())).collect();
+            self.by_id = self.running.iter().map(|(watch, task)| (task.id, watch.clone())).collect_tree();
             self.reconcile_secrets();
         }
         ended

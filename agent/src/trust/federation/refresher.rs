@@ -11,6 +11,7 @@ use admin_api::agent::FederatedDomain;
 use config::mesh_config::MeshConfig;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
+use mesh::CollectTree as _;
 use mesh::model::{FederatedBundle, MeshId, TrustDomain};
 use tokio::sync::watch;
 
@@ -131,7 +132,7 @@ impl Refresher {
             let roots = domain.bundle.roots.iter().map(|root| root.to_vec()).collect();
             (name.clone(), FederatedBundle { trust_domain: name.clone(), roots })
         });
-        let bundles: BTreeMap<_, _> = bundles.collect();
+        let bundles: BTreeMap<_, _> = bundles.collect_tree();
         if self.context.trust.borrow().federated != bundles {
             self.context.trust.send_modify(|trust| Arc::make_mut(trust).federated = bundles);
         }

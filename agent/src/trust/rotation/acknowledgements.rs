@@ -9,6 +9,7 @@ use api::trust::{Export, Signed};
 use hub_client::ca_rotation::{Blocker, acknowledgement_name, is_acknowledgement};
 use hub_client::next_serial;
 use identity::{ClusterCa, IssueError, verify_signed};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use prost::Message as _;
 
@@ -52,7 +53,7 @@ pub(super) fn operations(
     delivered: &Rotating,
     now: SystemTime,
 ) -> Result<Vec<Operation>, IssueError> {
-    let wanted: BTreeSet<String> = rotating.keys().map(key_name).collect();
+    let wanted: BTreeSet<String> = rotating.keys().map(key_name).collect_tree();
     let over =
         own.of_kind(Kind::Export).filter(|(key, _)| is_acknowledgement(&key.name) && !wanted.contains(&key.name));
     let mut operations: Vec<_> =

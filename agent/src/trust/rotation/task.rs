@@ -9,6 +9,7 @@ use discovery::server::{ConnectedClients, Snapshot};
 use hub_client::HubClient;
 use hub_client::ca_rotation::{Blocker, Phase, Status};
 use identity::ClusterCa;
+use mesh::CollectTree as _;
 use mesh::model::ClusterName;
 use tokio::sync::watch;
 
@@ -134,7 +135,8 @@ impl Rotator {
         self.metrics.observe(&authority, SystemTime::now());
         let peers = self.trust.borrow().without_revoked(&facts.accepted);
         let others = peers.members.iter().filter(|(_, it)| it.bundle.present && it.trust.roots().len() > 1);
-        let rotating: Rotating = others.map(|(cluster, member)| (cluster.clone(), member.trust.serial())).collect();
+        let rotating: Rotating =
+            others.map(|(cluster, member)| (cluster.clone(), member.trust.serial())).collect_tree();
         let mut all = rotating.clone();
         all.extend(authority.phase().map(|_| (self.cluster.clone(), authority.serial)));
         let mut reports = Reports::default();
@@ -230,6 +232,6 @@ impl Round {
     fn unacknowledged(&self) -> BTreeMap<ClusterName, Vec<Blocker>> {
         let all =
             self.rotating.iter().map(|(cluster, serial)| (cluster.clone(), self.reports.blockers(cluster, *serial)));
-        all.filter(|(_, blockers)| !blockers.is_empty()).collect()
+        all.filter(|(_, blockers)| !blockers.is_empty()).collect_tree()
     }
 }

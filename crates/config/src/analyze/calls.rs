@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use federation_crds::Manifest;
 use federation_crds::istio::request_authentication::JwtRule;
+use mesh::CollectTree as _;
 use mesh::model::{CallTarget, Namespace, UrlServer, has_top_level_domain};
 
 use super::findings::{FindingDetails, Findings};
@@ -79,7 +80,7 @@ fn key_server(resolved: &Resolved<'_>, policy: &Policy<'_>, rule: &JwtRule) -> V
 /// The first reason why a workload of the policy cannot reach the target.
 fn obstacle(resolved: &Resolved<'_>, policy: &Policy<'_>, target: &CallTarget, port: u16) -> Option<Problem> {
     let selected = resolved.local.workloads.iter().filter(|(key, workload)| policy.selection.selects(key, workload));
-    let mut callers: BTreeSet<_> = selected.map(|(_, workload)| workload.namespace.clone()).collect();
+    let mut callers: BTreeSet<_> = selected.map(|(_, workload)| workload.namespace.clone()).collect_tree();
     // A policy can be analyzed before its pods exist.
     if callers.is_empty() && policy.manifest.namespace() != resolved.mesh_config.root_namespace {
         callers.extend(Namespace::new(policy.manifest.namespace()).ok());

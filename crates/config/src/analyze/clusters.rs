@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use federation_crds::{Manifest, ManifestKey};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Host, MeshInfo, Namespace, ObjectRef, ServiceName, ServicePort};
 
 use super::checks;
@@ -47,7 +48,7 @@ impl ClusterManifests {
 
     /// Keeps what was found of stored objects, unless one of `newer` replaces the object.
     pub fn with_found(self, mut found: Vec<Finding>, newer: &[Manifest]) -> Self {
-        let replaced: BTreeSet<ManifestKey> = newer.iter().map(Manifest::key).collect();
+        let replaced: BTreeSet<ManifestKey> = newer.iter().map(Manifest::key).collect_tree();
         found.retain(|finding| crate::key_of(&finding.object).is_none_or(|key| !replaced.contains(&key)));
         Self { found, ..self }
     }
@@ -85,7 +86,7 @@ impl ClusterManifests {
         let sets = api.listener_sets.iter().map(|it| (it.manifest, pods_of(&api.gateways[it.gateway].name)));
         let all = of_istio.chain(of_api).chain(sets);
         all.map(|(manifest, pods)| (manifest.key(), pods.into_iter().flatten().map(|pod| (*pod).to_owned()).collect()))
-            .collect()
+            .collect_tree()
     }
 
     /// The services that it offers to another cluster.
@@ -177,11 +178,11 @@ fn exports(own: &ClusterManifests, other: &ClusterManifests, findings: &mut Find
 
 fn differing(own: &[ServicePort], theirs: &[ServicePort]) -> Vec<String> {
     let by_number = |ports: &[ServicePort]| -> BTreeMap<u16, ServicePort> {
-        ports.iter().map(|port| (port.number, port.clone())).collect()
+        ports.iter().map(|port| (port.number, port.clone())).collect_tree()
     };
     let own = by_number(own);
     let theirs = by_number(theirs);
-    let numbers: BTreeSet<u16> = own.keys().chain(theirs.keys()).copied().collect();
+    let numbers: BTreeSet<u16> = own.keys().chain(theirs.keys()).copied().collect_tree();
     let describe = |number: &u16| match (own.get(number), theirs.get(number)) {
         (Some(a), Some(b)) if a.protocol != b.protocol => Some(format!(
             "port {number} is {} in this cluster and {} in the other",
@@ -199,7 +200,7 @@ fn differing(own: &[ServicePort], theirs: &[ServicePort]) -> Vec<String> {
 /// difference is often unintended.
 fn differences(own: &ClusterManifests, other: &ClusterManifests, findings: &mut Findings) {
     let theirs: BTreeMap<ManifestKey, &Manifest> =
-        other.manifests.iter().map(|manifest| (manifest.key(), manifest)).collect();
+        other.manifests.iter().map(|manifest| (manifest.key(), manifest)).collect_tree();
     for manifest in &own.manifests {
         let key = manifest.key();
         let Some(namesake) = theirs.get(&key) else { continue };

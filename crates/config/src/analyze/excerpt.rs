@@ -9,6 +9,7 @@ use k8s_openapi::api::core::v1::{ObjectReference, ServicePort};
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointPort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use mesh::CollectTree as _;
 use mesh::model::Labels;
 use serde_json::Value;
 
@@ -59,7 +60,7 @@ impl Gaps {
 /// stands for them. Slices with the annotations of a directory of manifests are taken at their word.
 pub(super) fn inventory(mut manifests: Vec<Manifest>, others: &[Value]) -> (Inventory, Gaps) {
     let annotated: BTreeSet<_> =
-        manifests.iter().filter_map(as_slice).filter(|slice| describes_pods(slice)).map(service_of).collect();
+        manifests.iter().filter_map(as_slice).filter(|slice| describes_pods(slice)).map(service_of).collect_tree();
     let mut gaps = Gaps { excerpt: annotated.is_empty(), ..Gaps::default() };
     let known = described(others);
     let mut slices = Vec::new();
@@ -92,7 +93,7 @@ pub(super) fn inventory(mut manifests: Vec<Manifest>, others: &[Value]) -> (Inve
     manifests.retain(|manifest| !gaps.excerpt || manifest.kind() != Kind::EndpointSlice);
     let mut inventory = Inventory::from_manifests(manifests);
     inventory.manifests.extend(slices);
-    gaps.partly_known = assumed.iter().map(|(key, _)| key.clone()).collect();
+    gaps.partly_known = assumed.iter().map(|(key, _)| key.clone()).collect_tree();
     inventory.pods.extend(assumed);
     for (namespace, pods) in known {
         inventory.pods.extend(pods.into_iter().map(|(name, pod)| (format!("{namespace}/{name}"), pod.pod)));

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use mesh::CollectTree as _;
 use mesh::model::{HttpMatch, Listener, ObjectRef, Origin, Server, StringMatch, VirtualHost};
 
 use super::findings::{FindingDetails, Findings};
@@ -27,7 +28,7 @@ fn check_host(listener: &Listener, server: &Server, host: &VirtualHost, findings
         false => rule_for_everything(winner, name),
     };
     let Some(taker) = taker else { return };
-    let also_there: BTreeSet<&ObjectRef> = winner.routes_for(name).flat_map(objects_of).collect();
+    let also_there: BTreeSet<&ObjectRef> = winner.routes_for(name).flat_map(objects_of).collect_tree();
     for route in objects_of(host).difference(&also_there) {
         let details = FindingDetails {
             path: if server.protocol.is_isolated() { "spec.hostnames" } else { "spec.hosts" },
@@ -39,7 +40,7 @@ fn check_host(listener: &Listener, server: &Server, host: &VirtualHost, findings
 }
 
 fn objects_of(host: &VirtualHost) -> BTreeSet<&ObjectRef> {
-    host.routes.rule_origins().map(|origin| origin.object.as_ref()).collect()
+    host.routes.rule_origins().map(|origin| origin.object.as_ref()).collect_tree()
 }
 
 fn rule_for_everything<'a>(server: &'a Server, host: &'a str) -> Option<&'a Origin> {

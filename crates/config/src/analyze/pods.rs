@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::MESHED_ANNOTATION;
+use mesh::CollectTree as _;
 use mesh::model::Labels;
 use serde_json::Value;
 
@@ -43,7 +44,7 @@ pub(super) fn described(objects: &[Value]) -> DescribedPods {
 fn describe(pod: &Value, workload: &str) -> DescribedPod {
     let labels = pod["metadata"]["labels"].as_object().into_iter().flatten();
     let mut labels: Labels =
-        labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect();
+        labels.filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned()))).collect_tree();
     // A pod that is yet to be made gets them from the injector.
     if is_meshed(pod) && pod["status"]["phase"].is_null() {
         labels = canonical_labels::completed(&labels, workload);
@@ -53,7 +54,7 @@ fn describe(pod: &Value, workload: &str) -> DescribedPod {
         |port: &Value| Some((port["name"].as_str()?.to_owned(), port["containerPort"].as_i64()?.try_into().ok()?));
     DescribedPod {
         pod: Pod { labels, meshed: is_meshed(pod), ..Pod::default() },
-        ports: ports.filter_map(named).collect(),
+        ports: ports.filter_map(named).collect_tree(),
     }
 }
 

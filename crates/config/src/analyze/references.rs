@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use federation_crds::Manifest;
+use mesh::CollectTree as _;
 
 use super::findings::{FindingDetails, Findings};
 use super::subsets::Subsets;
@@ -13,7 +14,7 @@ use crate::resolve::routes::{Backend, Route};
 pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
     let subsets = Subsets::of(resolved);
     let names: BTreeSet<_> =
-        routes.iter().map(|it| (it.namespace.as_str(), it.object.metadata.name.as_deref())).collect();
+        routes.iter().map(|it| (it.namespace.as_str(), it.object.metadata.name.as_deref())).collect_tree();
     for route in routes {
         let mut check = RouteCheck { resolved, route, findings };
         check.parents();

@@ -40,6 +40,7 @@ mod tls_targets;
 use std::sync::Arc;
 
 use federation_crds::Manifest;
+use mesh::CollectTree as _;
 
 use crate::compile::compiled::Compiled;
 use crate::compile::memo::Memo;
@@ -87,7 +88,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
     let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);
     routes.iter_mut().for_each(|route| parents.attach(route, &mut compiled.findings));
     service_parents::attach(resolved, &mut routes, compiled);
-    status.routes = routes.into_iter().filter_map(|route| route.finish(memo, &mut compiled.findings)).collect();
+    status.routes = routes.into_iter().filter_map(|route| route.finish(memo, &mut compiled.findings)).collect_tree();
     memo.finish();
     status.routes.extend(policies.statuses(gateways.iter().map(|it| (it.served, &it.backend_tls))));
 

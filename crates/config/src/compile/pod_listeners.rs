@@ -6,6 +6,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use mesh::CollectTree as _;
 use mesh::model::{Derived, GatewayConfig, HostRoutes, Listener, Origin, Server};
 
 /// How the servers of a port are told apart.
@@ -78,7 +79,8 @@ pub(crate) fn finish(config: &mut GatewayConfig, placeholders: &Placeholders) {
 fn make_numbers_unique(listeners: &mut [Listener]) {
     let is_translated = |it: &Listener| it.port != it.target_port;
     loop {
-        let mut taken: BTreeSet<u16> = listeners.iter().filter(|it| !is_translated(it)).map(|it| it.port).collect();
+        let mut taken: BTreeSet<u16> =
+            listeners.iter().filter(|it| !is_translated(it)).map(|it| it.port).collect_tree();
         let Some(loser) = listeners.iter_mut().find(|it| is_translated(it) && !taken.insert(it.port)) else { return };
         set_number(loser, loser.target_port);
     }

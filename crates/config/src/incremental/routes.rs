@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::sync::Arc;
 
+use mesh::CollectTree as _;
 use mesh::model::{ServiceConfig, ServiceName, WorkloadConfig, changed_keys};
 
 use crate::compile::compiled::Compiled;
@@ -68,7 +69,7 @@ impl RouteCompiler {
         }
         let routes_of = |name: &ServiceName| (name.clone(), after.services.get(name).cloned().unwrap_or_default());
         let update = RouteUpdate {
-            services: changed_keys(&before.services, &after.services).into_iter().map(routes_of).collect(),
+            services: changed_keys(&before.services, &after.services).into_iter().map(routes_of).collect_tree(),
             workloads: take(&mut after.workloads),
             status: take(&mut after.gateway_api),
             findings: [before.findings, after.findings.clone()],
@@ -87,7 +88,7 @@ impl RouteUpdate {
                 (known.listeners, known.udp_listeners) = (gateway.listeners, gateway.udp_listeners);
             }
         }
-        let names = self.services.keys().cloned().collect();
+        let names = self.services.keys().cloned().collect_tree();
         for (name, ServiceConfig { routes, clusterset_routes, attached, .. }) in self.services {
             let known = whole.services.remove(&name).unwrap_or_default();
             let config = ServiceConfig { routes, clusterset_routes, attached, ..known };

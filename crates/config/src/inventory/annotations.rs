@@ -9,6 +9,7 @@ use federation_crds::{
     SERVICE_ACCOUNT_ANNOTATION,
 };
 use k8s_openapi::api::core::v1::ObjectReference;
+use mesh::CollectTree as _;
 use mesh::model::{Labels, MtlsMode};
 
 use super::{Inventory, Pod};
@@ -74,8 +75,9 @@ fn read_pods(mut manifests: Vec<Manifest>) -> Inventory {
 fn remove_aliases(pods: &mut BTreeMap<String, Description>) {
     let namespace = |key: &str| key.split('/').next().unwrap_or_default().to_owned();
     let meshed = pods.iter().filter(|(_, pod)| pod.meshed == Some(true));
-    let meshed: BTreeMap<IpAddr, String> =
-        meshed.flat_map(|(key, pod)| pod.addresses.iter().map(move |address| (*address, namespace(key)))).collect();
+    let meshed: BTreeMap<IpAddr, String> = meshed
+        .flat_map(|(key, pod)| pod.addresses.iter().map(move |address| (*address, namespace(key))))
+        .collect_tree();
     pods.retain(|key, pod| {
         let mut owners = pod.addresses.iter().filter_map(|address| meshed.get(address));
         pod.meshed == Some(true) || owners.all(|owner| pod.meshed.is_some() && *owner == namespace(key))

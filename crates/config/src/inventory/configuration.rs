@@ -6,6 +6,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 
 use crate::object::namespace;
 
@@ -73,10 +74,10 @@ impl Configuration {
         namespaces: impl Iterator<Item = &'a str>,
     ) -> impl Iterator<Item = &Manifest> {
         let Indexed { manifests, config_maps, namespaces: known, .. } = &*self.0;
-        let mut needed: BTreeSet<usize> = config_maps.iter().copied().collect();
+        let mut needed: BTreeSet<usize> = config_maps.iter().copied().collect_tree();
         let named = services.iter().filter_map(|(namespace, name)| known.get(*namespace)?.services.get(*name));
         needed.extend(named.flatten());
-        let namespaces: BTreeSet<&str> = namespaces.chain(services.iter().map(|key| key.0)).collect();
+        let namespaces: BTreeSet<&str> = namespaces.chain(services.iter().map(|key| key.0)).collect_tree();
         for objects in namespaces.into_iter().filter_map(|namespace| known.get(namespace)) {
             needed.extend(&objects.declared);
             // Any Service of its namespace may select a WorkloadEntry.

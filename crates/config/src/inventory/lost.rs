@@ -2,6 +2,7 @@
 
 use federation_crds::Kind;
 use federation_crds::istio::PolicyTargetReference;
+use mesh::CollectTree as _;
 use mesh::model::{Labels, ObjectRef};
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -42,7 +43,7 @@ impl Outline {
             _ => &spec["selector"]["matchLabels"],
         };
         let label = |(key, value): (&String, &Value)| Some((key.clone(), value.as_str()?.to_owned()));
-        let labels: Labels = labels.as_object().into_iter().flatten().filter_map(label).collect();
+        let labels: Labels = labels.as_object().into_iter().flatten().filter_map(label).collect_tree();
         let targets = match (&spec["targetRef"], &spec["targetRefs"]) {
             (Value::Null, several) => Vec::deserialize(several).ok(),
             (one, Value::Null) => PolicyTargetReference::deserialize(one).ok().map(|one| vec![one]),

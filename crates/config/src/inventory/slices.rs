@@ -7,6 +7,7 @@ use std::sync::Arc;
 use federation_crds::{EndpointSlice, Manifest, SERVICE_NAME_LABEL};
 use imbl::{OrdMap, OrdSet};
 use k8s_openapi::api::discovery::v1::Endpoint;
+use mesh::CollectTree as _;
 use mesh::model::changed_shared_keys;
 
 use crate::object::namespace;
@@ -143,5 +144,5 @@ fn mentions_of(slice: &EndpointSlice) -> BTreeSet<Mention> {
     let endpoints = || slice.endpoints.iter().flatten();
     let pods = endpoints().filter_map(|endpoint| Some(Mention::pod((namespace, named_pod(endpoint, namespace)?))));
     let addresses = endpoints().filter_map(address_of).map(Mention::Address);
-    pods.chain(addresses).chain([Mention::service(service_of(slice))]).collect()
+    pods.chain(addresses).chain([Mention::service(service_of(slice))]).collect_tree()
 }

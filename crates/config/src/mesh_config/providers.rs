@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use federation_crds::istio::parse_duration;
+use mesh::CollectTree as _;
 use mesh::model::{ExternalAuthorizer, ExternalAuthorizerBody, ExternalAuthorizerProtocol, StringMatch};
 use serde::Deserialize;
 use serde_json::Value;
@@ -185,7 +186,7 @@ fn http_protocol(raw: RawAuthorizer) -> Result<ExternalAuthorizerProtocol, Inval
     Ok(ExternalAuthorizerProtocol::Http {
         path_prefix,
         include_request_headers: header_names(&included),
-        add_request_headers: headers.map(|(name, value)| (name.to_ascii_lowercase(), value)).collect(),
+        add_request_headers: headers.map(|(name, value)| (name.to_ascii_lowercase(), value)).collect_tree(),
         upstream_headers: header_names(&raw.headers_to_upstream_on_allow),
         downstream_headers_on_deny: header_names(&raw.headers_to_downstream_on_deny),
         downstream_headers_on_allow: header_names(&raw.headers_to_downstream_on_allow),

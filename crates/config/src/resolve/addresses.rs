@@ -7,6 +7,7 @@ use std::net::IpAddr;
 
 use imbl::OrdMap;
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointSlice};
+use mesh::CollectTree as _;
 use mesh::model::{Namespace, changed_shared_keys};
 
 use crate::inventory::Pod;
@@ -71,7 +72,7 @@ impl PodAddresses {
 
     /// The addresses whose pods differ between two indexes.
     pub fn changed_since(&self, before: &Self) -> BTreeSet<IpAddr> {
-        changed_shared_keys(&before.0, &self.0).into_iter().copied().collect()
+        changed_shared_keys(&before.0, &self.0).into_iter().copied().collect_tree()
     }
 
     /// Resolves an endpoint of a slice. `targetRef` is believed unless another meshed pod has the address.

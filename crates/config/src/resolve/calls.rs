@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use federation_crds::Kind;
+use mesh::CollectTree as _;
 use mesh::model::{
     CallTarget, ExternalAuthorizer, Host, JwksSource, Namespace, ObjectRef, ProviderAddress, UrlServer,
     has_top_level_domain, may_mean_service,
@@ -242,7 +243,7 @@ impl<'a> Calls<'a> {
 pub(super) fn resolve_collectors(config: &mut MeshConfig, calls: Calls<'_>, findings: &mut Vec<Finding>) {
     let origin =
         ObjectRef { kind: Kind::ConfigMap.to_string(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() };
-    let callers: BTreeSet<_> = calls.local.workloads.values().map(|workload| &workload.namespace).collect();
+    let callers: BTreeSet<_> = calls.local.workloads.values().map(|workload| &workload.namespace).collect_tree();
     for collector in config.telemetry.collectors_mut() {
         let written = collector.destination.clone();
         collector.destination = calls.provider(&written, None);

@@ -9,6 +9,7 @@ use federation_crds::gateway_api::{
     AllowedNamespaces, ApiGateway, GROUP, GatewayClass, ListenerSet, ParentReference, Reference, ReferenceGrantSpec,
 };
 use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::CollectTree as _;
 use mesh::model::{Labels, Origin};
 
 use super::hosts::cluster_service;
@@ -111,7 +112,7 @@ impl<'a> GatewayApi<'a> {
 
     fn served_listener_sets(&self, manifests: &[&'a Manifest]) -> Vec<ServedListenerSet<'a>> {
         let by_key: BTreeMap<ManifestKey, _> =
-            self.gateways.iter().enumerate().map(|(index, it)| (it.manifest.key(), (index, it))).collect();
+            self.gateways.iter().enumerate().map(|(index, it)| (it.manifest.key(), (index, it))).collect_tree();
         let served = |manifest: &'a Manifest| {
             let Manifest::ListenerSet(set) = manifest else { return None };
             let (gateway, parent) = *by_key.get(&parent_key(manifest, &set.spec.parent_ref)?)?;
@@ -219,7 +220,7 @@ impl<'a> GatewayApi<'a> {
             roots.extend(policy.spec.validation.iter().flat_map(|it| &it.ca_certificate_refs).map(|to| (manifest, to)));
         }
         let key_pairs = key_pairs.into_iter().map(|(from, to)| self.follow(from, to, &[Kind::Secret])).chain(separate);
-        key_pairs.chain(roots.into_iter().map(|(from, to)| self.follow(from, to, &ROOT_KINDS))).flatten().collect()
+        key_pairs.chain(roots.into_iter().map(|(from, to)| self.follow(from, to, &ROOT_KINDS))).flatten().collect_tree()
     }
 }
 

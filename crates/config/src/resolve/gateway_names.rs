@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use mesh::CollectTree as _;
 use mesh::model::{MESH_GATEWAY, Namespace};
 
 /// Gateways with their namespaces; an empty list means the mesh.
@@ -9,7 +10,7 @@ pub(crate) fn gateways(names: &[String], namespace: &Namespace) -> BTreeSet<Stri
     if names.is_empty() {
         return BTreeSet::from([MESH_GATEWAY.to_owned()]);
     }
-    names.iter().map(|name| gateway(name, namespace)).collect()
+    names.iter().map(|name| gateway(name, namespace)).collect_tree()
 }
 
 /// `<namespace>/<name>`: short names are in the object's namespace; `name.namespace.svc.cluster.local` is the old form.

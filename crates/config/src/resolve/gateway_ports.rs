@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use federation_crds::{Manifest, Service};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use mesh::CollectTree as _;
 use mesh::model::{ServiceName, Workload, WorkloadPort};
 
 use crate::gateway_status::{Port, Proxies};
@@ -28,7 +29,7 @@ impl<'a> GatewayPorts<'a> {
             Manifest::Service(it) => Some(([manifest.namespace(), it.metadata.name.as_deref()?], it.as_ref())),
             _ => None,
         };
-        Self { local, services: manifests.iter().copied().filter_map(by_name).collect() }
+        Self { local, services: manifests.iter().copied().filter_map(by_name).collect_tree() }
     }
 
     /// The ports that a pod binds for a listener of the Gateway API.
@@ -39,7 +40,7 @@ impl<'a> GatewayPorts<'a> {
             let target = behind(pod, port).map(|it| it.number).min_by_key(|number| *number != port.number);
             return [target.map_or(port, at)].into();
         };
-        services.iter().filter_map(|name| self.target(name, pod, port)).map(at).collect()
+        services.iter().filter_map(|name| self.target(name, pod, port)).map(at).collect_tree()
     }
 
     /// The ports of a pod to which Services map the port of an Istio server, lowest first.

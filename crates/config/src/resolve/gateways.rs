@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use federation_crds::Manifest;
 use federation_crds::istio::Gateway;
 use imbl::OrdMap;
+use mesh::CollectTree as _;
 use mesh::model::Labels;
 
 use super::gateway_api::GatewayApi;
@@ -90,7 +91,7 @@ impl<'a> Gateways<'a> {
     ) -> Self {
         let proxies: Vec<Proxy<'a>> = proxies.filter(|proxy| !proxy.is_sidecar).collect();
         let mut gateway_pods: BTreeSet<&str> =
-            proxies.iter().filter(|proxy| proxy.is_labelled_as_gateway()).map(|proxy| proxy.key).collect();
+            proxies.iter().filter(|proxy| proxy.is_labelled_as_gateway()).map(|proxy| proxy.key).collect_tree();
         let mut all = Vec::new();
         for manifest in manifests.iter().copied() {
             let Manifest::Gateway(gateway) = manifest else { continue };
@@ -98,18 +99,18 @@ impl<'a> Gateways<'a> {
             let may_select =
                 |it: &&Proxy<'_>| it.is_shared() || [root, object::namespace_of_key(it.key)].contains(&own);
             let pods: BTreeSet<&str> =
-                proxies.iter().filter(may_select).filter(|it| it.runs(gateway)).map(|it| it.key).collect();
+                proxies.iter().filter(may_select).filter(|it| it.runs(gateway)).map(|it| it.key).collect_tree();
             // The root namespace is where shared gateways run, whatever their labels are.
             let may_decide = |pod: &&&str| own == root || [own, root].contains(&object::namespace_of_key(pod));
             gateway_pods.extend(pods.iter().filter(may_decide));
             all.push(ResolvedGateway { manifest, gateway, name: format!("{own}/{name}"), pods });
         }
         all.sort_by_key(|it| object::age(&it.gateway.metadata));
-        let by_name = all.iter().enumerate().map(|(index, it)| (it.name.clone(), index)).collect();
+        let by_name = all.iter().enumerate().map(|(index, it)| (it.name.clone(), index)).collect_tree();
         let mut of_api = BTreeMap::new();
         for served in &api.gateways {
             let pods: BTreeSet<&str> =
-                proxies.iter().filter(|it| served.runs_on(it.key, it.labels)).map(|it| it.key).collect();
+                proxies.iter().filter(|it| served.runs_on(it.key, it.labels)).map(|it| it.key).collect_tree();
             gateway_pods.extend(&pods);
             of_api.insert(served.name.clone(), (served.gateway.spec.gateway_class_name.as_str(), pods));
         }

@@ -6,6 +6,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility, canonical_host};
 
 use super::scoping::Scoping;
@@ -46,7 +47,7 @@ impl<'a> Hosts<'a> {
         for manifest in manifests.iter().copied() {
             let Manifest::ServiceEntry(object) = manifest else { continue };
             let Ok(namespace) = Namespace::new(manifest.namespace()) else { continue };
-            let ports = object.spec.ports.iter().filter_map(|port| u16::try_from(port.number).ok()).collect();
+            let ports = object.spec.ports.iter().filter_map(|port| u16::try_from(port.number).ok()).collect_tree();
             let visible_to = scoping.visibility(Kind::ServiceEntry, &object.spec.export_to, &namespace);
             let entry = Entry { manifest, visible_to, ports };
             object.spec.hosts.iter().for_each(|host| entry_hosts.entry(normal(host)).or_default().push(entry.clone()));
@@ -56,7 +57,7 @@ impl<'a> Hosts<'a> {
 
     /// The names of all local and imported services.
     pub(crate) fn services(&self) -> BTreeSet<&'a ServiceName> {
-        self.local.services.keys().chain(self.imported.keys()).collect()
+        self.local.services.keys().chain(self.imported.keys()).collect_tree()
     }
 
     /// Whether a service is local or imported.

@@ -21,6 +21,7 @@ use federation_crds::{GLOBAL_LABEL, Manifest, Service, ServiceExport};
 use imbl::OrdMap;
 use k8s_openapi::api::core::v1::ServiceSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use mesh::CollectTree as _;
 use mesh::model::{CLUSTER_ZONE, ClusterName, ServiceName, ServicePort, TrustDomain};
 
 use crate::auto_addresses::{AddressRange, allocate};
@@ -122,13 +123,13 @@ fn is_derived(metadata: &ObjectMeta) -> bool {
 /// On Kubernetes every Service has a cluster IP. Elsewhere nothing allocates them, but applications with traffic capture
 /// need an address for each name.
 fn allocate_addresses(services: &mut OrdMap<ServiceName, LocalService>) {
-    let taken: BTreeSet<IpAddr> = services.values().flat_map(|service| &service.addresses).copied().collect();
+    let taken: BTreeSet<IpAddr> = services.values().flat_map(|service| &service.addresses).copied().collect_tree();
     let lacks = |service: &LocalService| {
         service.addresses.is_empty() && !service.headless && service.names.external_name.is_none()
     };
     let lacking: Vec<String> =
         services.iter().filter(|(_, service)| lacks(service)).map(|(name, _)| name.to_string()).collect();
-    let given = allocate(AddressRange::Services, &lacking.iter().map(String::as_str).collect(), &taken);
+    let given = allocate(AddressRange::Services, &lacking.iter().map(String::as_str).collect_tree(), &taken);
     for (name, addresses) in given {
         let service = name.parse().ok().and_then(|name: ServiceName| services.get_mut(&name));
         service.into_iter().for_each(|service| service.addresses = addresses.to_vec());

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{Host, Namespace, ObjectRef, ServiceName};
 
 use super::addresses::own_workload_key;
@@ -73,7 +74,7 @@ impl Names {
     }
 
     fn only(&self, names: impl IntoIterator<Item = String>) -> Self {
-        Self(names.into_iter().filter(|name| self.contains(name)).collect())
+        Self(names.into_iter().filter(|name| self.contains(name)).collect_tree())
     }
 }
 
@@ -204,7 +205,7 @@ impl Lookup<'_> {
             selection => {
                 let stand_ins = self.local.unmeshed_workloads.iter().map(|(key, pod)| (key, &pod.workload));
                 let selected = self.local.workloads.iter().chain(stand_ins).filter(|it| selection.selects(it.0, it.1));
-                Names(selected.map(|(key, _)| key.clone()).collect())
+                Names(selected.map(|(key, _)| key.clone()).collect_tree())
             }
         }
     }
@@ -223,7 +224,7 @@ impl Lookup<'_> {
             let mut pods = service.endpoints.iter().filter_map(|it| own_workload_key(name.namespace(), it));
             pods.any(|pod| workloads.contains(&pod))
         });
-        Names(services.map(|(name, _)| name.to_string()).collect())
+        Names(services.map(|(name, _)| name.to_string()).collect_tree())
     }
 
     fn of_hosts(&self, object: &ObjectRef, outline: &Outline, scope: Names) -> Reach {

@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use mesh::CollectTree as _;
 use mesh::model::{CLUSTER_ZONE, Endpoint, Host, Namespace, ServiceName, canonical_host, is_node_local};
 
 use crate::resolve::local::LocalCluster;
@@ -35,7 +36,7 @@ impl<'a> Owners<'a> {
             Some(identity) if identity.namespace() != own => Some(Owner::Namespace(identity.namespace().clone())),
             _ => self.of_address(own, endpoint.address),
         };
-        endpoints.iter().filter(|endpoint| endpoint.ready).filter_map(owner).collect()
+        endpoints.iter().filter(|endpoint| endpoint.ready).filter_map(owner).collect_tree()
     }
 
     /// The other owner of a name that a pod in `resolver` looks up in DNS.
@@ -77,7 +78,8 @@ impl<'a> Owners<'a> {
     fn services(&self) -> &BTreeMap<IpAddr, Namespace> {
         self.services.get_or_init(|| {
             let all = self.local.services.iter();
-            all.flat_map(|(name, it)| it.addresses.iter().map(|address| (*address, name.namespace().clone()))).collect()
+            all.flat_map(|(name, it)| it.addresses.iter().map(|address| (*address, name.namespace().clone())))
+                .collect_tree()
         })
     }
 }

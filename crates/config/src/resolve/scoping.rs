@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{Labels, Namespace, SYSTEM_NAMESPACE, Visibility};
 
 use crate::mesh_config::{ExportDefaults, MeshConfig, NamespaceSelector, ROOT_NAMESPACE};
@@ -82,7 +83,7 @@ impl Scoping {
             "~" => None,
             name => Namespace::new(name).ok(),
         });
-        Visibility::Namespaces(named.collect())
+        Visibility::Namespaces(named.collect_tree())
     }
 
     fn matches(&self, name: &str, mut labels: Labels) -> bool {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use federation_crds::{
     ConfigMap, Credential, Kind, Manifest, ManifestKey, Secret, credentials, is_secret_name, secret_name,
 };
+use mesh::CollectTree as _;
 use mesh::model::{SYSTEM_NAMESPACE, changed_shared_keys};
 
 use super::gateway_api::{CA_SUFFIX, GatewayApi};
@@ -139,7 +140,7 @@ fn references<'a>(manifests: &[&'a Manifest], gateways: &Gateways<'a>, root: &st
         references.extend(credentials(object).into_iter().map(reference));
     };
     for gateway in gateways.iter() {
-        add(gateway.manifest, &|| gateway.pods.iter().map(|pod| namespace_of_key(pod).to_owned()).collect());
+        add(gateway.manifest, &|| gateway.pods.iter().map(|pod| namespace_of_key(pod).to_owned()).collect_tree());
     }
     for rule in manifests.iter().filter(|manifest| matches!(manifest, Manifest::DestinationRule(_))) {
         add(rule, &|| [rule.namespace(), root].map(str::to_owned).into());
@@ -158,12 +159,12 @@ impl<'a> Secrets<'a> {
             let Manifest::Secret(secret) = manifest else { return None };
             Some((format!("{}/{}", manifest.namespace(), secret.metadata.name.as_deref()?), secret.as_ref()))
         };
-        let found = manifests.iter().filter_map(secret).collect();
+        let found = manifests.iter().filter_map(secret).collect_tree();
         let config_map = |manifest: &&'a Manifest| match manifest {
             Manifest::ConfigMap(map) => Some((manifest.key(), map.as_ref())),
             _ => None,
         };
-        let config_maps = manifests.iter().filter_map(config_map).collect();
+        let config_maps = manifests.iter().filter_map(config_map).collect_tree();
         Self { root: root.to_owned(), found, config_maps, unread, references: references(manifests, gateways, root) }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::nearest;
+use mesh::CollectTree as _;
 use mesh::model::NameError;
 use serde_json::{Map, Value};
 use wan::Problem;
@@ -110,7 +111,7 @@ impl<'a> Reader<'a> {
         let pair = |(key, value): (&String, &Value)| {
             Some((key.clone(), text(&format!("{}.{key}", self.at(field)), value, problems)?))
         };
-        Some(map.iter().filter_map(pair).collect())
+        Some(map.iter().filter_map(pair).collect_tree())
     }
 }
 

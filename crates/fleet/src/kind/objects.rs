@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use mesh::CollectTree as _;
 use serde_json::{Value, json};
 
 use super::options::IMAGE;
@@ -23,14 +24,15 @@ pub(super) const APP: &str = "app";
 /// The namespaces of all clusters, for a service is imported only where its namespace exists.
 pub(super) fn namespaces(clusters: &[ClusterPlan]) -> Vec<Value> {
     let pods = clusters.iter().flat_map(|cluster| &cluster.pods);
-    let names: BTreeSet<&str> = pods.map(|pod| pod.namespace.as_str()).chain(["default"]).collect();
+    let names: BTreeSet<&str> = pods.map(|pod| pod.namespace.as_str()).chain(["default"]).collect_tree();
     let metadata = |name| json!({"name": name, "labels": {"istio-injection": "enabled"}});
     names.into_iter().map(|name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata(name)})).collect()
 }
 
 /// Accounts, Services, exports and Deployments of a cluster.
 pub(super) fn workloads(cluster: &ClusterPlan) -> Vec<Value> {
-    let accounts: BTreeSet<_> = cluster.pods.iter().map(|pod| (pod.namespace.as_str(), &pod.service_account)).collect();
+    let accounts: BTreeSet<_> =
+        cluster.pods.iter().map(|pod| (pod.namespace.as_str(), &pod.service_account)).collect_tree();
     let mut objects = Vec::new();
     for (namespace, name) in accounts {
         let metadata = json!({"name": name, "namespace": namespace});

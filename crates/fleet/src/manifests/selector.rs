@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
 use federation_crds::{LOCALITY_ANNOTATION, MESHED_ANNOTATION, POD_LABELS_ANNOTATION, SERVICE_ACCOUNT_ANNOTATION};
+use mesh::CollectTree as _;
 use serde_json::{Value, json};
 
 use super::store::{describe, namespace};
@@ -44,8 +45,10 @@ pub fn selected_slices(cluster: &ClusterPlan, objects: &[Value]) -> SliceChanges
     let of_kind = |kind: &'static str| objects.iter().filter(move |object| object["kind"] == kind);
     let (generated, written): (Vec<_>, Vec<_>) =
         of_kind("EndpointSlice").partition(|slice| slice["metadata"]["labels"][MANAGED_BY] == MANAGER);
-    let served: BTreeSet<_> =
-        written.iter().map(|slice| (namespace(slice), slice["metadata"]["labels"][SERVICE_NAME].as_str())).collect();
+    let served: BTreeSet<_> = written
+        .iter()
+        .map(|slice| (namespace(slice), slice["metadata"]["labels"][SERVICE_NAME].as_str()))
+        .collect_tree();
     let (candidates, mut changes) = (candidates(cluster), SliceChanges::default());
     for service in of_kind("Service").filter(|service| service["spec"]["type"] != "ExternalName") {
         let Some(selector) = service["spec"]["selector"].as_object().filter(|labels| !labels.is_empty()) else {
@@ -64,7 +67,7 @@ pub fn selected_slices(cluster: &ClusterPlan, objects: &[Value]) -> SliceChanges
         }
         changes.unmatched.extend((changes.wanted.len() == before).then(|| describe(service)));
     }
-    let wanted: BTreeSet<String> = changes.wanted.iter().map(describe).collect();
+    let wanted: BTreeSet<String> = changes.wanted.iter().map(describe).collect_tree();
     changes.obsolete = generated.into_iter().filter(|slice| !wanted.contains(&describe(slice))).cloned().collect();
     changes
 }

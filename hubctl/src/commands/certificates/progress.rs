@@ -6,6 +6,7 @@ use std::fmt;
 use api::hub::{AgentCertificate, HubRoots, ListCertificatesResponse as Report, NodeCertificate, SetRootsRequest};
 use hub_client::{Root, Rotation};
 use identity::root_hash;
+use mesh::CollectTree as _;
 
 /// The state that all nodes must reach in one step.
 pub(super) enum Step<'a> {
@@ -126,7 +127,7 @@ impl Step<'_> {
 /// Hashes of the roots that some node trusts and that are not `known`.
 pub(super) fn unknown_roots(report: &Report, known: &[&[u8]]) -> BTreeSet<String> {
     let trusted = reported_roots(report).flat_map(|roots| &roots.roots);
-    trusted.filter(|root| !known.contains(&root.as_slice())).map(|root| root_hash(root)).collect()
+    trusted.filter(|root| !known.contains(&root.as_slice())).map(|root| root_hash(root)).collect_tree()
 }
 
 pub(super) fn reported_roots(report: &Report) -> impl Iterator<Item = &HubRoots> {

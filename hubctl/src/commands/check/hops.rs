@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use admin_api::agent::GetImports;
 use futures_util::future::join_all;
+use mesh::CollectTree as _;
 
 use super::super::mesh::standing::Standing;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
@@ -51,7 +52,7 @@ fn between_clusters(clusters: &[Cluster], imports: &[Import], standing: &Standin
     let mut checks = Vec::new();
     for cluster in clusters {
         let remotes: BTreeSet<&str> =
-            imports.iter().filter(|import| import.to == cluster.name).map(|import| import.from.as_str()).collect();
+            imports.iter().filter(|import| import.to == cluster.name).map(|import| import.from.as_str()).collect_tree();
         for remote in remotes {
             let of_remote = clusters.iter().find(|it| it.name == remote).map_or(&[][..], |it| &it.gateways);
             checks.extend(

@@ -13,6 +13,7 @@ use fleet::manifests::{self as directory, Applied, SliceChanges};
 use fleet::plan::ClusterPlan;
 use fleet::{Fleet, NetworkMode};
 use hint::Hint;
+use mesh::CollectTree as _;
 use serde_json::Value;
 
 use super::acknowledge::{self, Expectations, Expected};
@@ -87,7 +88,7 @@ fn slices_after(fleet: &Fleet, cluster: &ClusterPlan, applied: &[Value]) -> Slic
     }
     let present = directory::read_directory(&fleet.layout.manifests(cluster.name.as_str()));
     let all = present.into_iter().chain(applied.iter().cloned());
-    let by_name: BTreeMap<String, Value> = all.map(|object| (directory::describe(&object), object)).collect();
+    let by_name: BTreeMap<String, Value> = all.map(|object| (directory::describe(&object), object)).collect_tree();
     directory::selected_slices(cluster, &by_name.into_values().collect::<Vec<_>>())
 }
 
@@ -107,7 +108,7 @@ fn with_slices(
 fn write_files(path: &Path, objects: &[Value]) -> Result<(Vec<Applied>, Expectations)> {
     let applied = directory::apply(path, objects)?;
     let files = objects.iter().map(directory::file_name).collect::<Result<BTreeSet<_>>>()?;
-    Ok((applied, files.into_iter().map(|file| (file.clone(), Expected::of_file(&path.join(&file)))).collect()))
+    Ok((applied, files.into_iter().map(|file| (file.clone(), Expected::of_file(&path.join(&file)))).collect_tree()))
 }
 
 fn remove_files(path: &Path, objects: &[Value]) -> Result<(Vec<Applied>, Expectations)> {
@@ -133,8 +134,9 @@ fn objects(texts: &[SourceText]) -> Result<Vec<Value>> {
 async fn new_findings(installation: &Installation, cluster: &ClusterPlan, parsed: &[Manifest]) -> Result<Vec<Finding>> {
     let of =
         |clusters: Vec<ClusterManifests>| findings::of_clusters(&clusters).remove(&cluster.name).unwrap_or_default();
-    let before: BTreeSet<Finding> = of(installation.manifests(&[], Some(&cluster.name)).await?).into_iter().collect();
-    let applied: BTreeSet<String> = parsed.iter().map(|manifest| manifest.key().to_string()).collect();
+    let before: BTreeSet<Finding> =
+        of(installation.manifests(&[], Some(&cluster.name)).await?).into_iter().collect_tree();
+    let applied: BTreeSet<String> = parsed.iter().map(|manifest| manifest.key().to_string()).collect_tree();
     let mut found = of(installation.manifests(parsed, Some(&cluster.name)).await?);
     found.retain(|finding| applied.contains(&finding.object.to_string()) || !before.contains(finding));
     Ok(found)

@@ -4,6 +4,7 @@ use anyhow::{Result, ensure};
 use federation_crds::parse_untyped;
 use fleet::kind::KindCluster;
 use fleet::manifests::{Applied, describe};
+use mesh::CollectTree as _;
 use serde_json::Value;
 
 use super::acknowledge::{Expectations, Expected};
@@ -34,5 +35,5 @@ pub(super) async fn delete(cluster: &KindCluster, objects: &[Value]) -> Result<(
 /// By the agent's names for the objects, `Kind namespace/name`.
 fn expectations(objects: &[Value], expected: impl Fn(&Value) -> Expected) -> Expectations {
     let watched = objects.iter().filter(|object| READ_ON_DEMAND.iter().all(|kind| object["kind"] != *kind));
-    watched.map(|object| (describe(object).replacen('/', " ", 1), expected(object))).collect()
+    watched.map(|object| (describe(object).replacen('/', " ", 1), expected(object))).collect_tree()
 }

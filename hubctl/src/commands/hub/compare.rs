@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use hint::Hint;
+use mesh::CollectTree as _;
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -80,7 +81,7 @@ pub(super) async fn run(context: &Context, within: Duration) -> Result<u8> {
 /// The reference is the node with which most agree: the leader may be the one that is wrong.
 fn judge(members: &[u64], seen: &BTreeMap<u64, Digests>) -> BTreeMap<u64, Verdict> {
     let against = |reference: &Digests| -> BTreeMap<u64, Verdict> {
-        members.iter().map(|id| (*id, Verdict::of(seen.get(id), reference))).collect()
+        members.iter().map(|id| (*id, Verdict::of(seen.get(id), reference))).collect_tree()
     };
     let reference = seen.values().max_by_key(|it| (count_equal(&against(it)), it.keys().next_back().copied()));
     against(reference.unwrap_or(&Digests::new()))

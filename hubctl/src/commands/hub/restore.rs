@@ -8,6 +8,7 @@ use hint::Hint;
 use hub_client::{Code, HubError, Member};
 use hub_state::backup::{Backup, Metadata, Source};
 use hub_state::{HistoryId, SHARED_CREDENTIAL};
+use mesh::CollectTree as _;
 use mesh::model::SpiffeId;
 
 use super::{backup, members};
@@ -73,7 +74,7 @@ async fn warn_about_clusters(context: &Context, restored: &Backup) {
         joined: joined(&clusters, mesh_id),
         observations: observe(&clusters).await,
     };
-    let names: BTreeSet<&String> = standing.members.iter().flatten().chain(&standing.joined).collect();
+    let names: BTreeSet<&String> = standing.members.iter().flatten().chain(&standing.joined).collect_tree();
     for problem in names.into_iter().filter_map(|name| standing.problem(name)) {
         note(&format!("warning: {problem}"));
     }
@@ -128,7 +129,7 @@ async fn former_nodes(platform: &Platform, backup: &Backup, count: Option<u8>) -
         return Err(Hint::error(message, "specify each node with --member"));
     }
     let highest_id = former.iter().map(|(id, _)| *id).max().unwrap_or_default();
-    let mut membership = Membership { nodes: former.into_iter().take(count).collect(), highest_id };
+    let mut membership = Membership { nodes: former.into_iter().take(count).collect_tree(), highest_id };
     while membership.nodes.len() < count {
         let node = platform.place(&membership, NodeAddress::default()).await?;
         membership.highest_id = platform.next_id(&membership, &node);

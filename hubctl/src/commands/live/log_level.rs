@@ -7,6 +7,7 @@ use admin_api::live::{self, LOG_LEVEL_PATH, LogLevelChange, Problem};
 use anyhow::Result;
 use futures_util::{StreamExt as _, stream};
 use hint::Hint;
+use mesh::CollectTree as _;
 use serde::Serialize;
 
 use super::text::{self, escaped};
@@ -74,7 +75,7 @@ fn select(installation: &Installation, selector: &Selector) -> Result<Vec<Contro
         return Err(Hint::error("no process matches", "`hubctl log-level <cluster>` lists the processes of a cluster"));
     }
     // The same name in several namespaces is more likely a coincidence than the intent.
-    let namespaces: BTreeSet<&str> = processes.iter().map(|process| process.namespace.as_str()).collect();
+    let namespaces: BTreeSet<&str> = processes.iter().map(|process| process.namespace.as_str()).collect_tree();
     if let (Some(name), None, 2..) = (&selector.name, &selector.namespace, namespaces.len()) {
         let hint = format!("use <cluster>/<namespace>/{name} with one of {}", Vec::from_iter(namespaces).join(", "));
         return Err(Hint::error(format!("several namespaces have {name:?}"), hint));

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use admin_api::agent::{Client, GetClients, GetRevocations, Revocations};
 use identity::revocation_list::Subject;
+use mesh::CollectTree as _;
 use tokio::time::Instant;
 
 use crate::installation::Cluster;
@@ -70,7 +71,7 @@ fn served_since(revocations: &Revocations, subject: &Subject, wanted: Wanted) ->
 }
 
 fn remarks(cluster: &Cluster, subject: &Subject, clients: &[Client]) -> String {
-    let connected: BTreeSet<&str> = clients.iter().map(|client| client.node.as_str()).collect();
+    let connected: BTreeSet<&str> = clients.iter().map(|client| client.node.as_str()).collect_tree();
     let others = cluster.meshed().map(|(pod, _)| pod).filter(|pod| {
         format!("spiffe://{}/ns/{}/sa/{}", cluster.trust_domain, pod.namespace, pod.service_account)
             != subject.to_string()

@@ -11,6 +11,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use kube::api::{Api, Patch, PatchParams};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 use serde_json::json;
 
@@ -116,7 +117,7 @@ fn replace_directory(directory: &Path, ca: &ProvidedCa) -> Result<()> {
 }
 
 async fn apply(secrets: &Api<Secret>, name: &str, texts: BTreeMap<String, String>) -> Result<()> {
-    let data: BTreeMap<_, _> = texts.into_iter().map(|(key, text)| (key, ByteString(text.into_bytes()))).collect();
+    let data: BTreeMap<_, _> = texts.into_iter().map(|(key, text)| (key, ByteString(text.into_bytes()))).collect_tree();
     let metadata = json!({"name": name, "labels": {PART_OF.0: PART_OF.1, MANAGED_BY.0: MANAGED_BY.1}});
     let secret = json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data});
     secrets.patch(name, &PatchParams::apply(FIELD_MANAGER).force(), &Patch::Apply(secret)).await.map_err(explain)?;

@@ -9,6 +9,7 @@ use federation_crds::{Kind, ManifestKey};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
+use mesh::CollectTree as _;
 use serde_json::Value;
 
 use crate::kubernetes::health;
@@ -38,7 +39,7 @@ impl LiveGateways {
         }
         let name = |pod: &Pod| format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any());
         let troubles: BTreeMap<_, _> =
-            self.pods.iter().filter_map(|pod| Some((name(pod), health::trouble(pod, &[])?))).collect();
+            self.pods.iter().filter_map(|pod| Some((name(pod), health::trouble(pod, &[])?))).collect_tree();
         for (key, pods) in served.iter().filter(|(_, pods)| pods.iter().all(|pod| troubles.contains_key(pod))) {
             let first = pods.first().and_then(|pod| troubles.get(pod));
             outages.extend(first.map(|it| (key.clone(), format!("no pod is ready: {} {}", it.pod, it.why))));

@@ -13,6 +13,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use mesh::CollectTree as _;
 
 use super::drain::{DRAIN_SECONDS, GatewayConfig};
 use super::parts::{PART_OF, config_map, name_label, profile_metadata, selector, service_account, to_map};
@@ -74,7 +75,8 @@ drain_seconds: {DRAIN_SECONDS}
 
 fn service(gateway: &EdgeGateway, mut metadata: ObjectMeta) -> Service {
     metadata.annotations = Some(gateway.service_annotations.clone()).filter(|annotations| !annotations.is_empty());
-    metadata.labels = Some(gateway.labels.clone().into_iter().chain(metadata.labels.into_iter().flatten()).collect());
+    metadata.labels =
+        Some(gateway.labels.clone().into_iter().chain(metadata.labels.into_iter().flatten()).collect_tree());
     let spec = ServiceSpec { selector: Some(name_label(&gateway.name)), ..gateway.service.clone() };
     Service { metadata, spec: Some(spec), ..Service::default() }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use mesh::CollectTree as _;
 
 use super::parts::to_map;
 use crate::kubernetes::settings::ServiceOptions;
@@ -36,8 +37,8 @@ impl ExposedPod<'_> {
         let of_pod = options.per_pod.get(self.index).cloned().unwrap_or_default();
         let annotations = options.annotations.into_iter().chain(metadata.annotations.into_iter().flatten());
         metadata.annotations =
-            Some(annotations.chain(of_pod.annotations).collect()).filter(|all: &BTreeMap<_, _>| !all.is_empty());
-        metadata.labels = Some(options.labels.into_iter().chain(metadata.labels.into_iter().flatten()).collect());
+            Some(annotations.chain(of_pod.annotations).collect_tree()).filter(|all: &BTreeMap<_, _>| !all.is_empty());
+        metadata.labels = Some(options.labels.into_iter().chain(metadata.labels.into_iter().flatten()).collect_tree());
         let mut spec = ServiceSpec {
             selector: Some(to_map([("statefulset.kubernetes.io/pod-name", self.name)])),
             ports: Some(ports),

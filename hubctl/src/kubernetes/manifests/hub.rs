@@ -15,6 +15,7 @@ use k8s_openapi::api::core::v1::{
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use mesh::CollectTree as _;
 use mesh::model::MeshId;
 
 use super::exposed::{ExposedPod, ServiceType};
@@ -275,7 +276,7 @@ pub(crate) fn secret_name(pod: u64) -> String {
 
 fn tls_secret(voter: &Voter) -> Secret {
     let file = |(name, text): (&str, &String)| (name.to_owned(), ByteString(text.as_bytes().to_vec()));
-    let data = Some(TLS_FILES.into_iter().zip(&voter.tls).map(file).collect());
+    let data = Some(TLS_FILES.into_iter().zip(&voter.tls).map(file).collect_tree());
     Secret { metadata: metadata(NAME, &secret_name(voter.pod)), data, ..Secret::default() }
 }
 

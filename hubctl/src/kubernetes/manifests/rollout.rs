@@ -8,6 +8,7 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use mesh::CollectTree as _;
 
 use super::parts::{metadata, selector};
 use crate::kubernetes::profile::PodOptions;
@@ -64,7 +65,7 @@ pub(super) fn placed(mut template: PodTemplateSpec, all: &Workloads, own: &PodOp
     let options = own.over(&all.pods);
     let metadata = template.metadata.get_or_insert_default();
     for (present, added) in [(&mut metadata.annotations, options.annotations), (&mut metadata.labels, options.labels)] {
-        *present = Some(added.into_iter().chain(present.take().into_iter().flatten()).collect());
+        *present = Some(added.into_iter().chain(present.take().into_iter().flatten()).collect_tree());
     }
     // The operator's annotations may override these.
     for (name, value) in injection::SCRAPE_ANNOTATIONS {

@@ -9,6 +9,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, ListParams, PostParams};
 use kube::{Client, Resource, ResourceExt as _};
+use mesh::CollectTree as _;
 use mesh::model::SYSTEM_NAMESPACE;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -50,7 +51,8 @@ pub(crate) struct Facts {
 impl Facts {
     pub(crate) async fn gather(client: &Client) -> Result<Self> {
         let version = client.apiserver_version().await.map_err(explain)?.git_version;
-        let groups = client.list_api_groups().await.map_err(explain)?.groups.into_iter().map(|it| it.name).collect();
+        let groups =
+            client.list_api_groups().await.map_err(explain)?.groups.into_iter().map(|it| it.name).collect_tree();
         let nodes: Vec<Node> = list(Api::all(client.clone())).await.unwrap_or_default();
         let cilium = Api::<ConfigMap>::all(client.clone())
             .list(&ListParams::default().fields("metadata.name=cilium-config"))
@@ -100,7 +102,7 @@ fn node_ports(services: &[Service]) -> BTreeMap<i32, String> {
         let ports = service.spec.iter().flat_map(|spec| spec.ports.iter().flatten());
         ports.filter_map(|port| Some((port.node_port?, name.clone()))).collect::<Vec<_>>()
     };
-    services.iter().flat_map(of_service).collect()
+    services.iter().flat_map(of_service).collect_tree()
 }
 
 async fn secrets(client: &Client) -> BTreeSet<String> {

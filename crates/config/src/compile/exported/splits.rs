@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use mesh::CollectTree as _;
 use mesh::model::{
     ClusterName, Destination, DestinationRules, Endpoint, ExportedRoute, Host, Labels, NODE_LABEL, SPLITS_MAX,
     ServiceName, Split,
@@ -133,7 +134,7 @@ impl ExportedService<'_> {
     /// A selector is preferred to endpoints, because the EndpointSlices of two Services change at different times.
     fn labels_of_service(&self, other: &LocalService) -> Result<Labels, NoSplit> {
         let own = &self.service.selector;
-        let names: BTreeSet<&String> = other.endpoints.iter().map(|it| &it.name).collect();
+        let names: BTreeSet<&String> = other.endpoints.iter().map(|it| &it.name).collect_tree();
         let (inside, outside): (Vec<_>, Vec<_>) =
             self.service.endpoints.iter().partition(|it| names.contains(&it.name));
         let is_narrower = !own.is_empty() && has_labels(&other.selector, own);

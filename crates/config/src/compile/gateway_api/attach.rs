@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use federation_crds::gateway_api::ParentReference;
 use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::CollectTree as _;
 use mesh::model::HostPattern;
 
 use super::backend_tls::BackendPolicies;
@@ -35,7 +36,7 @@ impl<'a, 'g> Parents<'a, 'g> {
         gateways: &'g mut [Gateway<'a>],
     ) -> Self {
         let all = resolved.manifests.iter().filter(|it| matches!(it.kind(), Kind::ApiGateway | Kind::ListenerSet));
-        let mut known: BTreeMap<_, _> = all.map(|it| (it.key(), None)).collect();
+        let mut known: BTreeMap<_, _> = all.map(|it| (it.key(), None)).collect_tree();
         for (index, gateway) in gateways.iter().enumerate() {
             known.extend(gateway.groups.iter().enumerate().map(|(group, it)| (it.owner.key(), Some((index, group)))));
         }
@@ -182,7 +183,7 @@ impl<'a> Attachment<'a, '_> {
             ));
         }
         let hosts_at = |of_listener| {
-            self.compiled.hosts.iter().filter_map(|host| intersection(host, of_listener).cloned()).collect()
+            self.compiled.hosts.iter().filter_map(|host| intersection(host, of_listener).cloned()).collect_tree()
         };
         let mut places: Places = listeners.iter().map(|(index, it)| (*index, hosts_at(&it.host))).collect();
         places.retain(|(_, hosts)| !hosts.is_empty());

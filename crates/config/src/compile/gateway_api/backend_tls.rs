@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use federation_crds::gateway_api::{BackendTarget, BackendValidation, GROUP, ParentReference, SubjectAltName};
 use federation_crds::{Manifest, ManifestKey};
+use mesh::CollectTree as _;
 use mesh::model::{Destination, Host, Namespace, OriginateTls, Secret, ServiceName, TlsMaterial};
 
 use super::backends::invalid;
@@ -146,7 +147,7 @@ impl<'a> BackendPolicies<'a> {
 
     fn concerning(&self, rules: &Rules) -> BTreeSet<usize> {
         let destinations = rules.destinations().filter(|_| !self.targets.is_empty());
-        destinations.flat_map(|it| self.targets_of(it)).map(|target| target.policy).collect()
+        destinations.flat_map(|it| self.targets_of(it)).map(|target| target.policy).collect_tree()
     }
 
     /// The bytes that TLS adds to some copies of the rules: the settings in each destination, and the material that the

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use federation_crds::gateway_api::{Backend, MirrorBackend};
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{BackendScope, Destination, Host, Namespace, ServiceName, ServicePort};
 
 use super::hostnames::{self, Entries};
@@ -140,7 +141,7 @@ impl Backends<'_> {
             }
             owners.extend(entry.hosts.iter().filter_map(|it| self.resolved.owners.of_name(own, &it.host, &user)));
         }
-        let port = to.port_among(&service.ports.iter().map(|port| port.number).collect(), &object)?;
+        let port = to.port_among(&service.ports.iter().map(|port| port.number).collect_tree(), &object)?;
         self.check_transport(to, &object, &service.ports)?;
         let scope = self.scope(to, Some(service.name.clone()), owners)?;
         Ok(Destination { scope, ..Destination::new(Host::External(host.to_string()), Some(port)) })

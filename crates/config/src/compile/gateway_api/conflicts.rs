@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use mesh::CollectTree as _;
 use mesh::model::{HostPattern, Server, ServerTlsMode};
 
 use super::gateway::Gateway;
@@ -60,7 +61,8 @@ pub(super) fn find(resolved: &Resolved<'_>, gateways: &mut [Gateway<'_>], compil
         for listener in group.listeners.iter_mut().filter(|listener| listener.holds_its_place()) {
             listener.conflict = places(listener.port).find_map(|place| taken.get(&place)?.conflict_with(listener));
         }
-        let own_places: Vec<BTreeSet<Place<'_>>> = group.listeners.iter().map(|it| places(it.port).collect()).collect();
+        let own_places: Vec<BTreeSet<Place<'_>>> =
+            group.listeners.iter().map(|it| places(it.port).collect_tree()).collect();
         // A listener that has lost to another object does not take its siblings with it.
         let open = || group.listeners.iter().enumerate().filter(|(_, listener)| listener.holds_its_place());
         let conflict = |(index, listener): (usize, &Listener<'_>)| {
@@ -115,7 +117,7 @@ impl Claims {
         let hosts =
             encrypted.flat_map(|server| server.hosts.iter().map(|it| (it.host.clone(), server.origin.to_string())));
         let is_mesh = servers.iter().flat_map(|it| &it.tls).any(|tls| tls.mode == ServerTlsMode::IstioMutual);
-        Some(Self { sharing, is_mesh, owner: first.origin.to_string(), hosts: hosts.collect() })
+        Some(Self { sharing, is_mesh, owner: first.origin.to_string(), hosts: hosts.collect_tree() })
     }
 
     fn conflict_with(&self, listener: &Listener<'_>) -> Option<Problem> {

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::gateway_api::MirrorBackend;
+use mesh::CollectTree as _;
 use mesh::model::{Destination, ExternalAuth, HeaderEdits, HttpRule};
 use mesh::request::is_reserved_for_proxies;
 use serde::Deserialize;
@@ -157,7 +158,7 @@ fn take_earlier_edits(edits: &mut HeaderEdits) -> HeaderEdits {
     let take = |values: &mut BTreeMap<String, String>| {
         let mut taken = std::mem::take(values);
         values.extend(taken.remove_entry("host"));
-        taken.into_iter().map(|(name, value)| (name, value.replace("%%", "%"))).collect()
+        taken.into_iter().map(|(name, value)| (name, value.replace("%%", "%"))).collect_tree()
     };
     HeaderEdits {
         set: take(&mut edits.set),

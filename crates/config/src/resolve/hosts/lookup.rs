@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use mesh::CollectTree as _;
 use mesh::model::{Host, Namespace, ServiceName};
 
 use super::{Entry, Hosts, alias_target};
@@ -139,7 +140,7 @@ impl Hosts<'_> {
 
     fn cluster(&self, name: &ServiceName) -> Option<KnownHost> {
         let service = self.local.services.get(name)?;
-        let mut ports: BTreeSet<u16> = service.ports.iter().map(|port| port.number).collect();
+        let mut ports: BTreeSet<u16> = service.ports.iter().map(|port| port.number).collect_tree();
         if service.global {
             ports.extend(self.imported.get(name).iter().flat_map(|imported| &imported.ports));
         }
@@ -153,7 +154,7 @@ impl Hosts<'_> {
             return None;
         }
         let own = local.into_iter().flat_map(|service| &service.ports).map(|port| port.number);
-        let ports = own.chain(imported.iter().flat_map(|imported| &imported.ports).copied()).collect();
+        let ports = own.chain(imported.iter().flat_map(|imported| &imported.ports).copied()).collect_tree();
         Some(KnownHost { ports, service: Some(name.clone()) })
     }
 }

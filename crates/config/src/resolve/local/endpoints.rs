@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use k8s_openapi::api::discovery::v1::Endpoint as SliceEndpoint;
+use mesh::CollectTree as _;
 use mesh::model::{Endpoint, NODE_LABEL};
 
 use super::cluster::LocalService;
@@ -76,7 +77,7 @@ impl GatheredEndpoint {
     pub(super) fn add_all(gathered: BTreeMap<String, Self>, endpoints: &mut Vec<Endpoint>) {
         let own = endpoints.iter().filter(|endpoint| endpoint.ready).flat_map(|endpoint| endpoint.ports.keys());
         let ready = gathered.values().filter_map(|endpoint| endpoint.ports.get(&Condition::Ready));
-        let served: BTreeSet<u16> = own.chain(ready.flat_map(BTreeMap::keys)).copied().collect();
+        let served: BTreeSet<u16> = own.chain(ready.flat_map(BTreeMap::keys)).copied().collect_tree();
         endpoints.extend(gathered.into_values().map(|endpoint| endpoint.finish(&served)));
     }
 

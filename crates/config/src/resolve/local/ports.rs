@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::discovery::v1::EndpointPort;
+use mesh::CollectTree as _;
 use mesh::model::{Protocol, ServiceName, ServicePort, Workload, WorkloadPort};
 
 use super::protocol::{is_supported_protocol, is_udp, protocol_of};
@@ -11,7 +12,7 @@ use super::protocol::{is_supported_protocol, is_udp, protocol_of};
 /// target of the TCP port counts.
 pub(super) fn target_ports(service: &[ServicePort], slice: &[EndpointPort]) -> BTreeMap<u16, u16> {
     let (udp, tcp): (Vec<_>, Vec<_>) = service.iter().partition(|port| port.protocol.is_udp());
-    udp.into_iter().chain(tcp).filter_map(|port| Some((port.number, target_of(port, slice)?))).collect()
+    udp.into_iter().chain(tcp).filter_map(|port| Some((port.number, target_of(port, slice)?))).collect_tree()
 }
 
 fn target_of(port: &ServicePort, slice: &[EndpointPort]) -> Option<u16> {
@@ -45,8 +46,8 @@ pub(super) fn add_ports(workload: &mut Workload, name: &ServiceName, service: &[
     for port in slice.iter().filter(|port| is_supported_protocol(port.protocol.as_deref())) {
         let Some(number) = number_of(port) else { continue };
         let leading: Vec<&ServicePort> = service.iter().filter(|candidate| same_name(port, candidate)).collect();
-        let service_ports: BTreeSet<u16> = leading.iter().map(|port| port.number).collect();
-        let services: BTreeSet<ServiceName> = leading.first().map(|_| name.clone()).into_iter().collect();
+        let service_ports: BTreeSet<u16> = leading.iter().map(|port| port.number).collect_tree();
+        let services: BTreeSet<ServiceName> = leading.first().map(|_| name.clone()).into_iter().collect_tree();
         let own = protocol_of(port.protocol.as_deref(), port.name.as_deref(), port.app_protocol.as_deref());
         let protocol = leading.first().map_or(own, |port| port.protocol);
         let same = |known: &&mut WorkloadPort| known.number == number && known.protocol.is_udp() == own.is_udp();

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use federation_crds::EndpointSlice;
+use mesh::CollectTree as _;
 use mesh::model::changed_shared_keys;
 
 use super::cluster::{LocalCluster, LocalService};
@@ -36,7 +37,7 @@ impl<'a> Touched<'a> {
         if !before.is_configured_like_except_routes(after) || before.problems != after.problems {
             return None;
         }
-        let mut services: BTreeSet<_> = after.slices.changed_since(&before.slices).map(service_of).collect();
+        let mut services: BTreeSet<_> = after.slices.changed_since(&before.slices).map(service_of).collect_tree();
         let pods = changed_shared_keys(&before.pods, &after.pods);
         let addresses: Vec<IpAddr> = pods.iter().flat_map(|key| addresses_of(key, versions)).collect();
         if addresses.iter().any(|address| after.manifests.has_entry_at(*address)) {
@@ -105,7 +106,7 @@ fn served_by<'a>(workloads: &BTreeSet<WorkloadKey<'a>>, versions: Versions<'a>) 
     let [_, (after, _)] = versions;
     let owners = versions.map(|it| it.1);
     let near = after.slices.mentioning(mentions).into_iter().filter_map(as_slice);
-    near.filter(|slice| workloads_of(slice, owners).any(|key| workloads.contains(&key))).map(service_of).collect()
+    near.filter(|slice| workloads_of(slice, owners).any(|key| workloads.contains(&key))).map(service_of).collect_tree()
 }
 
 /// The addresses that a pod (`<namespace>/<name>`) has before or after the change.

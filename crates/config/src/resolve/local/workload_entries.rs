@@ -7,6 +7,7 @@ use federation_crds::Service;
 use federation_crds::istio::WorkloadEntry;
 use federation_crds::istio::workload_entry::WorkloadEntrySpec;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+use mesh::CollectTree as _;
 use mesh::model::{
     Endpoint, Labels, MtlsMode, Namespace, ServiceName, ServicePort, SpiffeId, TrustDomain, UnmeshedWorkload, Workload,
     WorkloadPort,
@@ -178,5 +179,5 @@ fn ports(service: &Service, entry: &WorkloadEntrySpec) -> BTreeMap<u16, u16> {
         };
         Some((number, own.or(target).unwrap_or(number)))
     };
-    ports.filter(|port| is_supported_protocol(port.protocol.as_deref())).filter_map(pair).collect()
+    ports.filter(|port| is_supported_protocol(port.protocol.as_deref())).filter_map(pair).collect_tree()
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ::mesh::model::ClusterState;
+use mesh::CollectTree as _;
 use serde_json::{Value, json};
 
 use super::parts::part_within;
@@ -27,7 +28,7 @@ pub(super) async fn mesh(context: &Context, installation: &Installation) -> Valu
     });
     let members = members.map_err(|problem| problems.push(problem)).ok();
     let known = |name: &str| installation.clusters.iter().find(|cluster| cluster.name == name);
-    let mut others: BTreeSet<&str> = installation.clusters.iter().map(|cluster| cluster.name.as_str()).collect();
+    let mut others: BTreeSet<&str> = installation.clusters.iter().map(|cluster| cluster.name.as_str()).collect_tree();
     if members.is_none() {
         others.extend(observations.values().flat_map(|observed| observed.reachable.keys().map(String::as_str)));
         others.extend(installation.unreadable.iter().map(|problem| problem.cluster.as_str()));

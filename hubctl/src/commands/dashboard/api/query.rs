@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use admin_api::live::{HISTORY_SECONDS, TapFilter, TapOptions, TapRequest};
 use hint::Hint;
+use mesh::CollectTree as _;
 
 use super::refusal::Refusal;
 use crate::cli::Explain;
@@ -20,7 +21,7 @@ fn invalid(message: String, hint: impl Into<String>) -> Refusal {
 
 impl Query {
     pub(super) fn parse(query: &str) -> Self {
-        Self(url::form_urlencoded::parse(query.as_bytes()).into_owned().filter(|(_, it)| !it.is_empty()).collect())
+        Self(url::form_urlencoded::parse(query.as_bytes()).into_owned().filter(|(_, it)| !it.is_empty()).collect_tree())
     }
 
     pub(super) fn optional(&self, name: &str) -> Option<&str> {

@@ -9,6 +9,7 @@ use admin_api::proxy::GetView;
 use admin_api::view::View;
 use anyhow::Result;
 use futures_util::future::join_all;
+use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -103,7 +104,7 @@ async fn gateway_routes<'a>(
 /// The sidecar of a recent client. Only such a sidecar has the service's routes.
 fn client_of<'a>(cluster: &'a Cluster, clients: &[&Peer]) -> Option<&'a Sidecar> {
     let own: BTreeSet<_> =
-        clients.iter().filter(|it| it.cluster == cluster.name).map(|it| (&it.namespace, &it.workload)).collect();
+        clients.iter().filter(|it| it.cluster == cluster.name).map(|it| (&it.namespace, &it.workload)).collect_tree();
     let mut started = cluster.meshed().filter(|(_, sidecar)| !sidecar.is_starting);
     started.find(|(pod, _)| own.contains(&(&pod.namespace, &pod.workload))).map(|(_, sidecar)| sidecar)
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::Kind;
+use mesh::CollectTree as _;
 use mesh::model::{HostPattern, ObjectRef, Origin, Server, ServerTlsMode, VirtualHost};
 
 use crate::finding::{Finding, Severity, codes};
@@ -101,7 +102,7 @@ impl<'a> OwnerClaims<'a> {
                 .filter_map(|it| {
                     Some((reference_of(it.key()), it.metadata().creation_timestamp.as_ref()?.0.as_second()))
                 })
-                .collect()
+                .collect_tree()
         });
         created.get(one).zip(created.get(other)).is_some_and(|(one, other)| one < other)
     }
@@ -111,7 +112,7 @@ impl<'a> OwnerClaims<'a> {
 fn wanted_hosts(server: &Server) -> BTreeSet<&HostPattern> {
     let acts_itself = server.tls.is_some() || server.https_redirect || server.grpc_web;
     let own = server.hosts.iter().map(|it| &it.host).filter(|host| acts_itself || !host.is_wildcard());
-    own.chain(server.routes.iter().filter(|_| server.tls.is_none()).map(|it| &it.host)).collect()
+    own.chain(server.routes.iter().filter(|_| server.tls.is_none()).map(|it| &it.host)).collect_tree()
 }
 
 /// The servers from which a guest's host would take traffic, each with the hosts concerned.

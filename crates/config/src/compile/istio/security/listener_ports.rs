@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use mesh::CollectTree as _;
 use mesh::model::{
     AnyNot, AuthorizationAction, AuthorizationRules, ConditionKey, ConditionValue, GatewayConfig, HttpMatch,
     InboundPolicy, Listener, RateLimit, Workload,
@@ -43,7 +44,10 @@ impl Names {
         let bound = pod.ports.iter().filter(|it| it.number == of_pod && it.protocol.is_udp() == is_udp);
         // The pod may not be in the slices of its Services yet.
         let written = listener.servers.iter().map(|it| it.port.unwrap_or(listener.port)).filter(|port| *port != of_pod);
-        Self { of_pod, of_services: bound.flat_map(|it| it.service_ports.iter().copied()).chain(written).collect() }
+        Self {
+            of_pod,
+            of_services: bound.flat_map(|it| it.service_ports.iter().copied()).chain(written).collect_tree(),
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use federation_crds::istio::PeerAuthentication;
 use federation_crds::istio::peer_authentication::{MutualTls, MutualTlsMode};
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{MtlsMode, PeerPolicyRule, PlainPorts, Workload};
 
 use crate::finding::{Finding, codes};
@@ -71,12 +72,12 @@ pub(super) fn plain_ports(mtls: Option<&PeerPolicyRule>, port_mtls: &BTreeMap<u1
     let is_disabled = |rule: &PeerPolicyRule| rule.mode == MtlsMode::Disable;
     let by_default = mtls.is_some_and(is_disabled);
     let exceptions = port_mtls.iter().filter(|(_, rule)| is_disabled(rule) != by_default).map(|(port, _)| *port);
-    PlainPorts { by_default, exceptions: exceptions.collect() }
+    PlainPorts { by_default, exceptions: exceptions.collect_tree() }
 }
 
 fn port_rules(policy: &PeerAuthentication) -> BTreeMap<u16, PeerPolicyRule> {
     let ports = policy.spec.port_level_mtls.iter().flatten();
-    ports.filter_map(|(port, mtls)| Some((port.parse().ok()?, rule(policy, Some(*mtls))?))).collect()
+    ports.filter_map(|(port, mtls)| Some((port.parse().ok()?, rule(policy, Some(*mtls))?))).collect_tree()
 }
 
 /// The rule of a policy; `None` if it inherits the mode of the level above.

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::istio::telemetry::{AccessLoggingRule, WorkloadMode};
+use mesh::CollectTree as _;
 use mesh::model::{AccessLogSettings, Expression, LogFormat, LogOutput};
 
 use super::rule_reader::RuleReader;
@@ -55,7 +56,11 @@ pub(super) fn merge(mesh: &MeshTelemetry, layers: &[&[Rule]], mode: WorkloadMode
     for layer in layers {
         let rules = layer.iter().filter(|rule| rule.mode.includes(mode));
         if rules.clone().any(|rule| !rule.providers.is_empty()) {
-            logs = rules.clone().flat_map(|rule| &rule.providers).map(|name| (name.as_str(), Log::default())).collect();
+            logs = rules
+                .clone()
+                .flat_map(|rule| &rule.providers)
+                .map(|name| (name.as_str(), Log::default()))
+                .collect_tree();
         }
         for rule in rules {
             for (name, log) in &mut logs {
@@ -79,7 +84,11 @@ pub(super) fn merge(mesh: &MeshTelemetry, layers: &[&[Rule]], mode: WorkloadMode
 /// nobody asked for therefore ends in both modes when a rule enables a provider by name.
 fn defaults<'a>(mesh: &'a MeshTelemetry, layers: &[&[Rule]]) -> BTreeMap<&'a str, Log<'a>> {
     if !mesh.default_logs.is_empty() {
-        return mesh.default_logs.iter().map(|name| (name.as_str(), Log { enabled: true, filter: None })).collect();
+        return mesh
+            .default_logs
+            .iter()
+            .map(|name| (name.as_str(), Log { enabled: true, filter: None }))
+            .collect_tree();
     }
     let enabled = match mesh.log_file {
         LogFile::Enabled(_) => true,

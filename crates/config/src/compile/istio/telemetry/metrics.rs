@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::istio::telemetry::{IstioMetric, MetricsOverride, MetricsRule, TagOperation, WorkloadMode};
+use mesh::CollectTree as _;
 use mesh::model::{Expression, MetricLabel, MetricOverride, StandardMetric};
 
 use super::rule_reader::{RuleReader, header_name};
@@ -108,7 +109,7 @@ pub(super) fn merge<'a>(rules: impl Iterator<Item = &'a Rule>, mode: WorkloadMod
     let of_metric = |metric| {
         let rules = rules.iter().filter(move |rule| rule.metric.is_none_or(|own| own == metric));
         let disabled = rules.clone().rev().find_map(|rule| rule.disabled) == Some(true);
-        let labels: BTreeMap<_, _> = rules.filter(|_| !disabled).flat_map(|rule| &rule.labels).collect();
+        let labels: BTreeMap<_, _> = rules.filter(|_| !disabled).flat_map(|rule| &rule.labels).collect_tree();
         let removed = labels.iter().filter(|(_, value)| value.is_none());
         let upsert = |(name, value): (&&String, &&Option<Expression>)| {
             Some(MetricLabel { name: (*name).clone(), value: (*value).clone()? })
@@ -116,7 +117,7 @@ pub(super) fn merge<'a>(rules: impl Iterator<Item = &'a Rule>, mode: WorkloadMod
         (disabled || !labels.is_empty()).then(|| MetricOverride {
             metric,
             disabled,
-            remove: removed.map(|(name, _)| (*name).clone()).collect(),
+            remove: removed.map(|(name, _)| (*name).clone()).collect_tree(),
             upsert: labels.iter().filter_map(upsert).collect(),
         })
     };

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::istio::telemetry::{TracingRule, WorkloadMode};
+use mesh::CollectTree as _;
 use mesh::model::{Attribute, CustomTag, Tracing, TracingProvider};
 
 use super::rule_reader::{RuleReader, header_name};
@@ -39,7 +40,7 @@ pub(super) fn read<'a>(rules: &'a [TracingRule], reader: &mut RuleReader<'_>) ->
             let tag = reader.admits_patterns(&path, format, "the tag is not set").then(|| custom_tag(tag))??;
             Some((name.clone(), permitted(tag, &path, reader)?))
         });
-        Rule { spec, provider, custom_tags: tags.collect() }
+        Rule { spec, provider, custom_tags: tags.collect_tree() }
     };
     rules.iter().enumerate().map(read).collect()
 }

@@ -1,6 +1,7 @@
 //! `loadBalancer`.
 
 use federation_crds::istio::destination_rule as crd;
+use mesh::CollectTree as _;
 use mesh::model::{Balancer, Distribution, HashKey, HashTable, LocalityPolicy, Warmup};
 
 use super::objects::Notes;
@@ -140,7 +141,7 @@ pub(super) fn of_setting(setting: Option<&crd::LocalitySetting>, ejects: bool) -
 
 fn distribution(spec: &crd::Distribute) -> Distribution {
     let to = spec.to.iter().map(|(locality, share)| (locality.clone(), u32::try_from(*share).unwrap_or(0)));
-    Distribution { from: spec.from.clone(), to: to.collect() }
+    Distribution { from: spec.from.clone(), to: to.collect_tree() }
 }
 
 /// Slow start.

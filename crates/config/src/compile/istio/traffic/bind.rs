@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use mesh::CollectTree as _;
 use mesh::model::{
     HostPattern, HostRoutes, MESH_GATEWAY, Resolution, Service, ServiceConfig, ServiceEntryConfig, ServiceName,
     Visibility,
@@ -19,7 +20,8 @@ use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, c
 pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: &mut Compiled) {
     let mesh = MeshRoutes::of(routes);
     mesh.note_conflicts(compiled);
-    let services: BTreeSet<&ServiceName> = resolved.local.services.keys().chain(resolved.imported.keys()).collect();
+    let services: BTreeSet<&ServiceName> =
+        resolved.local.services.keys().chain(resolved.imported.keys()).collect_tree();
     for service in services {
         let own = mesh.of_host(&cluster_host(service));
         let clusterset = mesh.of_host(&service.clusterset_host());
@@ -30,7 +32,7 @@ pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: 
         config.routes = own;
         config.clusterset_routes = Some(clusterset).filter(|routes| !routes.is_empty());
     }
-    let mut covered: BTreeSet<String> = compiled.entries.keys().map(|name| name.name().to_owned()).collect();
+    let mut covered: BTreeSet<String> = compiled.entries.keys().map(|name| name.name().to_owned()).collect_tree();
     for (name, entry) in &mut compiled.entries {
         Arc::make_mut(&mut entry.config).routes = mesh.of_host(name.name());
     }

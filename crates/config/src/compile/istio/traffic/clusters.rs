@@ -6,6 +6,7 @@ use std::sync::Arc;
 use federation_crds::cluster_traffic_policy::{ClusterTrafficPolicy, ClusterTrafficPolicySpec, Tier};
 use federation_crds::istio::parse_duration;
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, ClusterWeight, ObjectRef, ServiceName};
 
 use crate::compile::compiled::Compiled;
@@ -32,7 +33,8 @@ pub(super) fn compile(resolved: &Resolved<'_>, mesh_config: &MeshConfig, compile
     if policies.is_empty() {
         return;
     }
-    let services: BTreeSet<&ServiceName> = resolved.local.services.keys().chain(resolved.imported.keys()).collect();
+    let services: BTreeSet<&ServiceName> =
+        resolved.local.services.keys().chain(resolved.imported.keys()).collect_tree();
     for name in services {
         let namespace = name.namespace().to_string();
         let service = name.name().to_owned();

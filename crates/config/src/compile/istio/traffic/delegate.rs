@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::istio::virtual_service::{HttpMatchRequest, HttpRoute, StringMatch};
+use mesh::CollectTree as _;
 
 /// The delegate's rule with the root's conditions and the fields that only the root sets; `None` if the conditions exclude
 /// each other.
@@ -109,7 +110,7 @@ fn text_excludes(root: &StringMatch, leaf: &StringMatch) -> bool {
 }
 
 fn merged<T: Clone>(root: &BTreeMap<String, T>, leaf: &BTreeMap<String, T>) -> BTreeMap<String, T> {
-    root.iter().chain(leaf).map(|(key, value)| (key.clone(), value.clone())).collect()
+    root.iter().chain(leaf).map(|(key, value)| (key.clone(), value.clone())).collect_tree()
 }
 
 fn joined(root: &str, leaf: &str) -> String {

@@ -4,6 +4,7 @@ mod faults;
 mod responses;
 
 use federation_crds::istio::virtual_service as crd;
+use mesh::CollectTree as _;
 use mesh::model::{
     HeaderEdits, HeaderOperations, HttpAction, HttpRule, Origin, Pattern, RegexRewrite, Rewrite, WeightedDestination,
 };
@@ -103,8 +104,8 @@ fn edits(found: &Option<crd::HeaderOperations>) -> HeaderEdits {
     let Some(found) = found else { return HeaderEdits::default() };
     let lower = |(name, value): (&String, &String)| (name.to_ascii_lowercase(), value.clone());
     HeaderEdits {
-        set: found.set.iter().map(lower).collect(),
-        add: found.add.iter().map(lower).collect(),
+        set: found.set.iter().map(lower).collect_tree(),
+        add: found.add.iter().map(lower).collect_tree(),
         remove: found.remove.iter().map(|name| name.to_ascii_lowercase()).collect(),
         ..HeaderEdits::default()
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::istio::virtual_service as crd;
+use mesh::CollectTree as _;
 use mesh::model::{ClaimMatch, HttpMatch, Namespace, Pattern, StringMatch};
 
 use super::objects::Notes;
@@ -26,7 +27,7 @@ pub(super) fn http_match(spec: &crd::HttpMatchRequest, path: &str, notes: &mut N
         port: compiler.port(spec.port),
         source_labels: spec.source_labels.clone(),
         source_namespace: compiler.namespace(&spec.source_namespace),
-        gateways: spec.gateways.iter().cloned().collect(),
+        gateways: spec.gateways.iter().cloned().collect_tree(),
     };
     compiler.complete.then_some(compiled)
 }
@@ -60,7 +61,7 @@ impl MatchCompiler<'_, '_> {
     /// Conditions on headers, with lower-case names.
     fn headers(&mut self, map: &BTreeMap<String, crd::StringMatch>, field: &str) -> BTreeMap<String, StringMatch> {
         let headers = map.iter().filter(|(key, _)| !key.starts_with('@'));
-        let headers = headers.map(|(key, value)| (key.clone(), value.clone())).collect();
+        let headers = headers.map(|(key, value)| (key.clone(), value.clone())).collect_tree();
         self.map(&headers, field, |name| name.to_ascii_lowercase(), header_match)
     }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use federation_crds::istio::virtual_service as crd;
 use ipnet::IpNet;
+use mesh::CollectTree as _;
 use mesh::model::{HeaderOperations, Namespace, Origin, TcpMatch, TcpRule, TlsMatch, TlsRule, WeightedDestination};
 
 use super::destination::{RuleContext, destination, take_unweighted};
@@ -74,7 +75,7 @@ fn tls_match(
         port: compiler.port(spec.port),
         source_labels: spec.source_labels.clone(),
         source_namespace: compiler.namespace(&spec.source_namespace),
-        gateways: spec.gateways.iter().map(|name| gateway(name, &scope.object.namespace)).collect(),
+        gateways: spec.gateways.iter().map(|name| gateway(name, &scope.object.namespace)).collect_tree(),
     };
     (compiler.complete && !compiled.sni_hosts.is_empty()).then_some(compiled)
 }
@@ -93,7 +94,7 @@ fn tcp_match(
         source_subnet: source.and_then(|subnet| compiler.keep_valid("sourceSubnet", subnet_of(subnet))),
         source_labels: spec.source_labels.clone(),
         source_namespace: compiler.namespace(&spec.source_namespace),
-        gateways: spec.gateways.iter().map(|name| gateway(name, &scope.object.namespace)).collect(),
+        gateways: spec.gateways.iter().map(|name| gateway(name, &scope.object.namespace)).collect_tree(),
     };
     compiler.complete.then_some(compiled)
 }

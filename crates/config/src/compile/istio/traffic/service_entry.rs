@@ -10,6 +10,7 @@ use federation_crds::istio::ServiceEntry;
 use federation_crds::istio::service_entry as crd;
 use federation_crds::{Kind, Manifest};
 use ipnet::IpNet;
+use mesh::CollectTree as _;
 use mesh::model::{
     HostEntry, HostPattern, Protocol, Resolution, Service, ServiceConfig, ServiceEntryConfig, ServiceName, ServicePort,
     Visibility,
@@ -68,7 +69,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
 /// Automatic addresses, for hosts without addresses whose endpoints the proxy resolves; not for wildcards.
 fn automatic(all: &[(Object, &ServiceEntry)]) -> BTreeMap<String, [IpAddr; 2]> {
     let given = all.iter().flat_map(|(_, entry)| &entry.spec.addresses).filter_map(|address| address.parse().ok());
-    let taken: BTreeSet<IpAddr> = given.collect();
+    let taken: BTreeSet<IpAddr> = given.collect_tree();
     let without = all
         .iter()
         .filter(|(_, entry)| entry.spec.addresses.is_empty() && entry.spec.resolution != crd::Resolution::None);
@@ -76,8 +77,8 @@ fn automatic(all: &[(Object, &ServiceEntry)]) -> BTreeMap<String, [IpAddr; 2]> {
         .flat_map(|(_, entry)| &entry.spec.hosts)
         .filter_map(|host| host.parse::<HostPattern>().ok())
         .filter(|host| !host.is_wildcard() && host.as_str().parse::<IpAddr>().is_err())
-        .collect();
-    allocate(AddressRange::Entries, &hosts.iter().map(HostPattern::as_str).collect(), &taken)
+        .collect_tree();
+    allocate(AddressRange::Entries, &hosts.iter().map(HostPattern::as_str).collect_tree(), &taken)
 }
 
 /// The supported ports.
@@ -145,7 +146,7 @@ fn entry_service(
 /// The ports whose `targetPort` is another number.
 fn target_ports(entry: &ServiceEntry) -> BTreeMap<u16, u16> {
     let translated = entry.spec.ports.iter().filter(|port| port.target_port > 0 && port.target_port != port.number);
-    translated.filter_map(|port| Some((port.number.try_into().ok()?, port.target_port.try_into().ok()?))).collect()
+    translated.filter_map(|port| Some((port.number.try_into().ok()?, port.target_port.try_into().ok()?))).collect_tree()
 }
 
 /// A ServiceEntry without ports and endpoints.
@@ -175,7 +176,7 @@ fn merge(first: &mut Service, other: Service, notes: &mut Notes<'_>) {
             "the resolution, location and exportTo of the older ServiceEntry apply; ports and endpoints are merged";
         notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.hosts", message, hint);
     }
-    let known: BTreeSet<u16> = first.ports.iter().map(|port| port.number).collect();
+    let known: BTreeSet<u16> = first.ports.iter().map(|port| port.number).collect_tree();
     own.target_ports.extend(new.target_ports.iter().filter(|(number, _)| !known.contains(number)));
     first.ports.extend(other.ports.into_iter().filter(|port| !known.contains(&port.number)));
     first.ports.sort_by_key(|port| port.number);

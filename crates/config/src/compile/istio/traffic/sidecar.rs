@@ -7,6 +7,7 @@ use std::sync::Arc;
 use federation_crds::Manifest;
 use federation_crds::istio::Sidecar;
 use federation_crds::istio::sidecar as crd;
+use mesh::CollectTree as _;
 use mesh::model::{
     AppEndpoint, EgressHost, HostPattern, InboundListener, Namespace, OutboundPolicy, Protocol, UnknownHosts, Workload,
 };
@@ -166,7 +167,8 @@ fn note_listener(listener: &crd::IngressListener, path: &str, notes: &mut Notes<
 
 /// Reports listeners of ports that no Service maps to: they get no traffic.
 fn note_unknown_ports(sidecar: &CompiledSidecar<'_>, workloads: &[&Workload], compiled: &mut Compiled) {
-    let known: BTreeSet<u16> = workloads.iter().flat_map(|workload| &workload.ports).map(|port| port.number).collect();
+    let known: BTreeSet<u16> =
+        workloads.iter().flat_map(|workload| &workload.ports).map(|port| port.number).collect_tree();
     for number in sidecar.listeners.keys().filter(|number| !known.contains(*number)) {
         let object = Arc::clone(&sidecar.object.reference);
         let mut notes = Notes { object, findings: &mut compiled.findings };

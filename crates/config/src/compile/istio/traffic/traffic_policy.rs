@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use federation_crds::istio::destination_rule as crd;
+use mesh::CollectTree as _;
 use mesh::model::{ClientTls, OutlierDetection, PortPolicies, RetryBudget, TrafficPolicy, TunnelSettings};
 
 use super::balancer;
@@ -46,14 +47,14 @@ pub(super) fn policies(
         .iter()
         .flat_map(|(policy, _)| &policy.port_level_settings)
         .filter_map(|settings| u16::try_from(settings.port.as_ref()?.number).ok())
-        .collect();
+        .collect_tree();
     let mut of_port = |port: Option<u16>| {
         let effective = levels.iter().fold(EffectivePolicy::default(), |outer, level| outer.overridden_by(level, port));
         Arc::new(effective.compile(secrets, notes))
     };
     PortPolicies {
         any: of_port(None),
-        ports: ports.into_iter().map(|port| (port, of_port(Some(port)))).collect::<BTreeMap<_, _>>(),
+        ports: ports.into_iter().map(|port| (port, of_port(Some(port)))).collect_tree::<BTreeMap<_, _>>(),
     }
 }
 
@@ -69,7 +70,7 @@ pub(super) fn nearest_first(policies: &PortPolicies, levels: &[PolicyLevel<'_>])
     };
     PortPolicies {
         any: of_port(None, &policies.any),
-        ports: policies.ports.iter().map(|(port, policy)| (*port, of_port(Some(*port), policy))).collect(),
+        ports: policies.ports.iter().map(|(port, policy)| (*port, of_port(Some(*port), policy))).collect_tree(),
     }
 }
 

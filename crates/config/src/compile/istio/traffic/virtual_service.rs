@@ -6,6 +6,7 @@ use std::sync::Arc;
 use federation_crds::istio::VirtualService;
 use federation_crds::istio::virtual_service::{Destination, HttpRoute};
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{HostPattern, HostRoutes, HttpRule, MESH_GATEWAY, Namespace, Origin, Visibility};
 
 use super::delegate;
@@ -57,8 +58,9 @@ pub(super) fn compile(
     });
     let (roots, delegates): (Vec<_>, Vec<_>) = all.partition(|(.., it)| !it.spec.hosts.is_empty());
     let key = |object: &Object| (object.reference.namespace.clone(), object.reference.name.clone());
-    let with_hosts: BTreeSet<_> = roots.iter().map(|(object, ..)| key(object)).collect();
-    let delegates: Delegates<'_> = delegates.into_iter().map(|(object, _, it)| (key(&object), (object, it))).collect();
+    let with_hosts: BTreeSet<_> = roots.iter().map(|(object, ..)| key(object)).collect_tree();
+    let delegates: Delegates<'_> =
+        delegates.into_iter().map(|(object, _, it)| (key(&object), (object, it))).collect_tree();
     let mut used = BTreeSet::new();
     let mut bound = Vec::new();
     for (object, manifest, virtual_service) in roots {

@@ -7,6 +7,7 @@ use federation_crds::Manifest;
 use federation_crds::istio::ServiceEntry;
 use federation_crds::istio::service_entry::{EntryPort, Location, Resolution};
 use federation_crds::istio::workload_entry::WorkloadEntrySpec;
+use mesh::CollectTree as _;
 use mesh::model::{Endpoint, HostnameEndpoint, Labels};
 
 use crate::compile::istio::traffic::objects::{Notes, Object, in_order};
@@ -143,7 +144,7 @@ fn ports(ports: &[EntryPort], own: &BTreeMap<String, i64>) -> BTreeMap<u16, u16>
         let target = own.get(&port.name).copied().unwrap_or(same);
         Some((u16::try_from(port.number).ok()?, u16::try_from(target).ok()?))
     };
-    ports.iter().filter_map(target).collect()
+    ports.iter().filter_map(target).collect_tree()
 }
 
 /// An endpoint that is a host name.
