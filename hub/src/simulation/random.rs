@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::thread;
 
 use hub_state::FeatureLevel;
 use tokio::task::JoinSet;
@@ -76,11 +77,24 @@ fn seeds() -> Range<u64> {
     number(&text)..number(&text) + 1
 }
 
+/// Runs the seeds on all cores. A run is deterministic because it stays on one thread.
+fn run_all(seeds: Range<u64>) -> Vec<(u64, thread::Result<Summary>)> {
+    let cores = thread::available_parallelism().unwrap().get();
+    let run_share = |core| {
+        let share = seeds.clone().skip(core).step_by(cores);
+        share.map(|seed| (seed, std::panic::catch_unwind(|| run(seed)))).collect::<Vec<_>>()
+    };
+    thread::scope(|scope| {
+        let workers: Vec<_> = (0..cores).map(|core| scope.spawn(move || run_share(core))).collect();
+        workers.into_iter().flat_map(|worker| worker.join().unwrap()).collect()
+    })
+}
+
 #[test]
 fn random_faults_break_no_invariant() {
     let (mut passed, mut failed) = (Vec::new(), Vec::new());
-    for seed in seeds() {
-        match std::panic::catch_unwind(|| run(seed)) {
+    for (seed, outcome) in run_all(seeds()) {
+        match outcome {
             Ok(summary) => passed.push(summary),
             Err(_) => {
                 println!("REPRODUCE WITH: {SEEDS_VARIABLE}={seed} cargo test -p isthmus-hub --lib random_faults");
