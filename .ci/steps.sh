@@ -1,8 +1,9 @@
 # shellcheck shell=bash
-# What .ci/run and .ci/full share: the target directory, the machine's packages, and steps with time limits.
+# What .ci/run and .ci/full share: the target directory, and steps with time limits.
 # Both read this file in the root of the workspace.
 
-cache="${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}"
+# shellcheck source=multicluster-tests/tools.sh
+. multicluster-tests/tools.sh
 mkdir -p "$cache"
 export CARGO_TERM_COLOR=never
 
@@ -43,22 +44,10 @@ finish() {
   return "$status"
 }
 
-# need_packages PROGRAM:PACKAGE...: installs Debian's package of each program that is missing.
-need_packages() {
-  local tool missing=()
-  for tool; do
-    command -v "${tool%%:*}" >/dev/null || missing+=("${tool#*:}")
-  done
-  python3 -c "import ensurepip" 2>/dev/null || missing+=(python3-venv)
-  [ ${#missing[@]} != 0 ] || return 0
-  announce "packages: ${missing[*]}"
-  timeout 300 apt-get update -qq
-  DEBIAN_FRONTEND=noninteractive timeout 900 apt-get install -y -qq --no-install-recommends ca-certificates "${missing[@]}"
-}
+install_tools() { step 70 "the tools: $*" multicluster-tests/install-tools.sh "$@"; }
 
-need_packages python3:python3 curl:curl dig:bind9-dnsutils openssl:openssl nginx:nginx-light h2load:nghttp2-client \
-  dnsmasq:dnsmasq-base psql:postgresql ip:iproute2 nft:nftables iptables-legacy:iptables tcpdump:tcpdump tshark:tshark \
-  ping:iputils-ping go:golang-go strip:binutils shellcheck:shellcheck
+# The watchdog needs Python.
+timeout 1200 multicluster-tests/install-tools.sh python3
 [ -z "${is_new_clone:-}" ] || timeout 120 python3 .ci/restore_mtimes.py "$CARGO_TARGET_DIR"
 
 # Tests then take the binaries as they are, and never wait for Cargo's lock.

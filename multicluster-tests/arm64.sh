@@ -11,12 +11,12 @@ fail() {
 }
 
 [[ $# = 2 && -d $1 && -d $2 ]] || fail "two directories of programs are needed" "see docs/development/release.md"
-command -v qemu-aarch64 >/dev/null || fail "qemu-aarch64 is not on the PATH" "install qemu-user"
 native=$(realpath "$1") cross=$(realpath "$2")
 cd "$(dirname "$0")/.."
 # shellcheck source=multicluster-tests/tools.sh
 . multicluster-tests/tools.sh
-need_helm
+require_helm
+require_tools qemu-aarch64
 
 image=localhost/isthmus-arm64-test-$$:1
 work=$(mktemp -d)

@@ -5,5 +5,5 @@ cd "$(dirname "$0")/.."
 
 # shellcheck source=multicluster-tests/tools.sh
 . multicluster-tests/tools.sh
-need_helm
+require_helm
 cargo test --workspace --lib kubernetes::charts -- --include-ignored 2>&1 | grep -vE '^$|running 0 tests|^test result: ok. 0 passed|Running unittests'

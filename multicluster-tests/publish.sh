@@ -7,9 +7,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=multicluster-tests/tools.sh
 . multicluster-tests/tools.sh
-need_helm
-need_cosign
-need_registry
+require_helm
+require_tools cosign docker-registry jq skopeo
 
 fail() {
   printf 'error: %s\nhint: %s\n' "$1" "${2:-see deploy/release.sh and deploy/publish.sh}" >&2

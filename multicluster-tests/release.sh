@@ -19,7 +19,7 @@ programs=$(realpath "$1")
 cd "$(dirname "$0")/.."
 # shellcheck source=multicluster-tests/tools.sh
 . multicluster-tests/tools.sh
-need_helm
+require_helm
 
 run=isthmus-release-test-$$
 image=localhost/$run:1

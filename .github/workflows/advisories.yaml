@@ -22,4 +22,5 @@ jobs:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
       - run: rustup toolchain install
+      - run: multicluster-tests/install-tools.sh cargo-deny
       - run: .ci/lint advisories

@@ -44,6 +44,8 @@ jobs:
           sudo rm -rf /usr/local/lib/android /usr/share/dotnet
           sudo apt-get update
           sudo apt-get install -y crossbuild-essential-arm64 qemu-user-static
+          # The training of deploy/build.sh runs as root.
+          sudo env "PATH=$PATH" multicluster-tests/install-tools.sh training
           rustup toolchain install
           rustup component add llvm-tools
           rustup target add aarch64-unknown-linux-gnu
@@ -78,9 +80,8 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
+          multicluster-tests/install-tools.sh helm cosign
           . multicluster-tests/tools.sh
-          need_helm
-          need_cosign
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           deploy/publish.sh --keyless dist >published
           {

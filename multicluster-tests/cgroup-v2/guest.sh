@@ -1,18 +1,13 @@
 #!/usr/bin/env bash
 # guest.sh DIRECTORY COMMAND: runs COMMAND in DIRECTORY on Debian's kernel, with cgroup v2, in software emulation and without
 # a network card. The guest reads /usr, DIRECTORY and the directory of hubctl, and writes to none of them.
-# GUEST_FILES keeps the unpacked kernel and busybox between runs.
+# GUEST_FILES is the directory of the unpacked kernel and busybox.
 set -eu
 tmp=$(mktemp -d); trap 'rm -rf "$tmp"' EXIT
-case=$(realpath "$1") files=${GUEST_FILES:-$tmp/files} programs=$(dirname "$(realpath "$(command -v hubctl)")")
-if [ ! -d "$files/boot" ]; then
-  mkdir -p "$files"; cd "$files"
-  apt-get download busybox-static "$(apt-cache depends linux-image-amd64 | awk '/Depends/ {print $2; exit}')" >&2
-  dpkg-deb --fsys-tarfile linux-image*.deb | tar x --wildcards './boot/*' '*/virtio/virtio*.ko' '*/9p/*.ko' '*/netfs.ko' '*/fscache.ko'
-  dpkg-deb -x busybox-static*.deb bb
-fi
+case=$(realpath "$1") files=$GUEST_FILES programs=$(dirname "$(realpath "$(command -v hubctl)")")
 mkdir -p "$tmp"/root/{usr,proc,sys,dev,tmp,etc,case,programs,modules}; cd "$tmp/root"
-cp "$files/bb/bin/busybox" .; find "$files" -name '*.ko' -exec cp {} modules \;
+cp "$files/bin/busybox" .
+find "$files" \( -path '*/virtio/virtio*.ko' -o -path '*/9p/*.ko' -o -name netfs.ko -o -name fscache.ko \) -exec cp {} modules \;
 for name in bin sbin lib lib64; do ln -s "usr/$name" "$name"; done
 echo 'nameserver 127.0.0.1' >etc/resolv.conf
 cat >init <<END

@@ -4,7 +4,9 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 target=aarch64-apple-darwin
-rustup target add $target
+# shellcheck source=multicluster-tests/tools.sh
+. multicluster-tests/tools.sh
+require_rust_target $target
 # The build scripts of AWS-LC and ring still run, and select their bindings. Their C compiler writes empty files.
 compiler=$PWD/multicluster-tests/portable/no-cc.sh
 TARGET_CC=$compiler TARGET_AR=$compiler SDKROOT=/ cargo clippy --quiet --locked --package hubctl --target $target -- -D warnings

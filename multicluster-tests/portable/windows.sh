@@ -6,7 +6,9 @@ programs=$(realpath "$1")
 cd "$(dirname "$0")/../.."
 
 target=x86_64-pc-windows-gnu
-rustup target add $target
+# shellcheck source=multicluster-tests/tools.sh
+. multicluster-tests/tools.sh
+require_rust_target $target
 cargo build --locked --package hubctl --target $target
 
 work=$(mktemp -d)

@@ -5,7 +5,7 @@ tag=${1:?"usage: database-image.sh TAG"}
 
 postgres=$(find /usr/lib/postgresql -mindepth 1 -maxdepth 1 2>/dev/null | sort -V | tail -n 1) || true
 if [[ ! -x $postgres/bin/postgres || ! -x /usr/bin/etcd || ! -x /usr/bin/etcdctl ]]; then
-  printf 'error: PostgreSQL or etcd is missing\nhint: install postgresql, etcd-server and etcd-client\n' >&2
+  printf 'error: PostgreSQL or etcd is missing\nhint: run multicluster-tests/install-tools.sh postgresql etcd etcdctl\n' >&2
   exit 1
 fi
 

@@ -2,15 +2,14 @@
 
 use std::process::Command;
 
-use crate::{binaries, require_tool, texts};
+use crate::{binaries, require_tool, search_path, texts};
 
 /// Runs every case that needs network namespaces, or every other one, and fails with what the wrong ones saw.
 pub fn assert_cases(with_namespaces: bool) {
-    for (tool, package) in [("curl", "curl"), ("dig", "bind9-dnsutils"), ("openssl", "openssl"), ("python3", "python3")]
-    {
-        require_tool(tool, package);
+    for tool in ["curl", "dig", "openssl", "python3"] {
+        require_tool(tool);
     }
-    let path = format!("{}:{}", binaries().display(), std::env::var("PATH").expect("a PATH"));
+    let path = format!("{}:{}", binaries().display(), search_path());
     let (mut right, mut wrong) = (0, Vec::new());
     for case in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/cases")).expect("the cases") {
         let case = case.expect("a case").path();

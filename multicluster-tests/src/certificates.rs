@@ -13,7 +13,7 @@ pub struct Certificates {
 impl Certificates {
     /// Makes a CA and a certificate per `<name>=<DNS name>`.
     pub fn new(names: &[&str]) -> Self {
-        require_tool("openssl", "openssl");
+        require_tool("openssl");
         let certificates = Self { directory: tempfile::tempdir().expect("a directory") };
         certificates.make(names);
         certificates

@@ -72,7 +72,7 @@ pub use namespace_runtime::NamespaceRuntime;
 pub use netns::{network_file, require_netns, run_in_namespace, with_netns_fleet};
 pub use private_registry::PrivateRegistry;
 pub use released::Released;
-pub use tools::{ExternalServer, cargo_metadata, conda_binary, python, python_package_binary, require_tool};
+pub use tools::{ExternalServer, cargo_metadata, envoy, python, require_postgresql, require_tool, search_path};
 
 /// Two clusters: `east/web` calls, `west/reviews` serves. One hub voter and one gateway each, to start fast.
 pub const SMALL: &str = "

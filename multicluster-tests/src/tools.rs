@@ -1,4 +1,4 @@
-//! External programs: installed where they are missing, run, and ended with the test.
+//! External programs: found, run, and ended with the test.
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -7,29 +7,63 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use crate::{Scenario, eventually, texts};
+use crate::{Scenario, eventually};
 
 /// How long a server may take to listen.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Makes sure that a tool of the machine is there: installs Debian's package where that is possible, and reports it.
-pub fn require_tool(name: &str, package: &str) {
-    let found = |name: &str| Command::new("sh").args(["-c", &format!("command -v {name}")]).output();
-    let found = |name: &str| found(name).is_ok_and(|output| output.status.success());
-    if found(name) {
-        return;
+/// The only thing that installs tools.
+const INSTALLER: &str = "multicluster-tests/install-tools.sh";
+
+/// The path of a tool, by its name in `install-tools.sh`. Fails the test if the tool is missing.
+pub fn require_tool(name: &str) -> PathBuf {
+    find(name, std::env::split_paths(&search_path())).unwrap_or_else(|| fail_missing(name))
+}
+
+/// Fails the test unless PostgreSQL's clients and server are installed.
+pub fn require_postgresql() {
+    // Debian keeps the server's programs off the `PATH`.
+    let versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    let mut directories: Vec<_> = versions.map(|version| version.path().join("bin")).collect();
+    directories.extend(std::env::split_paths(&search_path()));
+    if ["initdb", "psql", "pgbench"].iter().any(|name| find(name, &directories).is_none()) {
+        fail_missing("postgresql");
     }
-    let _lock = lock_installations();
-    if found(name) {
-        return;
+}
+
+/// The `PATH` for tools: the user's, with the directories into which `install-tools.sh` installs, as in `tools.sh`.
+pub fn search_path() -> String {
+    format!("{}:{}", installed().join("bin").display(), fleet::process::path_with_sbin().display())
+}
+
+/// The Python that has the packages of `requirements.txt`. Fails the test if they are missing or have changed.
+pub fn python() -> PathBuf {
+    let environment = installed().join("python");
+    let requirements = std::fs::read_to_string(environment.join("requirements.txt"));
+    if !requirements.is_ok_and(|text| text == include_str!("../requirements.txt")) {
+        fail_missing("python-packages");
     }
-    eprintln!("installing {package} for {name}");
-    let install = format!("apt-get update -qq && apt-get install -y -qq --no-install-recommends {package}");
-    let output = sh(&install);
-    assert!(
-        found(name),
-        "{name} is missing and cannot be installed: {output}\nhint: install {name} (Debian: {package})"
-    );
+    environment.join("bin/python")
+}
+
+/// The path of Envoy, which is one of the packages of [`python`].
+pub fn envoy() -> String {
+    python().with_file_name("envoy").display().to_string()
+}
+
+fn find(name: &str, directories: impl IntoIterator<Item: AsRef<Path>>) -> Option<PathBuf> {
+    directories.into_iter().map(|directory| directory.as_ref().join(name)).find(|path| path.is_file())
+}
+
+fn fail_missing(name: &str) -> ! {
+    panic!("not installed: {name}\nhint: run {INSTALLER} {name}")
+}
+
+/// Where `install-tools.sh` puts the tools that are not Debian's packages.
+fn installed() -> PathBuf {
+    let home = || PathBuf::from(std::env::var_os("HOME").unwrap_or_else(|| "/tmp".into()));
+    let caches = || std::env::var_os("XDG_CACHE_HOME").map_or_else(|| home().join(".cache"), PathBuf::from);
+    std::env::var_os("ISTHMUS_CI_CACHE").map_or_else(|| caches().join("isthmus-ci"), PathBuf::from).join("tools")
 }
 
 /// What `cargo metadata` says of this workspace, with more options.
@@ -40,80 +74,6 @@ pub fn cargo_metadata(options: &[&str]) -> Value {
     let output = command.output().expect("cargo metadata runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     serde_json::from_slice(&output.stdout).expect("cargo metadata prints JSON")
-}
-
-/// The Python of a virtual environment that has these packages, kept in the cache directory of CI.
-///
-/// `packages` are requirements with versions: another set is another environment.
-pub fn python(packages: &[&str]) -> PathBuf {
-    require_tool("python3", "python3 python3-venv");
-    let directory = cache().join("python").join(packages.join("_"));
-    let python = directory.join("bin/python");
-    let ready = directory.join("READY");
-    if ready.exists() {
-        return python;
-    }
-    let _lock = lock_installations();
-    if !ready.exists() {
-        eprintln!("installing {} from PyPI into {}", packages.join(", "), directory.display());
-        let here = directory.display();
-        let requirements = packages.join(" ");
-        let output = sh(&format!("python3 -m venv '{here}' && '{here}/bin/pip' install --quiet {requirements}"));
-        let installed = Command::new(&python).args(["-m", "pip", "show", "--quiet"]).args(names(packages)).status();
-        assert!(installed.is_ok_and(|status| status.success()), "{requirements} cannot be installed: {output}");
-        std::fs::write(&ready, "").expect("the cache is writable");
-    }
-    python
-}
-
-/// A program that a package of [`python`] brought.
-pub fn python_package_binary(python: &Path, name: &str) -> String {
-    python.with_file_name(name).display().to_string()
-}
-
-/// A program of a package of conda-forge, kept in the cache directory of CI.
-pub fn conda_binary(package: &str, name: &str) -> PathBuf {
-    let directory = cache().join("conda").join(package.replace('=', "-"));
-    let program = directory.join("bin").join(name);
-    let _lock = lock_installations();
-    if !program.exists() {
-        eprintln!("installing {package} from conda-forge into {}", directory.display());
-        let output = sh(&format!(
-            "micromamba create --yes --quiet --prefix '{}' --channel conda-forge {package}",
-            directory.display()
-        ));
-        assert!(
-            program.exists(),
-            "{package} cannot be installed: {output}\nhint: install micromamba, or put {name} at {}",
-            program.display()
-        );
-    }
-    program
-}
-
-/// Tests run side by side: one of them installs, and the others wait until it drops this lock.
-fn lock_installations() -> std::fs::File {
-    std::fs::create_dir_all(cache()).expect("the cache is writable");
-    let lock = std::fs::File::create(cache().join("install.lock")).expect("the cache is writable");
-    lock.lock().expect("the lock of the cache");
-    lock
-}
-
-fn names<'a>(packages: &[&'a str]) -> Vec<&'a str> {
-    packages.iter().filter_map(|package| package.split("==").next()).collect()
-}
-
-/// Where tools are kept between runs: next to the caches of `.ci/run`.
-fn cache() -> PathBuf {
-    let home = || PathBuf::from(std::env::var_os("HOME").unwrap_or_else(|| "/tmp".into()));
-    let caches = || std::env::var_os("XDG_CACHE_HOME").map_or_else(|| home().join(".cache"), PathBuf::from);
-    std::env::var_os("ISTHMUS_CI_CACHE").map_or_else(|| caches().join("isthmus-ci"), PathBuf::from)
-}
-
-fn sh(script: &str) -> String {
-    let output = Command::new("sh").args(["-c", script]).env("DEBIAN_FRONTEND", "noninteractive").output();
-    let (stdout, stderr) = texts(&output.expect("sh runs"));
-    stdout + &stderr
 }
 
 /// An external server. Dropping it ends it.
@@ -130,6 +90,7 @@ impl ExternalServer {
         let file = std::fs::File::create(&log).expect("a log");
         let mut command = Command::new(program);
         command.args(arguments).stdin(Stdio::null()).stderr(file.try_clone().expect("a log")).stdout(file);
+        command.env("PATH", search_path());
         for variable in fleet::process::PROXY_VARIABLES {
             command.env_remove(variable);
         }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use api::hub as pb;
 use hub_client::OperatorCredential;
+use rustix::process::{Pid, Signal, kill_process};
 
 const BINARY: &str = env!("CARGO_BIN_EXE_isthmus-hub");
 
@@ -24,8 +25,8 @@ fn start(config: &Path) -> Child {
     Command::new(BINARY).arg("--config").arg(config).stderr(Stdio::null()).spawn().unwrap()
 }
 
-fn signal(child: &Child, name: &str) {
-    assert!(Command::new("kill").args([name, &child.id().to_string()]).status().unwrap().success());
+fn signal(child: &Child, signal: Signal) {
+    kill_process(Pid::from_child(child), signal).unwrap();
 }
 
 fn wait(child: &mut Child) -> std::process::ExitStatus {
@@ -64,13 +65,13 @@ async fn a_node_starts_from_init_drains_on_sigterm_and_keeps_its_writes_over_sig
     let mut node = start(&config);
     let request = pb::CreateTokenRequest { cluster: "east".to_owned(), ..Default::default() };
     let token = client.create_token(request).await.unwrap();
-    signal(&node, "-KILL");
+    signal(&node, Signal::KILL);
     wait(&mut node);
 
     let mut node = start(&config);
     let tokens = client.list_tokens().await.unwrap().tokens;
     assert_eq!(tokens.iter().map(|known| &known.id).collect::<Vec<_>>(), [&token.id]);
-    signal(&node, "-TERM");
+    signal(&node, Signal::TERM);
     assert!(wait(&mut node).success());
 }
 
@@ -96,14 +97,14 @@ async fn a_node_waits_for_ports_and_locks_of_the_previous_process() {
     let mut node = start(&config);
     client.list_tokens().await.unwrap();
     for _ in 0..3 {
-        signal(&node, "-KILL");
+        signal(&node, Signal::KILL);
         let mut next = start(&config);
         wait(&mut node);
         client.list_tokens().await.unwrap();
         assert!(next.try_wait().unwrap().is_none(), "the new process ended");
         node = next;
     }
-    signal(&node, "-KILL");
+    signal(&node, Signal::KILL);
     wait(&mut node);
 
     // Now the test holds them for certain, and releases them when the node has logged that it waits.
@@ -118,7 +119,7 @@ async fn a_node_waits_for_ports_and_locks_of_the_previous_process() {
     waits_for(&log, "raft.redb");
     drop(lock);
     client.list_tokens().await.unwrap();
-    signal(&node, "-TERM");
+    signal(&node, Signal::TERM);
     assert!(wait(&mut node).success());
 }
 

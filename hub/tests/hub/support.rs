@@ -155,7 +155,7 @@ impl Hub {
         let config = self.nodes[&id].config.clone();
         let bound = bind(config.listen_api, config.listen_join, config.listen_admin).await;
         let mut admin = TcpStream::connect(config.listen_admin).await.unwrap();
-        let probing = tokio::spawn(async move {
+        let probing = telemetry::spawn(async move {
             let mut answers = Vec::new();
             while admin.write_all(b"GET /readyz HTTP/1.1\r\nhost: x\r\n\r\n").await.is_ok()
                 && admin.read_buf(&mut answers).await.is_ok_and(|length| length > 0)
@@ -258,7 +258,7 @@ impl Hub {
 
 fn spawn(config: Config, listeners: Listeners) -> (Shutdown, JoinHandle<anyhow::Result<()>>) {
     let shutdown = Shutdown::manual();
-    (shutdown.clone(), tokio::spawn(hub::serve(config, listeners, shutdown)))
+    (shutdown.clone(), telemetry::spawn(hub::serve(config, listeners, shutdown)))
 }
 
 /// Starts a forwarder to `target` and returns its address.

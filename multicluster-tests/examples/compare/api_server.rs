@@ -1,20 +1,13 @@
 //! A real Kubernetes API server on its etcd, without nodes or controllers.
 
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
-use multicluster_tests::{Certificates, ExternalServer, Scenario, conda_binary, eventually, require_tool};
+use multicluster_tests::{Certificates, ExternalServer, Scenario, eventually, require_tool};
 use serde_json::{Value, json};
 
 const TOKEN: &str = "measurement";
-
-/// Installs what is missing, and returns the server's program.
-pub(crate) fn install() -> PathBuf {
-    require_tool("etcd", "etcd-server");
-    conda_binary("kubernetes-server=1.34", "kube-apiserver")
-}
 
 /// A request: method, path, content type and body.
 pub(crate) type Request = (&'static str, String, &'static str, String);
@@ -62,7 +55,7 @@ impl<'a> ApiServer<'a> {
              --cert-dir={} --token-auth-file={tokens} --service-cluster-ip-range=10.96.0.0/16 \
              --disable-admission-plugins=ServiceAccount --service-account-issuer=https://accounts.example \
              --service-account-key-file={certificate} --service-account-signing-key-file={key}",
-            install().display(),
+            require_tool("kube-apiserver").display(),
             file("api-server")
         );
         let server =

@@ -56,7 +56,7 @@ fn main() -> ExitCode {
     }
     multicluster_tests::require_netns();
     step("tools");
-    setup::install(&arguments);
+    setup::prepare(&arguments);
     let programs = std::env::var_os(PROGRAMS_VARIABLE).map_or_else(|| programs::build_for(&arguments), PathBuf::from);
     for part in &arguments.parts {
         let wrapped = (*part == Part::Instructions).then(|| instructions::under_callgrind(&programs));

@@ -36,7 +36,7 @@ pub(crate) struct Route<'a> {
 }
 
 /// Downloads the Gateway API's module, and returns the directory of its standard CRDs.
-pub(crate) fn install() -> PathBuf {
+pub(crate) fn download_crds() -> PathBuf {
     let mut go = Command::new("go");
     go.args(["mod", "download", "-json", "sigs.k8s.io/gateway-api"]);
     let output = go.current_dir(repository().join("multicluster-tests/gateway-conformance")).output();
@@ -68,7 +68,7 @@ impl Api {
     /// The CRDs and the namespace.
     pub(crate) fn prerequisites(self) -> Vec<Request> {
         let upstream = |plural: &str| {
-            let file = install().join(format!("{}_{plural}.yaml", self.group()));
+            let file = download_crds().join(format!("{}_{plural}.yaml", self.group()));
             serde_saphyr::from_str(&std::fs::read_to_string(file).expect("a CRD")).expect("YAML")
         };
         let definitions: Vec<Value> = match self {

@@ -67,7 +67,7 @@ fn examples() -> BTreeMap<String, String> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_examples_of_the_documentation_do_what_their_pages_say() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     let certificates = Certificates::new(&["bookinfo=bookinfo.example.com"]);
     let scenario = Scenario::up(FLEET).await;
     scenario.apply("east", &certificates.secret("bookinfo-tls", "bookinfo", false)).await;

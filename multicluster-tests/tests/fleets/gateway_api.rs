@@ -97,7 +97,7 @@ spec:
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_gateway_serves_an_import_with_tls_policies_drain_and_failover() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     let scenario = Scenario::up(FLEET).await;
     let ip = scenario.fleet.cluster("east").expect("east").edges[0].ip;
     let (plain, encrypted) = (SocketAddr::from((ip, 8080)), SocketAddr::from((ip, 8443)));

@@ -22,7 +22,7 @@ spec:
 ";
 
 fn fleet(certificates: &Certificates) -> String {
-    let python = python(&["grpcio==1.85.1", "xds-protos==1.85.0"]);
+    let python = python();
     let python = python.display();
     let files = certificates.path().display();
     format!(

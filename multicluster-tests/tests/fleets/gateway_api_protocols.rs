@@ -179,7 +179,7 @@ spec:
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn gateways_verify_clients_and_backends() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     let scenario = Scenario::up(CHAINED_FLEET).await;
     let edges = &scenario.fleet.cluster("east").expect("east").edges;
     let [outer, inner] = [0, 1].map(|index| SocketAddr::from((edges[index].ip, 8443)));
@@ -244,7 +244,7 @@ clusters:
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn istios_option_decides_which_clients_are_admitted_and_check_sees_a_typo() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     let scenario = Scenario::up(ISTIO_OPTION_FLEET).await;
     let written = std::fs::read_to_string(scenario.fleet.layout.component("east", "inner").join("gateway.yaml"));
     assert!(written.expect("its file").contains("drain_seconds: 1\n"));

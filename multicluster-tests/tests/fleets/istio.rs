@@ -6,7 +6,6 @@ mod egress;
 mod examples;
 mod gateway_tls;
 mod grpc;
-mod http;
 mod ingress;
 mod localities;
 mod opaque;

@@ -1,4 +1,4 @@
-//! Tests of whole meshes: fleets of real processes on loopback addresses.
+//! Tests of whole meshes: fleets of real processes on loopback addresses. `cargo extended` runs them.
 
 #![expect(
     clippy::expect_used,
@@ -9,22 +9,19 @@
 
 mod ca_rotation;
 mod cases;
+mod clients;
 mod connections;
-mod control;
 mod differential;
 mod docs_examples;
-mod edge_hygiene;
 mod envoy_edges;
 mod exported_routing;
 mod foreign;
 mod gateway_api;
 mod gateway_api_auth;
 mod gateway_api_protocols;
-mod hostile_hub;
 mod hub_certificates;
 mod hub_operations;
 mod istio;
-mod lifecycle;
 mod listeners;
 mod observability;
 mod outbound_only;
@@ -37,6 +34,4 @@ mod security;
 mod shared_gateway;
 mod shared_limits;
 mod tasks;
-mod traffic;
 mod udp;
-mod unmeshed;

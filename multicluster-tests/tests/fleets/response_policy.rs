@@ -60,7 +60,7 @@ spec:
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn both_kinds_of_gateway_set_headers_and_compress() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     let scenario = Scenario::up(FLEET).await;
     let at = SocketAddr::from((scenario.fleet.cluster("east").expect("east").edges[0].ip, 8443));
     let certificates = Certificates::new(&["shop=shop.test"]);

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use fleet::block;
-use multicluster_tests::{PrivateRegistry, binaries, conda_binary, require_tool};
+use multicluster_tests::{PrivateRegistry, binaries, require_postgresql, require_tool};
 use tempfile::TempDir;
 
 /// The time limit for a page, as an argument of `timeout`. It ends `until` loops whose condition never holds.
@@ -118,7 +118,7 @@ impl Drop for Sandbox {
 }
 
 fn search_path() -> String {
-    format!("{}:{}", binaries().display(), std::env::var("PATH").unwrap())
+    format!("{}:{}", binaries().display(), multicluster_tests::search_path())
 }
 
 fn docs() -> PathBuf {
@@ -127,12 +127,12 @@ fn docs() -> PathBuf {
 
 /// Runs a page, given by its path in `docs/`.
 fn run_page(name: &str) {
-    run_page_with(name, None, &[]);
+    run_page_with(name, &[]);
 }
 
-/// Runs a page with an additional directory in `PATH`, and with a command in front of its shell.
-fn run_page_with(name: &str, programs: Option<&Path>, wrapper: &[&str]) {
-    require_tool("curl", "curl");
+/// Runs a page with a command in front of its shell.
+fn run_page_with(name: &str, wrapper: &[&str]) {
+    require_tool("curl");
     // Build first, so that a failed build does not panic again while the sandbox is dropped.
     binaries();
     let page = fs::read_to_string(docs().join(name)).unwrap();
@@ -145,7 +145,6 @@ fn run_page_with(name: &str, programs: Option<&Path>, wrapper: &[&str]) {
     let log = File::create(sandbox.path("output")).unwrap();
     let mut bash = sandbox.command("env");
     bash.args(wrapper).arg("bash");
-    bash.envs(programs.map(|programs| ("PATH", format!("{}:{}", programs.display(), search_path()))));
     let status = bash.args(["-euo", "pipefail"]).arg(sandbox.path("page.sh")).stdout(log).status().unwrap();
     let output = String::from_utf8_lossy(&fs::read(sandbox.path("output")).unwrap()).into_owned();
     let last = steps.iter().take(output.matches(SEPARATOR).count()).next_back().map(|step| step.commands.join("\n"));
@@ -174,7 +173,7 @@ fn fail_over_between_clusters() {
 
 #[test]
 fn ingress_with_the_gateway_api() {
-    require_tool("openssl", "openssl");
+    require_tool("openssl");
     run_page("tasks/gateway-api-tls.md");
 }
 
@@ -195,17 +194,17 @@ fn canary_across_clusters() {
 
 #[test]
 fn ingress_with_tls() {
-    require_tool("openssl", "openssl");
+    require_tool("openssl");
     run_page("tasks/ingress-tls.md");
 }
 
 #[test]
-#[ignore = "needs micromamba"]
+#[ignore = "needs oauth2-proxy: run `.ci/full logins`"]
 fn login_at_the_ingress() {
-    require_tool("openssl", "openssl");
-    require_tool("python3", "python3");
-    let oauth2_proxy = conda_binary("oauth2-proxy=7.15.1", "oauth2-proxy");
-    run_page_with("tasks/login.md", oauth2_proxy.parent(), &[]);
+    require_tool("openssl");
+    require_tool("python3");
+    require_tool("oauth2-proxy");
+    run_page("tasks/login.md");
 }
 
 #[test]
@@ -228,33 +227,26 @@ fn authorization_across_clusters() {
     run_page("tasks/authorization.md");
 }
 
-fn require_postgres() {
-    if Command::new("initdb").arg("--version").output().is_err() {
-        require_tool("/usr/lib/postgresql/*/bin/initdb", "postgresql");
-    }
-    require_tool("psql", "postgresql-client");
-}
-
 #[test]
 fn database_across_clusters() {
-    require_postgres();
+    require_postgresql();
     run_page("tasks/databases.md");
 }
 
 #[test]
 fn database_on_a_machine() {
-    require_postgres();
+    require_postgresql();
     run_page("tasks/machine.md");
 }
 
 #[test]
-#[ignore = "needs root"]
+#[ignore = "needs root: run `.ci/full sites`"]
 fn site_behind_a_proxy() {
     multicluster_tests::require_netns();
     for tool in ["squid", "haproxy", "openssl"] {
-        require_tool(tool, tool);
+        require_tool(tool);
     }
-    run_page_with("tasks/site-behind-a-proxy.md", None, &["unshare", "--net", "--mount"]);
+    run_page_with("tasks/site-behind-a-proxy.md", &["unshare", "--net", "--mount"]);
 }
 
 #[test]

@@ -39,7 +39,7 @@ const NAMES: &str = "names.default.svc.clusterset.local";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn datagrams_and_dns_cross_clusters() {
-    require_tool("dnsmasq", "dnsmasq-base");
+    require_tool("dnsmasq");
     let scenario = Scenario::up(FLEET).await;
     let web = Association::new(scenario.proxy("east/web")).await;
 

@@ -12,8 +12,8 @@ const FLEET: &str =
 
 #[tokio::test]
 async fn the_mcs_suite_passes_whole() {
-    for (tool, package) in [("socat", "socat"), ("nc.openbsd", "netcat-openbsd"), ("nslookup", "bind9-dnsutils")] {
-        require_tool(tool, package);
+    for tool in ["socat", "nc.openbsd", "nslookup"] {
+        require_tool(tool);
     }
     let scenario = KindScenario::up(FLEET, Default::default()).await;
     let program = scenario.path().join("mcs.test");

@@ -45,7 +45,7 @@ async fn limits_hold_for_three_and_ten_replicas_and_while_scaling() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_frozen_agent_fails_no_request_and_a_flood_of_keys_harms_nobody() {
     let _machine = crate::MACHINE.lock().await;
-    require_tool("h2load", "nghttp2-client");
+    require_tool("h2load");
     let quotas = Quotas::up().await;
     quotas.scale(3).await;
     quotas.limit("shop", LARGE).await;

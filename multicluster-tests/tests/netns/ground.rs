@@ -101,7 +101,7 @@ fn down_leaves_no_process_namespace_device_or_mount() {
 
 #[test]
 fn names_and_addresses_behave_as_on_kubernetes() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     with_netns_fleet(FILE, async |scenario| {
         let east = scenario.fleet.cluster("east").expect("east");
         let ratings = east.services.iter().find(|service| service.name == "ratings").expect("ratings");
@@ -178,7 +178,7 @@ async fn headless(scenario: &Scenario) {
 
 #[test]
 fn nothing_crosses_between_clusters_but_gateways_and_agents() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     with_netns_fleet(FILE, async |scenario| {
         let plan = scenario.fleet.plan();
         let (east, west) =
@@ -232,7 +232,7 @@ async fn counters(scenario: &Scenario, fabric: &str, name: &str) -> u64 {
 
 #[test]
 fn requests_work_again_after_kills() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     with_netns_fleet(FILE, async |scenario| {
         let url = format!("http://{REVIEWS}:9080/again");
         assert_eq!(curl(scenario, "east/web", &url).await["cluster"], "west");
@@ -271,7 +271,7 @@ fn requests_work_again_after_kills() {
 #[test]
 fn an_ordinary_user_brings_a_fleet_up() {
     require_netns();
-    require_tool("curl", "curl");
+    require_tool("curl");
     let home = tempfile::tempdir().expect("a directory");
     std::fs::set_permissions(home.path(), std::fs::Permissions::from_mode(0o777)).expect("everyone's");
     let file = home.path().join("fleet.yaml");

@@ -124,8 +124,8 @@ async fn apply(scenario: &Scenario, cluster: &str, file: &str, manifests: &str) 
 
 #[test]
 fn pods_of_a_headless_service_in_another_cluster_are_reached_by_name() {
-    require_tool("curl", "curl");
-    require_tool("dig", "bind9-dnsutils");
+    require_tool("curl");
+    require_tool("dig");
     with_netns_fleet(FILE, async |scenario| {
         let export = "---\napiVersion: multicluster.x-k8s.io/v1beta1\nkind: ServiceExport\nmetadata: {name: shards}\n";
         apply(scenario, "west", "shards.yaml", &(headless(scenario, "shards", "west/db") + export)).await;
@@ -161,7 +161,7 @@ fn pods_of_a_headless_service_in_another_cluster_are_reached_by_name() {
 
 #[test]
 fn names_are_answered_as_on_kubernetes() {
-    require_tool("dig", "bind9-dnsutils");
+    require_tool("dig");
     with_netns_fleet(FILE, async |scenario| {
         let external = "---\napiVersion: v1\nkind: Service\nmetadata: {name: alias}\n\
                         spec: {type: ExternalName, externalName: ratings.default.svc.cluster.local}\n";
@@ -219,7 +219,7 @@ while True:
 
 #[test]
 fn an_upstream_that_dies_leaves_stale_answers() {
-    require_tool("dig", "bind9-dnsutils");
+    require_tool("dig");
     with_netns_fleet(FILE, async |scenario| {
         let file = scenario.fleet.layout.component("east", "dns").join("dns.yaml");
         let text = std::fs::read_to_string(&file).expect("the shim's configuration");
@@ -269,7 +269,7 @@ clusters:
 
 #[test]
 fn captured_first_calls_keep_mtls_while_the_agent_is_down() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     with_netns_fleet(OUTAGE, async |scenario| {
         let east = scenario.fleet.cluster("east").expect("east");
         let ratings = east.services.iter().find(|service| service.name == "ratings").expect("ratings");

@@ -226,7 +226,10 @@ fn certificates_are_renewed_while_the_hub_is_out_of_reach() {
 /// Starts a process with a clock of its own.
 async fn start_with_clock(scenario: &Scenario, process: &str, offset: &str) {
     let library = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1";
-    assert!(Path::new(library).exists(), "{library} is missing\nhint: install Debian's package libfaketime");
+    assert!(
+        Path::new(library).exists(),
+        "{library} is missing\nhint: run multicluster-tests/install-tools.sh faketime"
+    );
     scenario.ok(&["fleet", "kill", process]).await;
     let mut command = tokio::process::Command::new(binaries().join("hubctl"));
     command.arg("--fleet").arg(scenario.path()).args(["fleet", "start", process]).stdin(Stdio::null());
@@ -240,7 +243,7 @@ async fn start_with_clock(scenario: &Scenario, process: &str, offset: &str) {
 
 #[test]
 fn clocks_may_differ_by_ten_minutes() {
-    require_tool("faketime", "faketime");
+    require_tool("faketime");
     with_netns_fleet(&file(1), async |scenario| {
         for process in ["west/gateway-1", "west/agent", "east/web-1/sidecar", "west/reviews-1/sidecar", "hub-1"] {
             for offset in ["+600", "-600"] {
@@ -267,7 +270,7 @@ fn clocks_may_differ_by_ten_minutes() {
 /// Ten minutes ahead and ten minutes behind at the same time: twenty apart.
 #[test]
 fn two_clocks_may_differ_at_once() {
-    require_tool("faketime", "faketime");
+    require_tool("faketime");
     with_netns_fleet(&file(1), async |scenario| {
         for [ahead, behind] in [
             ["west/gateway-1", "west/agent"],

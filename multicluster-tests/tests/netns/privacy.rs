@@ -189,8 +189,8 @@ async fn until_over(scenario: &Scenario, transport: &str) {
 
 #[test]
 fn an_observer_between_the_clusters_or_at_a_gateway_reads_nothing() {
-    require_tool("tcpdump", "tcpdump");
-    require_tool("curl", "curl");
+    require_tool("tcpdump");
+    require_tool("curl");
     with_netns_fleet(FILE, async |scenario| {
         let devices = [
             ("east/fabric", "wan0"),

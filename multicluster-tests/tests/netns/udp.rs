@@ -41,8 +41,8 @@ const LONG: Duration = Duration::from_secs(30);
 
 #[test]
 fn datagrams_of_unchanged_pods_are_captured_and_cross_clusters() {
-    require_tool("dig", "bind9-dnsutils");
-    require_tool("dnsmasq", "dnsmasq-base");
+    require_tool("dig");
+    require_tool("dnsmasq");
     with_netns_fleet(FILE, async |scenario| {
         names_are_asked_by_dig(scenario).await;
         step("1,200 bytes are echoed by another cluster, of both families");

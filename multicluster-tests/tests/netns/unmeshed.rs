@@ -110,7 +110,7 @@ fn url(service: &str, path: &str) -> String {
 
 #[test]
 fn unmeshed_pods_reach_what_policy_allows_by_ordinary_names_and_the_rules_follow() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     with_netns_fleet(FILE, async |scenario| {
         step("local cluster: as usual; other clusters: refused at once without a policy");
         answered(scenario, "east/plain", &url("ratings", "own"), ("ratings-1", "")).await;
@@ -196,7 +196,7 @@ metadata: {{name: {service}, annotations: {{isthmus.dev/unmeshed: allow}}}}
 
 #[test]
 fn machines_outside_of_kubernetes_are_exported_by_their_workload_entries() {
-    require_tool("curl", "curl");
+    require_tool("curl");
     with_netns_fleet(FILE, async |scenario| {
         let address = |pod: &str| scenario.fleet.pod(pod).expect("a pod").1.ip.to_string();
         let (vm, old) = (address("west/vm"), address("west/oldvm"));
@@ -226,8 +226,8 @@ const SERVER: &str = "whimbrel-without-server-sidecar";
 
 #[test]
 fn a_gateway_reads_only_flows_of_unmeshed_pods_and_nobody_reads_between_clusters() {
-    require_tool("curl", "curl");
-    require_tool("tcpdump", "tcpdump");
+    require_tool("curl");
+    require_tool("tcpdump");
     with_netns_fleet(FILE, async |scenario| {
         scenario.apply("east", CLIENTS).await;
         scenario.apply("west", SERVERS).await;

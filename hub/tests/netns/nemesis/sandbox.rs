@@ -8,16 +8,7 @@ use std::sync::Once;
 
 const DIRECTORY_VARIABLE: &str = "ISTHMUS_NEMESIS_SANDBOX";
 pub(crate) const PORCUPINE: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/porcupine");
-/// Programs and their Debian packages.
-const TOOLS: [(&str, &str); 7] = [
-    ("ip", "iproute2"),
-    ("nft", "nftables"),
-    ("mkfs.ext4", "e2fsprogs"),
-    ("xfs_io", "xfsprogs"),
-    ("strace", "strace"),
-    ("faketime", "faketime"),
-    ("go", "golang-go"),
-];
+const TOOLS: [&str; 7] = ["ip", "nft", "mkfs.ext4", "xfs_io", "strace", "faketime", "go"];
 
 /// The test gets a directory, which is kept if it fails.
 pub(crate) fn sandboxed(test: impl AsyncFnOnce(&Path)) {
@@ -35,7 +26,7 @@ pub(crate) fn sandboxed(test: impl AsyncFnOnce(&Path)) {
 
 fn run_again() {
     static INSTALL: Once = Once::new();
-    INSTALL.call_once(install_tools);
+    INSTALL.call_once(prepare_tools);
     let directory = tempfile::Builder::new().prefix("nemesis-").tempdir().unwrap();
     let mut command = Command::new("unshare");
     command.args(["--net", "--mount", "--pid", "--mount-proc", "--kill-child"]).arg(std::env::current_exe().unwrap());
@@ -48,17 +39,12 @@ fn run_again() {
     }
 }
 
-fn install_tools() {
+fn prepare_tools() {
     assert!(rustix::process::geteuid().is_root(), "the nemesis mounts file systems; hint: run it as root");
     let path = std::env::var_os("PATH").unwrap();
-    let is_missing = |program| !std::env::split_paths(&path).any(|directory| directory.join(program).exists());
-    let missing: Vec<_> = TOOLS.iter().filter(|(program, _)| is_missing(program)).map(|(_, package)| package).collect();
-    if !missing.is_empty() {
-        eprintln!("installing {missing:?}");
-        run_line("apt-get update -qq");
-        let mut install = Command::new("apt-get");
-        install.env("DEBIAN_FRONTEND", "noninteractive");
-        run(install.args(["install", "-y", "-qq", "--no-install-recommends"]).args(missing));
+    for tool in TOOLS {
+        let is_found = std::env::split_paths(&path).any(|directory| directory.join(tool).exists());
+        assert!(is_found, "not installed: {tool}\nhint: run multicluster-tests/install-tools.sh hub");
     }
     let source = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/nemesis/porcupine");
     run(Command::new("go").args(["build", "-buildvcs=false", "-o", PORCUPINE]).current_dir(source));

@@ -8,7 +8,6 @@ use multicluster_tests::{Certificates, ExternalServer, Scenario};
 use serde_json::json;
 
 use crate::envoy;
-use crate::setup::envoy_program;
 use crate::usage::Proxy;
 
 pub(super) const PEERS: [&str; 3] = ["Envoy", "nginx", "HAProxy"];
@@ -62,7 +61,7 @@ pub(super) async fn start(scenario: &Scenario, backend: SocketAddr, workers: u8)
 
 async fn start_peer(scenario: &Scenario, peer: &str, name: &str, settings: &Settings<'_>) -> Ingress {
     let Settings { certificates, address, backend, workers, has_access_log } = *settings;
-    let envoy = envoy_program();
+    let envoy = multicluster_tests::envoy();
     let workers = workers.to_string();
     let pid_file = format!("pid {};", scenario.test_file(&format!("{name}.pid")).display());
     let (mut command, config) = match peer {

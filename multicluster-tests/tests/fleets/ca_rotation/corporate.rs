@@ -11,7 +11,7 @@ pub(crate) struct Corporate(tempfile::TempDir);
 
 impl Corporate {
     pub(crate) fn new() -> Self {
-        multicluster_tests::require_tool("openssl", "openssl");
+        multicluster_tests::require_tool("openssl");
         let corporate = Self(tempfile::tempdir().unwrap());
         corporate
             .sh("openssl req -x509 -newkey rsa:2048 -nodes -keyout root.key -out root.pem -subj /CN=Root -days 400");

@@ -7,7 +7,7 @@ use std::time::Duration;
 use fleet::forward::Forward;
 use futures_util::{SinkExt, StreamExt};
 use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application, set_readiness};
-use multicluster_tests::{Association, LongFlow, Scenario, check_latency, eventually, require_tool, step};
+use multicluster_tests::{Association, LongFlow, Scenario, check_latency, eventually, require_postgresql, step};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -154,7 +154,7 @@ async fn no_application_notices_restarts_on_a_relayed_path() {
 }
 
 async fn restart_every_gateway(file: &str) {
-    require_tool("/usr/lib/postgresql/*/bin/pgbench", "postgresql");
+    require_postgresql();
     let data = tempfile::tempdir().unwrap();
     let wal = tempfile::tempdir().unwrap();
     let scenario = Scenario::up(&file.replace("<database>", data.path().to_str().unwrap())).await;

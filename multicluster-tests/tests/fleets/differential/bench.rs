@@ -4,14 +4,12 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 use std::process::Command;
 
-use multicluster_tests::{Certificates, ExternalServer, Scenario, python, python_package_binary, require_tool};
+use multicluster_tests::{Certificates, ExternalServer, Scenario, envoy, python, require_tool};
 use serde_json::Value;
 
 use super::table;
 
 const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/differential");
-const PACKAGES: [&str; 5] =
-    ["PyJWT==2.15.1", "cryptography==50.0.2", "grpcio==1.85.1", "h2==4.4.1", "xds-protos==1.85.0"];
 const FLEET: &str = "{name: differential, hub: {nodes: 1}, clusters: [{name: east, ingress: [{}]}]}";
 
 pub(super) struct Bench {
@@ -28,9 +26,9 @@ pub(super) struct Bench {
 
 impl Bench {
     pub(super) async fn start(scenarios: &[Value]) -> Self {
-        require_tool("curl", "curl");
-        let envoy = python_package_binary(&python(&crate::envoy_edges::PACKAGES), "envoy");
-        let python = python(&PACKAGES).display().to_string();
+        require_tool("curl");
+        let envoy = envoy();
+        let python = python().display().to_string();
         let certificates = Certificates::new(&["shop=shop.test", "client=client.test"]);
         let fleet = Scenario::up(FLEET).await;
         let (files, app) = (fleet.test_file("differential"), fleet.unused_address(1, 8000));

@@ -23,8 +23,8 @@ clusters:
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn hosts_outside_are_known_reached_and_refused_as_configured() {
-    require_tool("nginx", "nginx-light");
-    require_tool("dig", "bind9-dnsutils");
+    require_tool("nginx");
+    require_tool("dig");
     let certificates = Certificates::new(&["secure=secure.example"]);
     let scenario = Scenario::up(FLEET).await;
     let first = nginx(&scenario, &certificates, 1, "").await;

@@ -110,8 +110,8 @@ spec:
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn client_authentication_is_that_of_the_server_for_the_name() {
-    require_tool("curl", "curl");
-    require_tool("nginx", "nginx-light");
+    require_tool("curl");
+    require_tool("nginx");
     let certificates = Certificates::new(&[
         "edge=*.edge.example",
         "vault=vault.example",

@@ -48,9 +48,9 @@ const INGRESS: &str = "spiffe://east.demo/ns/istio-system/sa/istio-ingressgatewa
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_ingress_gateway_serves_hosts_by_sni_from_secrets() {
-    require_tool("curl", "curl");
-    require_tool("nginx", "nginx-light");
-    require_tool("h2load", "nghttp2-client");
+    require_tool("curl");
+    require_tool("nginx");
+    require_tool("h2load");
     let certificates =
         Certificates::new(&["shop=*.yourdomain.com", "client=client.example", "through=through.example"]);
     let scenario = Scenario::up(FLEET).await;

@@ -55,8 +55,8 @@ spec: {host: HOST, subsets: [{name: v1, labels: {version: v1}}, {name: v2, label
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_are_routed_by_name_and_source() {
-    require_tool("nginx", "nginx-light");
-    require_tool("curl", "curl");
+    require_tool("nginx");
+    require_tool("curl");
     let certificates = Certificates::new(&["vault=*.vault.example"]);
     let scenario = Scenario::up(&fleet(&certificates)).await;
     for host in ["db", "vault"] {

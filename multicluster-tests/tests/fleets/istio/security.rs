@@ -9,7 +9,6 @@ use multicluster_tests::{Scenario, call_many, call_once, count_by, eventually, p
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts");
-const PACKAGES: [&str; 4] = ["PyJWT==2.15.1", "cryptography==50.0.2", "grpcio==1.85.1", "xds-protos==1.85.0"];
 
 /// `api` is protected; `jwks`, `checker` and `checker-grpc` are Python servers without sidecars.
 fn fleet(python: &Path, keys: &Path) -> String {
@@ -49,7 +48,7 @@ const API: &str = "http://api:8080";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn tokens_policies_authorizers_and_limits_decide_who_gets_in() {
-    let python = python(&PACKAGES);
+    let python = python();
     let keys = tempfile::tempdir().expect("a directory");
     make_tokens(&python, keys.path(), "first");
     let scenario = Scenario::up(&fleet(&python, keys.path())).await;

@@ -9,7 +9,6 @@ use fleet::call::Call;
 use multicluster_tests::{CallOutcome, Scenario, call_once, python, step};
 
 const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts");
-const PACKAGES: [&str; 4] = ["PyJWT==2.15.1", "cryptography==50.0.2", "grpcio==1.85.1", "xds-protos==1.85.0"];
 
 const FLEET: &str = "
 name: istio-tokens
@@ -28,7 +27,7 @@ const API: &str = "http://api:8080";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn tokens_are_verified_however_they_are_signed_and_wherever_they_are() {
-    let python = python(&PACKAGES);
+    let python = python();
     let keys = tempfile::tempdir().expect("a directory");
     let made = Command::new(&python).arg(format!("{SCRIPTS}/signed.py")).arg(keys.path()).output();
     let made = made.expect("Python runs");

@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use http_body_util::BodyExt as _;
-use multicluster_tests::console::Console;
-use multicluster_tests::{REVIEWS, SMALL, Scenario, binaries, eventually, step};
+use multicluster_tests::{REVIEWS, SMALL, Scenario, eventually, step};
 use serde_json::{Value, json};
 
 const WAIT: Duration = Duration::from_secs(60);
@@ -98,31 +97,4 @@ async fn the_console_shows_what_the_commands_show_also_without_the_hub() {
     };
     let event: Value = serde_json::from_slice(event.strip_prefix(b"data: ").expect("an event")).expect("JSON");
     assert_eq!([&event["event"]["pod"], &event["event"]["path"]], ["west/default/reviews-1", "/seen"]);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn the_demo_serves_the_console_with_traffic_and_cleans_up() {
-    let mut command = tokio::process::Command::new(binaries().join("hubctl"));
-    // Under cargo, the demo would build the programs again.
-    command.args(["demo", "--console", "--ground", "loopback"]).env_remove("CARGO");
-    let mut console = Console::start(command).await;
-    let pid = console.process.id().expect("a process");
-    let wanted = ["grpc", "http", "tcp"];
-    let seen = tokio::time::timeout(WAIT, async {
-        let mut ticks = tokio::time::interval(Duration::from_millis(500));
-        loop {
-            ticks.tick().await;
-            let protocols = column(&console.document("/api/traffic").await["edges"], "protocol").to_string();
-            if wanted.iter().all(|protocol| protocols.contains(protocol)) {
-                break;
-            }
-        }
-    })
-    .await;
-    // The demo stops its fleet, so this comes before any assertion.
-    let killed = std::process::Command::new("kill").arg(pid.to_string()).status();
-    let status = console.process.wait().await.expect("an exit status");
-    assert!(seen.is_ok(), "the console did not show all of {wanted:?}");
-    assert!(status.success(), "{status}, after {killed:?}");
-    assert!(!fleet::block::registry().join(format!("fleets/demo-{pid:08x}")).exists());
 }

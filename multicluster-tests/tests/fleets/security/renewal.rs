@@ -7,7 +7,7 @@ use std::process::Stdio;
 use fleet::call::connect;
 use fleet::forward::Forward;
 use futures_util::{SinkExt, StreamExt};
-use multicluster_tests::{Scenario, eventually, metric, require_tool, step};
+use multicluster_tests::{Scenario, eventually, metric, require_postgresql, step};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;
 use tokio::process::{Child, Command};
@@ -89,10 +89,7 @@ async fn query(session: &mut Child, statements: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_postgresql_session_and_a_websocket_outlive_their_certificates() {
-    if Command::new("initdb").arg("--version").output().await.is_err() {
-        require_tool("/usr/lib/postgresql/*/bin/initdb", "postgresql");
-    }
-    require_tool("psql", "postgresql-client");
+    require_postgresql();
     let database = tempfile::tempdir().unwrap();
     let scenario = Scenario::up(&fleet(&database.path().display().to_string())).await;
     scenario.apply("west", SERVE_UNMESHED).await;

@@ -116,9 +116,9 @@ fn require_root_and_tools() {
     assert!(std::path::Path::new("/dev/net/tun").exists(), "/dev/net/tun is missing\n    hint: modprobe tun");
     let root = rustix::process::geteuid().is_root();
     assert!(root, "this test needs root\n    hint: sudo -E cargo netns link::");
-    for (tool, package) in [("ip", "iproute2"), ("ping", "iputils-ping"), ("iperf3", "iperf3")] {
+    for tool in ["ip", "ping", "iperf3"] {
         let found = Command::new(tool).arg("-V").output();
-        assert!(found.is_ok(), "{tool} is missing\n    hint: apt-get install {package}");
+        assert!(found.is_ok(), "not installed: {tool}\nhint: run multicluster-tests/install-tools.sh {tool}");
     }
 }
 

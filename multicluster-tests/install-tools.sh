@@ -1,0 +1,271 @@
+#!/usr/bin/env bash
+# Installs the tools that tests, lints and benchmarks need: multicluster-tests/install-tools.sh GROUP-OR-TOOL...
+#
+# No other script and no test installs a tool. This one skips what is already there. It installs Debian's packages with
+# apt-get, through sudo unless it runs as root, and all other tools into the cache directory (see tools.sh).
+set -euo pipefail
+cd "$(dirname "$0")/.."
+# shellcheck source=multicluster-tests/tools.sh
+. multicluster-tests/tools.sh
+
+# Most groups have the name of a test command, or of a part of .ci/full.
+declare -A groups=(
+  [extended]="curl dig dnsmasq h2load nginx openssl postgresql python3 python-packages"
+  [netns]="curl dig dnsmasq faketime h2load ip iperf3 iptables-legacy nft openssl ping python3 tcpdump tshark"
+  [lint]="actionlint cargo-deny go mdbook mypy node python3 ruff shellcheck"
+  [kubernetes]="dig etcd etcdctl go helm kind nc.openbsd postgresql socat strip"
+  [hub]="faketime go ip mkfs.ext4 nft strace xfs_io"
+  [cgroup-v2]="guest-kernel qemu-system-x86_64"
+  [console]="chromium node"
+  [logins]="curl oauth2-proxy openssl python3"
+  [sites]="curl haproxy ip openssl squid"
+  [monitoring]="jaeger-all-in-one otelcol prometheus"
+  [release]="aarch64-linux-gnu-as cosign docker-registry dpkg-shlibdeps helm jq kind skopeo x86_64-linux-gnu-as"
+  [portable]="aarch64-apple-darwin wine x86_64-pc-windows-gnu x86_64-w64-mingw32-gcc"
+  [arm64]="aarch64-linux-gnu-gcc aarch64-unknown-linux-gnu dpkg-shlibdeps helm kind qemu-aarch64"
+  [training]="curl h2load haproxy ip nft nginx openssl python-packages wrk"
+  [benchmarks]="training dig dnsperf etcd go iperf3 kube-apiserver perf unbound valgrind"
+)
+
+# Programs, and the Debian packages that have them.
+declare -A debian=(
+  [aarch64-linux-gnu-as]=binutils-aarch64-linux-gnu
+  [aarch64-linux-gnu-gcc]=crossbuild-essential-arm64
+  [chromium]=chromium
+  [curl]=curl
+  [dig]=bind9-dnsutils
+  [dnsmasq]=dnsmasq-base
+  [dnsperf]=dnsperf
+  [dpkg-shlibdeps]=dpkg-dev
+  [etcd]=etcd-server
+  [etcdctl]=etcd-client
+  [faketime]=faketime
+  [go]=golang-go
+  [h2load]=nghttp2-client
+  [haproxy]=haproxy
+  [ip]=iproute2
+  [iperf3]=iperf3
+  [iptables-legacy]=iptables
+  [jq]=jq
+  [mkfs.ext4]=e2fsprogs
+  [nc.openbsd]=netcat-openbsd
+  [nft]=nftables
+  [nginx]=nginx-light
+  [nslookup]=bind9-dnsutils
+  [openssl]=openssl
+  [perf]=linux-perf
+  [ping]=iputils-ping
+  [postgresql]=postgresql
+  [python3]="python3 python3-venv"
+  [qemu-aarch64]=qemu-user
+  [qemu-system-x86_64]=qemu-system-x86
+  [shellcheck]=shellcheck
+  [skopeo]=skopeo
+  [socat]=socat
+  [squid]=squid
+  [strace]=strace
+  [strip]=binutils
+  [tcpdump]=tcpdump
+  [tshark]=tshark
+  [unbound]=unbound
+  [valgrind]=valgrind
+  [wine]="wine wine64"
+  [wrk]=wrk
+  [x86_64-linux-gnu-as]=binutils-x86-64-linux-gnu
+  [x86_64-w64-mingw32-gcc]=gcc-mingw-w64-x86-64-win32
+  [xfs_io]=xfsprogs
+)
+# The packages of these programs also set up a service of the same name, which the tests do not use.
+services=" etcd haproxy nginx postgresql squid unbound "
+
+# All other tools, and the commands that install them.
+declare -A recipes=(
+  [aarch64-apple-darwin]="rustup target add aarch64-apple-darwin"
+  [aarch64-unknown-linux-gnu]="rustup target add aarch64-unknown-linux-gnu"
+  [actionlint]="from_conda_forge actionlint=1.7.12 actionlint"
+  [cargo-deny]="rust_tool cargo-deny 0.19.0"
+  [cosign]="from_conda_forge cosign=3.0.4 cosign"
+  [docker-registry]="unpack_package docker-registry"
+  [guest-kernel]=guest_kernel
+  [helm]=helm_4
+  [jaeger-all-in-one]="from_conda_forge jaeger-all-in-one=1.31 jaeger-all-in-one"
+  [kind]=kind_and_node_image
+  [kube-apiserver]="from_conda_forge kubernetes-server=1.34 kube-apiserver"
+  [mdbook]="rust_tool mdbook 0.5.2"
+  [mypy]="python_tool mypy 2.5.0"
+  [node]=node_js
+  [oauth2-proxy]="from_conda_forge oauth2-proxy=7.15.1 oauth2-proxy"
+  [otelcol]=otel_collector
+  [prometheus]=prometheus_and_promtool
+  [promtool]=prometheus_and_promtool
+  [python-packages]=python_packages
+  [ruff]="python_tool ruff 0.17.8"
+  [x86_64-pc-windows-gnu]="rustup target add x86_64-pc-windows-gnu"
+)
+# Debian's programs that a recipe runs.
+declare -A prerequisites=([mypy]=python3 [otelcol]=go [python-packages]=python3 [ruff]=python3)
+
+fail() {
+  printf 'error: %s\nhint: %s\n' "$1" "$2" >&2
+  exit "${3:-1}"
+}
+
+has() { command -v "$1" >/dev/null; }
+sorted() { printf '%s\n' "$@" | sort -u | paste -sd ' '; }
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi; }
+
+# Prints the tools that the names of groups and tools stand for.
+expand() {
+  local name members
+  for name; do
+    if [ -n "${groups[$name]:-}" ]; then
+      read -ra members <<<"${groups[$name]}"
+      expand "${members[@]}"
+    elif [ -n "${debian[$name]:-}${recipes[$name]:-}" ]; then
+      echo "$name ${prerequisites[$name]:-}"
+    else
+      fail "unknown group or tool \"$name\"" "$usage" 2
+    fi
+  done
+}
+
+is_installed() {
+  case $1 in
+  # Debian keeps the server's programs off the PATH.
+  postgresql) has psql && { has initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; } ;;
+  python3) python3 -c 'import ensurepip' 2>/dev/null ;;
+  *) has "$1" ;;
+  esac
+}
+
+install_packages() { # PROGRAM...
+  local program packages=() more
+  for program; do
+    read -ra more <<<"${debian[$program]}"
+    packages+=("${more[@]}")
+  done
+  has apt-get || fail "not installed: $*" "install these programs with your package manager (Debian: ${packages[*]})"
+  echo "installing Debian's packages: ${packages[*]}"
+  # While this file exists, packages do not start their services.
+  if [ ! -e /usr/sbin/policy-rc.d ]; then
+    trap 'as_root rm -f /usr/sbin/policy-rc.d' EXIT
+    printf '#!/bin/sh\nexit 101\n' | as_root install /dev/stdin /usr/sbin/policy-rc.d
+  fi
+  as_root apt-get update -qq
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ca-certificates "${packages[@]}"
+  for program; do
+    if [[ $services == *" $program "* ]] && has systemctl; then as_root systemctl disable --quiet "$program"; fi
+  done
+}
+
+link() { ln -sf --target-directory "$tools/bin" "$@"; }
+
+from_conda_forge() { # PACKAGE=VERSION PROGRAM...
+  local prefix=$tools/${1/=/-} programs=("${@:2}")
+  if [ ! -x "$prefix/bin/$2" ]; then
+    if ! has micromamba; then
+      has "$2" && return
+      fail "not installed: $2" "put it on the PATH, or install micromamba"
+    fi
+    echo "installing $1 from conda-forge"
+    micromamba create -q -y -p "$prefix" -c conda-forge "$1" || return
+  fi
+  link "${programs[@]/#/$prefix/bin/}"
+}
+
+rust_tool() { # NAME VERSION
+  local prefix=$tools/$1-$2
+  has micromamba && from_conda_forge "$1=$2" "$1" && return
+  [ -x "$prefix/bin/$1" ] || env -u CARGO_TARGET_DIR cargo install --quiet --debug --locked --root "$prefix" "$1" --version "$2"
+  link "$prefix/bin/$1"
+}
+
+python_tool() { # NAME VERSION
+  local prefix=$tools/$1-$2
+  if [ ! -x "$prefix/bin/$1" ]; then
+    echo "installing $1 from PyPI"
+    python3 -m venv "$prefix"
+    "$prefix/bin/pip" install --quiet "$1==$2"
+  fi
+  link "$prefix/bin/$1"
+}
+
+# The copy of the requirements tells the tests that the environment is complete and current.
+python_packages() {
+  cmp --silent multicluster-tests/requirements.txt "$tools/python/requirements.txt" && return
+  echo "installing multicluster-tests/requirements.txt from PyPI"
+  python3 -m venv "$tools/python"
+  "$tools/python/bin/pip" install --quiet --requirement multicluster-tests/requirements.txt
+  cp multicluster-tests/requirements.txt "$tools/python/"
+}
+
+helm_4() {
+  is_helm_4 && return
+  has micromamba && from_conda_forge kubernetes-helm=4.2.0 helm && return
+  GOBIN=$tools/bin CGO_ENABLED=0 go install helm.sh/helm/v4/cmd/helm@v4.3.2
+}
+
+# Debian 12's Node.js is too old for the console's tools.
+node_js() {
+  has npm && printf 'v20.19\n%s\n' "$(node --version)" | sort --version-sort --check=quiet && return
+  from_conda_forge nodejs=22 node npm npx
+}
+
+kind_and_node_image() {
+  if builds_node_image; then
+    "$kind_tools/start-docker"
+    nice -n 19 "$kind_tools/kind-node-image" >"$tools/kind-node-image"
+  elif ! { has docker && has kind && has kubectl; }; then
+    fail "not installed: Docker Engine, kind or kubectl" "install them, or set ISTHMUS_KIND_TOOLS (see multicluster-tests/tools.sh)"
+  fi
+}
+
+# Downloads Debian's packages and unpacks them into a directory, which exists only when it is complete.
+unpack() { # DIRECTORY PACKAGE...
+  [ ! -d "$1" ] || return 0
+  echo "unpacking Debian's packages: ${*:2}"
+  rm -rf "$1.partial"
+  mkdir "$1.partial"
+  (cd "$1.partial" && apt-get download -qq "${@:2}") || fail "cannot download ${*:2}" "run apt-get update"
+  local package
+  for package in "$1.partial"/*.deb; do dpkg-deb --extract "$package" "$1.partial/root"; done
+  mv "$1.partial/root" "$1"
+  rm -rf "$1.partial"
+}
+
+# Unpacking a server needs no root, and sets up no service.
+unpack_package() { # PACKAGE...
+  has "$1" && return
+  unpack "$tools/$1" "$@"
+  link "$tools/$1"/usr/bin/*
+}
+
+# conda-forge's Prometheus has no promtool. Debian 13 has it in a separate package.
+prometheus_and_promtool() {
+  if apt-cache show promtool >/dev/null 2>&1; then unpack_package prometheus promtool; else unpack_package prometheus; fi
+}
+
+guest_kernel() {
+  unpack "$tools/guest-kernel" busybox-static "$(apt-cache depends linux-image-amd64 | awk '/Depends/ {print $2; exit}')"
+}
+
+# Without optimization the first build takes a few minutes. Go's cache makes later ones quick.
+otel_collector() {
+  CGO_ENABLED=0 go build -C multicluster-tests/otel-collector -buildvcs=false -gcflags='all=-N -l' -o "$tools/bin/otelcol" .
+}
+
+usage="name groups ($(sorted "${!groups[@]}")) or tools ($(sorted "${!debian[@]}" "${!recipes[@]}"))"
+[ $# != 0 ] || fail "no group or tool is named" "$usage" 2
+names=$(expand "$@")
+read -ra wanted <<<"$(xargs -n 1 <<<"$names" | sort -u | paste -sd ' ')"
+
+mkdir -p "$tools/bin"
+missing=()
+for tool in "${wanted[@]}"; do
+  [ -z "${debian[$tool]:-}" ] || is_installed "$tool" || missing+=("$tool")
+done
+[ ${#missing[@]} = 0 ] || install_packages "${missing[@]}"
+for tool in "${wanted[@]}"; do
+  read -ra recipe <<<"${recipes[$tool]:-true}"
+  "${recipe[@]}"
+done
