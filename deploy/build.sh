@@ -49,5 +49,5 @@ collect debug "$work/training"
 llvm-profdata merge --output "$target/proxies.profdata" "$work/counts"
 
 build_proxies "-Cprofile-use=$target/proxies.profdata"
-cargo build --locked --release --bins "${selection[@]}"
+cargo build --locked --profile bench --bins "${selection[@]}"
 collect release "$target/published"

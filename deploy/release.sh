@@ -156,7 +156,7 @@ fi
 
 if [ -n "$builds_cross" ]; then
   step "building the programs for $cross"
-  cargo build --release --locked --bins "${packages[@]/#/--package=}" --target "$cross_target" \
+  cargo build --profile bench --locked --bins "${packages[@]/#/--package=}" --target "$cross_target" \
     --config "target.$cross_target.linker='${cross_tools}gcc'"
   cross_built=$(<"$work/inventory/target-directory")/$cross_target/release
 fi
