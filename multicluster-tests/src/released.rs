@@ -32,10 +32,12 @@ impl Released {
     pub const SECOND: Self = Self { commit: "8ce4727", version: "0.1.0", feature_level: 2 };
     /// The first release whose CRDs have strict schemas.
     pub const THIRD: Self = Self { commit: "9a0535f1", version: "0.2.0", feature_level: 2 };
+    /// The last release at feature level 2.
+    pub const FOURTH: Self = Self { commit: "5d682314", version: "0.3.0", feature_level: 2 };
     /// The latest release. Upgrade tests start from it.
-    pub const LATEST: Self = Self { commit: "5d682314", version: "0.3.0", feature_level: 2 };
+    pub const LATEST: Self = Self { commit: "41017ec5", version: "0.4.0", feature_level: 3 };
     /// All releases, oldest first.
-    pub const ALL: [Self; 4] = [Self::FIRST, Self::SECOND, Self::THIRD, Self::LATEST];
+    pub const ALL: [Self; 5] = [Self::FIRST, Self::SECOND, Self::THIRD, Self::FOURTH, Self::LATEST];
 
     /// Unpacks the fleet and claims the addresses that its data name. Nothing runs yet.
     pub async fn open(self) -> Scenario {

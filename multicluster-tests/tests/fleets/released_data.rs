@@ -91,6 +91,11 @@ async fn the_data_of_the_third_release_opens_whole() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_data_of_the_fourth_release_opens_whole() {
+    opens_whole(Released::FOURTH).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_data_of_the_latest_release_opens_whole() {
     opens_whole(Released::LATEST).await;
 }

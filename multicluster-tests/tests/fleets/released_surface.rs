@@ -20,6 +20,11 @@ use tokio::net::TcpStream;
 /// Name of a document (a command line, `access log`, `metrics of hub`, …) and the keys in it.
 type Surface = BTreeMap<String, BTreeSet<String>>;
 
+/// The first release has no charts and no list of flags.
+fn since_the_second() -> impl Iterator<Item = Released> {
+    Released::ALL.into_iter().skip(1)
+}
+
 /// The files in one directory of every release.
 fn files(directory: &str) -> Vec<PathBuf> {
     let read = |release: Released| std::fs::read_dir(release.file(directory)).expect("the directory is there");
@@ -130,6 +135,11 @@ async fn command_lines_of_the_third_release_work() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn command_lines_of_the_fourth_release_work() {
+    command_lines_work(Released::FOURTH).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn command_lines_of_the_latest_release_work() {
     command_lines_work(Released::LATEST).await;
 }
@@ -231,7 +241,7 @@ fn released_commands_keep_their_flags() {
     };
     let sections = page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));
     let today = sections.map(|(command, help)| (command.to_owned(), flags(help))).collect();
-    for release in [Released::SECOND, Released::THIRD, Released::LATEST] {
+    for release in since_the_second() {
         compare(release, "flags.json", &today).unwrap();
     }
 }
@@ -331,9 +341,8 @@ fn read_yaml(path: &Path) -> Value {
 
 #[test]
 fn released_chart_values_keep_their_keys_and_types() {
-    let charts = [Released::SECOND, Released::THIRD, Released::LATEST]
-        .map(|release| [(release, "isthmus"), (release, "isthmus-hub")]);
-    for (release, chart) in charts.into_iter().flatten() {
+    let charts = since_the_second().flat_map(|release| [(release, "isthmus"), (release, "isthmus-hub")]);
+    for (release, chart) in charts {
         let released = release.file("charts").join(chart);
         let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts").join(chart);
         let [old, new] = [&released, &today].map(|directory| {

@@ -1,7 +1,7 @@
 //! The bytes of every command, outcome, row and rejection at each feature level.
 //!
-//! The file of a released level never changes; `hub_state::format` says how to add a field. That of the latest level is
-//! written by `ISTHMUS_WRITE_GOLDEN=1`. `level-1.txt` is what commit 1db5370 makes of the same commands.
+//! The file of a released level never changes; `hub_state::format` says how to add a field. `ISTHMUS_WRITE_GOLDEN=1`
+//! writes the files that are missing. `level-1.txt` is what commit 1db5370 makes of the same commands.
 
 mod samples;
 
@@ -49,7 +49,7 @@ fn every_level_keeps_its_bytes() {
     for level in (1..=FeatureLevel::LATEST.get()).map(FeatureLevel::new) {
         let path = format!("{}/tests/golden/level-{level}.txt", env!("CARGO_MANIFEST_DIR"));
         let found = transcript(level);
-        if std::env::var_os("ISTHMUS_WRITE_GOLDEN").is_some() && level == FeatureLevel::LATEST {
+        if std::env::var_os("ISTHMUS_WRITE_GOLDEN").is_some() && !std::fs::exists(&path).unwrap() {
             std::fs::write(&path, found.join("\n") + "\n").unwrap();
         }
         let golden = std::fs::read_to_string(&path).unwrap();
