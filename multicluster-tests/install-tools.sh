@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs the tools that tests, lints and benchmarks need: multicluster-tests/install-tools.sh GROUP-OR-TOOL...
 #
-# No other script and no test installs a tool. This one skips what is already there. It installs Debian's packages with
-# apt-get, through sudo unless it runs as root, and all other tools into the cache directory (see tools.sh).
+# No other script and no test installs a tool. This one installs missing Debian packages with apt-get, through sudo unless
+# it runs as root, and all other tools into the cache directory (see tools.sh).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=multicluster-tests/tools.sh
@@ -13,7 +13,7 @@ declare -A groups=(
   [extended]="curl dig dnsmasq h2load nginx openssl postgresql python3 python-packages"
   [netns]="curl dig dnsmasq faketime h2load ip iperf3 iptables-legacy nft openssl ping python3 tcpdump tshark"
   [lint]="actionlint cargo-deny go mdbook mypy node python3 ruff shellcheck"
-  [kubernetes]="dig etcd etcdctl go helm kind nc.openbsd postgresql socat strip"
+  [kubernetes]="dig etcd etcdctl go helm kind nc.openbsd openssl postgresql socat strip"
   [hub]="faketime go ip mkfs.ext4 nft strace xfs_io"
   [cgroup-v2]="guest-kernel qemu-system-x86_64"
   [console]="chromium node"
@@ -40,7 +40,6 @@ declare -A debian=(
   [etcd]=etcd-server
   [etcdctl]=etcd-client
   [faketime]=faketime
-  [go]=golang-go
   [h2load]=nghttp2-client
   [haproxy]=haproxy
   [ip]=iproute2
@@ -59,6 +58,7 @@ declare -A debian=(
   [python3]="python3 python3-venv"
   [qemu-aarch64]=qemu-user
   [qemu-system-x86_64]=qemu-system-x86
+  [setpriv]=util-linux
   [shellcheck]=shellcheck
   [skopeo]=skopeo
   [socat]=socat
@@ -86,6 +86,7 @@ declare -A recipes=(
   [cargo-deny]="rust_tool cargo-deny 0.19.0"
   [cosign]="from_conda_forge cosign=3.0.4 cosign"
   [docker-registry]="unpack_package docker-registry"
+  [go]=go_toolchain
   [guest-kernel]=guest_kernel
   [helm]=helm_4
   [jaeger-all-in-one]="from_conda_forge jaeger-all-in-one=1.31 jaeger-all-in-one"
@@ -103,7 +104,7 @@ declare -A recipes=(
   [x86_64-pc-windows-gnu]="rustup target add x86_64-pc-windows-gnu"
 )
 # Debian's programs that a recipe runs.
-declare -A prerequisites=([mypy]=python3 [otelcol]=go [python-packages]=python3 [ruff]=python3)
+declare -A prerequisites=([mypy]=python3 [python-packages]=python3 [ruff]=python3)
 
 fail() {
   printf 'error: %s\nhint: %s\n' "$1" "$2" >&2
@@ -138,6 +139,10 @@ is_installed() {
   esac
 }
 
+# While this file exists, packages do not start their services. A file that someone else wrote stays as it is.
+policy=/usr/sbin/policy-rc.d
+remove_policy() { ! grep -qs 'Written by install-tools.sh' $policy || as_root rm $policy; }
+
 install_packages() { # PROGRAM...
   local program packages=() more
   for program; do
@@ -146,13 +151,10 @@ install_packages() { # PROGRAM...
   done
   has apt-get || fail "not installed: $*" "install these programs with your package manager (Debian: ${packages[*]})"
   echo "installing Debian's packages: ${packages[*]}"
-  # While this file exists, packages do not start their services.
-  if [ ! -e /usr/sbin/policy-rc.d ]; then
-    trap 'as_root rm -f /usr/sbin/policy-rc.d' EXIT
-    printf '#!/bin/sh\nexit 101\n' | as_root install /dev/stdin /usr/sbin/policy-rc.d
-  fi
+  [ -e $policy ] || printf '#!/bin/sh\n# Written by install-tools.sh.\nexit 101\n' | as_root install /dev/stdin $policy
   as_root apt-get update -qq
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends ca-certificates "${packages[@]}"
+  remove_policy
   for program; do
     if [[ $services == *" $program "* ]] && has systemctl; then as_root systemctl disable --quiet "$program"; fi
   done
@@ -192,30 +194,45 @@ python_tool() { # NAME VERSION
 
 # The copy of the requirements tells the tests that the environment is complete and current.
 python_packages() {
-  cmp --silent multicluster-tests/requirements.txt "$tools/python/requirements.txt" && return
+  [ -x "$tools/python/bin/python" ] && cmp --silent {multicluster-tests,"$tools/python"}/requirements.txt && return
   echo "installing multicluster-tests/requirements.txt from PyPI"
-  python3 -m venv "$tools/python"
+  python3 -m venv --clear "$tools/python"
   "$tools/python/bin/pip" install --quiet --requirement multicluster-tests/requirements.txt
   cp multicluster-tests/requirements.txt "$tools/python/"
+}
+
+is_at_least() { printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; } # MINIMUM VERSION
+
+# From 1.21 on, Go fetches the version that a module needs. Debian 12 has 1.19.
+go_toolchain() {
+  has go && is_at_least go1.21 "$(go env GOVERSION)" && return
+  has micromamba || fail "not installed: Go 1.21 or newer" "put it on the PATH, or install micromamba"
+  from_conda_forge go-nocgo=1.26 go gofmt
+  hash -r
 }
 
 helm_4() {
   is_helm_4 && return
   has micromamba && from_conda_forge kubernetes-helm=4.2.0 helm && return
+  go_toolchain
   GOBIN=$tools/bin CGO_ENABLED=0 go install helm.sh/helm/v4/cmd/helm@v4.3.2
 }
 
 # Debian 12's Node.js is too old for the console's tools.
 node_js() {
-  has npm && printf 'v20.19\n%s\n' "$(node --version)" | sort --version-sort --check=quiet && return
+  has npm && is_at_least v20.19 "$(node --version)" && return
+  has micromamba || fail "not installed: Node.js 20.19 or newer" "put it on the PATH, or install micromamba"
   from_conda_forge nodejs=22 node npm npx
 }
 
 kind_and_node_image() {
   if builds_node_image; then
+    local image
+    go_toolchain
     "$kind_tools/start-docker"
-    nice -n 19 "$kind_tools/kind-node-image" >"$tools/kind-node-image"
-  elif ! { has docker && has kind && has kubectl; }; then
+    image=$(nice -n 19 "$kind_tools/kind-node-image")
+    echo "$image" >"$tools/kind-node-image"
+  elif ! has_kind; then
     fail "not installed: Docker Engine, kind or kubectl" "install them, or set ISTHMUS_KIND_TOOLS (see multicluster-tests/tools.sh)"
   fi
 }
@@ -235,13 +252,13 @@ unpack() { # DIRECTORY PACKAGE...
 
 # Unpacking a server needs no root, and sets up no service.
 unpack_package() { # PACKAGE...
-  has "$1" && return
   unpack "$tools/$1" "$@"
   link "$tools/$1"/usr/bin/*
 }
 
 # conda-forge's Prometheus has no promtool. Debian 13 has it in a separate package.
 prometheus_and_promtool() {
+  has prometheus && has promtool && return
   if apt-cache show promtool >/dev/null 2>&1; then unpack_package prometheus promtool; else unpack_package prometheus; fi
 }
 
@@ -251,6 +268,7 @@ guest_kernel() {
 
 # Without optimization the first build takes a few minutes. Go's cache makes later ones quick.
 otel_collector() {
+  go_toolchain
   CGO_ENABLED=0 go build -C multicluster-tests/otel-collector -buildvcs=false -gcflags='all=-N -l' -o "$tools/bin/otelcol" .
 }
 
@@ -259,6 +277,7 @@ usage="name groups ($(sorted "${!groups[@]}")) or tools ($(sorted "${!debian[@]}
 names=$(expand "$@")
 read -ra wanted <<<"$(xargs -n 1 <<<"$names" | sort -u | paste -sd ' ')"
 
+trap remove_policy EXIT
 mkdir -p "$tools/bin"
 missing=()
 for tool in "${wanted[@]}"; do

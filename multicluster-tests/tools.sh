@@ -30,6 +30,8 @@ require_helm() { is_helm_4 || fail_missing helm; }
 kind_tools=${ISTHMUS_KIND_TOOLS:-../shared/tools}
 builds_node_image() { [ -x "$kind_tools/kind-node-image" ] && [ -z "${ISTHMUS_KIND_NODE_IMAGE:-}" ]; }
 
+has_kind() { command -v docker && command -v kind && command -v kubectl; } >/dev/null
+
 require_kind() {
   if builds_node_image; then
     [ -s "$tools/kind-node-image" ] || fail_missing kind
@@ -37,5 +39,5 @@ require_kind() {
     ISTHMUS_KIND_NODE_IMAGE=$(<"$tools/kind-node-image")
     export ISTHMUS_KIND_NODE_IMAGE BASE=localhost/base PATH="${ISTHMUS_KIND_CACHE:-$HOME/.cache/isthmus-kind}/bin:$PATH"
   fi
-  require_tools docker kind kubectl
+  has_kind || fail_missing kind
 }

@@ -38,12 +38,12 @@ pub fn search_path() -> String {
 
 /// The Python that has the packages of `requirements.txt`. Fails the test if they are missing or have changed.
 pub fn python() -> PathBuf {
-    let environment = installed().join("python");
-    let requirements = std::fs::read_to_string(environment.join("requirements.txt"));
-    if !requirements.is_ok_and(|text| text == include_str!("../requirements.txt")) {
+    let python = installed().join("python/bin/python");
+    let requirements = std::fs::read_to_string(installed().join("python/requirements.txt"));
+    if !python.exists() || !requirements.is_ok_and(|text| text == include_str!("../requirements.txt")) {
         fail_missing("python-packages");
     }
-    environment.join("bin/python")
+    python
 }
 
 /// The path of Envoy, which is one of the packages of [`python`].

@@ -12,7 +12,7 @@ const FLEET: &str =
 
 #[tokio::test]
 async fn the_mcs_suite_passes_whole() {
-    for tool in ["socat", "nc.openbsd", "nslookup"] {
+    for tool in ["go", "socat", "nc.openbsd", "nslookup"] {
         require_tool(tool);
     }
     let scenario = KindScenario::up(FLEET, Default::default()).await;

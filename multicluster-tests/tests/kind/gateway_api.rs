@@ -6,7 +6,7 @@ mod operations;
 use std::collections::BTreeSet;
 
 use fleet::kind::{base_image, run};
-use multicluster_tests::{KindScenario, step};
+use multicluster_tests::{KindScenario, require_tool, step};
 use tokio::process::Command;
 
 use crate::support::{assert_nothing_is_left, shell_blocks};
@@ -55,7 +55,7 @@ async fn the_upstream_suite_passes_every_listed_test() {
 
 /// The command for a script of the suite. It keeps Go's settings, which the scenario's `XDG_CONFIG_HOME` would hide.
 async fn script(name: &str) -> String {
-    let settings = run(Command::new("go").args(["env", "GOENV"]), "").await.expect("Go is installed");
+    let settings = run(Command::new(require_tool("go")).args(["env", "GOENV"]), "").await.expect("Go runs");
     format!("GOENV='{}' {SUITE}/{name}", settings.trim())
 }
 

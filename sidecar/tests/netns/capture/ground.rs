@@ -41,10 +41,9 @@ pub(crate) struct TestNetwork {
 impl TestNetwork {
     pub(crate) fn new() -> Self {
         static NEXT: AtomicU32 = AtomicU32::new(0);
-        for (program, package) in [("ip", "iproute2"), ("nft", "nftables"), ("curl", "curl"), ("setpriv", "util-linux")]
-        {
+        for program in ["ip", "nft", "curl", "setpriv"] {
             let found = Command::new(program).arg("--version").output().is_ok();
-            assert!(found, "{program} cannot be run\nhint: this test needs the package {package}");
+            assert!(found, "not installed: {program}\nhint: run multicluster-tests/install-tools.sh {program}");
         }
         let prefix = format!("cap{}x{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
         let network = Self { prefix, directory: tempfile::tempdir().unwrap() };
