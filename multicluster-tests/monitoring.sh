@@ -7,4 +7,4 @@ cd "$(dirname "$0")/.."
 . multicluster-tests/tools.sh
 require_tools prometheus promtool otelcol jaeger-all-in-one
 
-cargo test --workspace --test monitoring -- "$@"
+cargo test --workspace --test monitoring -- --test-threads 4 "$@"

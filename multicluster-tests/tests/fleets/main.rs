@@ -11,6 +11,7 @@ mod ca_rotation;
 mod cases;
 mod clients;
 mod connections;
+mod demo;
 mod differential;
 mod docs_examples;
 mod envoy_edges;

@@ -11,7 +11,6 @@
 )]
 
 mod control;
-mod demo;
 mod edge_hygiene;
 mod hostile_hub;
 mod lifecycle;

@@ -1,4 +1,4 @@
-//! The first command of the README.
+//! `hubctl demo --console`.
 
 use std::time::Duration;
 
