@@ -12,9 +12,11 @@ cd "$(dirname "$0")/.."
 declare -A groups=(
   [extended]="curl dig dnsmasq h2load nginx openssl postgresql python3 python-packages"
   [netns]="curl dig dnsmasq faketime h2load ip iperf3 iptables-legacy nft openssl ping python3 tcpdump tshark"
-  [lint]="actionlint cargo-deny go mdbook mypy node python3 ruff shellcheck"
+  [lint]="actionlint cargo-deny go istio-oracle mdbook mypy node python3 ruff shellcheck"
   [kubernetes]="dig etcd etcdctl go helm kind nc.openbsd openssl postgresql socat strip"
   [hub]="faketime go ip mkfs.ext4 nft strace xfs_io"
+  [istio]="ip istio-oracle nft openssl"
+  [istio-recorder]="istio etcd iptables-legacy kube-apiserver python-packages setpriv"
   [cgroup-v2]="guest-kernel qemu-system-x86_64"
   [console]="chromium node"
   [logins]="curl oauth2-proxy openssl python3"
@@ -89,6 +91,7 @@ declare -A recipes=(
   [go]=go_toolchain
   [guest-kernel]=guest_kernel
   [helm]=helm_4
+  [istio-oracle]="python_packages istio-oracle multicluster-tests/istio-oracle/requirements.txt"
   [jaeger-all-in-one]="from_conda_forge jaeger-all-in-one=1.31 jaeger-all-in-one"
   [kind]=kind_and_node_image
   [kube-apiserver]="from_conda_forge kubernetes-server=1.34 kube-apiserver"
@@ -99,12 +102,12 @@ declare -A recipes=(
   [otelcol]=otel_collector
   [prometheus]=prometheus_and_promtool
   [promtool]=prometheus_and_promtool
-  [python-packages]=python_packages
+  [python-packages]="python_packages python multicluster-tests/requirements.txt"
   [ruff]="python_tool ruff 0.17.8"
   [x86_64-pc-windows-gnu]="rustup target add x86_64-pc-windows-gnu"
 )
 # Debian's programs that a recipe runs.
-declare -A prerequisites=([mypy]=python3 [python-packages]=python3 [ruff]=python3)
+declare -A prerequisites=([istio-oracle]=python3 [mypy]=python3 [python-packages]=python3 [ruff]=python3)
 
 fail() {
   printf 'error: %s\nhint: %s\n' "$1" "$2" >&2
@@ -193,12 +196,13 @@ python_tool() { # NAME VERSION
 }
 
 # The copy of the requirements tells the tests that the environment is complete and current.
-python_packages() {
-  [ -x "$tools/python/bin/python" ] && cmp --silent {multicluster-tests,"$tools/python"}/requirements.txt && return
-  echo "installing multicluster-tests/requirements.txt from PyPI"
-  python3 -m venv --clear "$tools/python"
-  "$tools/python/bin/pip" install --quiet --requirement multicluster-tests/requirements.txt
-  cp multicluster-tests/requirements.txt "$tools/python/"
+python_packages() { # ENVIRONMENT REQUIREMENTS
+  local prefix=$tools/$1
+  [ -x "$prefix/bin/python" ] && cmp --silent "$2" "$prefix/requirements.txt" && return
+  echo "installing $2 from PyPI"
+  python3 -m venv --clear "$prefix"
+  "$prefix/bin/pip" install --quiet --requirement "$2"
+  cp "$2" "$prefix/"
 }
 
 is_at_least() { printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; } # MINIMUM VERSION

@@ -1,0 +1,657 @@
+gateway-deny:
+  objects:
+  - {kind: Secret, name: site, namespace: istio-system, data: {tls.crt: "FILE:site.crt", tls.key: "FILE:site.key", ca.crt: "FILE:ca.crt"}}
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}, {port: {number: 443, name: p443, protocol: HTTPS}, hosts: ["*.site.test"], tls: {mode: SIMPLE, credentialName: site}}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*.site.test"], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[:authority]", values: [one]}, {key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[:authority]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[host]", values: [one]}, {key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[host]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[:path]", values: ["/p?q"]}, {key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[:method]", values: [GET]}, {key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[:scheme]", values: [http]}, {key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[:scheme]", values: [https]}, {key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [http]}, {key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [https]}, {key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-envoy-external-address]", notValues: [NET.26]}, {key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-envoy-internal]", values: ["true"]}, {key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*sa/web"]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: "request.headers[x-request-id]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {hosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r20, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {hosts: ["*.site.test"]}}], when: [{key: "request.headers[x-rule]", values: ["20"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r21, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {notHosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["21"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r22, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {ports: ["80"]}}], when: [{key: "request.headers[x-rule]", values: ["22"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r23, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {ports: ["8080"]}}], when: [{key: "request.headers[x-rule]", values: ["23"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r24, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {ports: ["443"]}}], when: [{key: "request.headers[x-rule]", values: ["24"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r25, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {notPorts: ["443"]}}], when: [{key: "request.headers[x-rule]", values: ["25"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r26, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: connection.sni, values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["26"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r27, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{when: [{key: connection.sni, values: ["*.site.test"]}, {key: "request.headers[x-rule]", values: ["27"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r28, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{from: [{source: {ipBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["28"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r29, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["29"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r30, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: ["192.0.2.1"]}}], when: [{key: "request.headers[x-rule]", values: ["30"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r31, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{from: [{source: {notNamespaces: [shop]}}], when: [{key: "request.headers[x-rule]", values: ["31"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r32, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{from: [{source: {principals: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["32"]}]}]}}
+  requests:
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 32"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 32"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 32"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+
+gateway-allow:
+  objects:
+  - {kind: Secret, name: site, namespace: istio-system, data: {tls.crt: "FILE:site.crt", tls.key: "FILE:site.key", ca.crt: "FILE:ca.crt"}}
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}, {port: {number: 443, name: p443, protocol: HTTPS}, hosts: ["*.site.test"], tls: {mode: SIMPLE, credentialName: site}}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*.site.test"], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[:authority]", values: [one]}, {key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[:authority]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[host]", values: [one]}, {key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[host]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[:path]", values: ["/p?q"]}, {key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[:method]", values: [GET]}, {key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[:scheme]", values: [http]}, {key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[:scheme]", values: [https]}, {key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [http]}, {key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [https]}, {key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-envoy-external-address]", notValues: [NET.26]}, {key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-envoy-internal]", values: ["true"]}, {key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*sa/web"]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-request-id]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{to: [{operation: {hosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r20, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{to: [{operation: {hosts: ["*.site.test"]}}], when: [{key: "request.headers[x-rule]", values: ["20"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r21, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{to: [{operation: {notHosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["21"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r22, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{to: [{operation: {ports: ["80"]}}], when: [{key: "request.headers[x-rule]", values: ["22"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r23, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{to: [{operation: {ports: ["8080"]}}], when: [{key: "request.headers[x-rule]", values: ["23"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r24, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{to: [{operation: {ports: ["443"]}}], when: [{key: "request.headers[x-rule]", values: ["24"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r25, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{to: [{operation: {notPorts: ["443"]}}], when: [{key: "request.headers[x-rule]", values: ["25"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r26, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: connection.sni, values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["26"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r27, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{when: [{key: connection.sni, values: ["*.site.test"]}, {key: "request.headers[x-rule]", values: ["27"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r28, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["28"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r29, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["29"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r30, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: ["192.0.2.1"]}}], when: [{key: "request.headers[x-rule]", values: ["30"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r31, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{from: [{source: {notNamespaces: [shop]}}], when: [{key: "request.headers[x-rule]", values: ["31"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r32, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{from: [{source: {principals: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["32"]}]}]}}
+  requests:
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 404}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/p?q", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 32"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 403}}
+  - {by: out2, url: "http://A.site.test/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 32"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test:443/", to: "NET.10:8443", version: "2", headers: ["x-rule: 32"], istio: {status: 403}}
+  - {by: out2, url: "http://nothing.test/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 403}}
+  - {by: web, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 32"], istio: {status: 403}}
+
+gateway-deny-order:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: [a.site.test]}, {port: {number: 80, name: r, protocol: HTTP}, hosts: [r.site.test], tls: {httpsRedirect: true}}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{match: [{uri: {prefix: /d}}], directResponse: {status: 200}}, {match: [{uri: {prefix: /r}}], redirect: {uri: /x}}, {corsPolicy: {allowOrigins: [{exact: "https://o.test"}], allowMethods: [GET, POST], allowHeaders: [x-a, x-b], exposeHeaders: [x-c], maxAge: "24h", allowCredentials: true}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: a, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}}}
+  requests:
+  - {by: out2, url: "http://a.site.test/d", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/r", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out2, url: "http://r.site.test/", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["origin: https://o.test"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", method: OPTIONS, headers: ["origin: https://o.test", "access-control-request-method: POST"], istio: {status: 403}}
+
+gateway-deny-rewrite:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{match: [{uri: {prefix: /p/}}], rewrite: {uri: /}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: a, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{to: [{operation: {paths: [/a, /p/b]}}]}]}}
+  - {kind: AuthorizationPolicy, name: a, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: [/c, /p/d]}}]}, {when: [{key: "request.headers[x-envoy-original-path]", values: [/p/e]}]}]}}
+  requests:
+  - {by: out2, url: "http://a.site.test/p/a", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, path: /a}}
+  - {by: out2, url: "http://a.site.test/p/b", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p/c", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/p/d", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, path: /d}}
+  - {by: out2, url: "http://a.site.test/p/e", to: "NET.10:8080", istio: {status: 403}}
+
+gateway-called-from-mesh:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*"], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: a, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, rules: [{from: [{source: {namespaces: [shop]}}]}]}}
+  requests:
+  - {by: web, url: "http://istio-ingressgateway.istio-system/", to: "10.250.1.1:80", istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 403}}
+
+gateway-called-from-mesh-headers:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*"], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  requests:
+  - {by: web, url: "http://istio-ingressgateway.istio-system/", to: "10.250.1.1:80", headers: ["x-forwarded-for: 192.0.2.1", "x-forwarded-proto: https", "x-forwarded-client-cert: URI=x", "x-request-id: mine", "x-envoy-external-address: 192.0.2.2", "x-envoy-internal: true", "x-envoy-original-path: /o", "x-forwarded-host: h", "x-forwarded-port: 1", "forwarded: for=1", "x-b3-traceid: 463ac35c9f6413ad", "x_under: 1", "te: trailers", "x-real-ip: 192.0.2.3"], compare: [proxy-headers], istio: {status: 200, backends: "v1:8080", mtls: true, request.x-envoy-attempt-count: "1", request.x-envoy-external-address: NET.20, request.x-envoy-internal: "(removed)", request.x-envoy-original-path: "(removed)", request.x-forwarded-client-cert: 'By=spiffe://cluster.local/ns/shop/sa/api;Hash=SHA256;Subject="";URI=spiffe://cluster.local/ns/istio-system/sa/istio-ingressgateway-service-account', request.x-forwarded-for: "192.0.2.1,NET.20", request.x-forwarded-proto: http, request.x-request-id: UUID, response.server: envoy, response.x-envoy-upstream-service-time: MILLISECONDS}}
+
+gateway-called-from-mesh-address:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*"], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: a, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, rules: [{from: [{source: {remoteIpBlocks: ["192.0.2.1"]}}]}]}}
+  requests:
+  - {by: web, url: "http://istio-ingressgateway.istio-system/", to: "10.250.1.1:80", headers: ["x-forwarded-for: 192.0.2.1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1"], istio: {status: 403}}

@@ -1,0 +1,1367 @@
+hosts-deny:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: [one]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: ["one:80"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: ["one:*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: ["one*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: [ONE]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: [one.shop.svc.cluster.local]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: ["*.site.test"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: ["a.site.test:*"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {hosts: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {notHosts: [one]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {notHosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+
+hosts-allow:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: [one]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: ["one:80"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: ["one:*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: ["one*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: [ONE]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: [one.shop.svc.cluster.local]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: ["*.site.test"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: ["a.site.test:*"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {hosts: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {notHosts: [one]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {notHosts: [a.site.test]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:80/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://One/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local./", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test:80/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+
+paths-deny:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: [/a]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/*"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["*/b"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/*/b"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["*/x/*"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/{*}"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/{**}"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/{*}/b"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/{**}/b"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/{**}"]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a?q=1"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/*"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: [a]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/{*}/"]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/%20"]}}], when: [{key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {paths: ["/a/é"]}}], when: [{key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+
+paths-allow:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: [/a]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/*"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["*/b"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/*/b"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["*/x/*"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/{*}"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/{**}"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/{*}/b"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/{**}/b"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/{**}"]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a?q=1"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/*"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: [a]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/{*}/"]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/%20"]}}], when: [{key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {paths: ["/a/é"]}}], when: [{key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true, path: "/a/x%7Cy"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x/y/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a//b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a?q=1", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x?q=/b", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x:y@z=1,2", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/[x]", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x*", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%20", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/%C3%A9", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/a/x|y", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+
+methods-ports-deny:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {methods: [GET]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {methods: [get]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {methods: ["P*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {methods: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {notMethods: [GET]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {ports: ["80"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {ports: ["8080"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {ports: ["8081"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {notPorts: ["80"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{to: [{operation: {notPorts: ["8080"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: destination.port, values: ["80"]}, {key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: destination.port, values: ["8080"]}, {key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: connection.sni, values: ["*"]}, {key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: connection.sni, values: [outbound_.80_._.one.shop.svc.cluster.local]}, {key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: connection.sni, values: ["*.shop.svc.cluster.local"]}, {key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080"}}
+
+methods-ports-allow:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {methods: [GET]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {methods: [get]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {methods: ["P*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {methods: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {notMethods: [GET]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {ports: ["80"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {ports: ["8080"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {ports: ["8081"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {notPorts: ["80"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{to: [{operation: {notPorts: ["8080"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: destination.port, values: ["80"]}, {key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: destination.port, values: ["8080"]}, {key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: connection.sni, values: ["*"]}, {key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: connection.sni, values: [outbound_.80_._.one.shop.svc.cluster.local]}, {key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: connection.sni, values: ["*.shop.svc.cluster.local"]}, {key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: POST, headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", method: HEAD, headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one:8081/", to: "10.250.1.102:8081", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+
+headers-deny:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-K]", values: [v]}, {key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-K]", values: [V]}, {key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-K]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-K]", values: ["v*"]}, {key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-K]", values: ["*v"]}, {key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-K]", values: ["*v*"]}, {key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-k]", notValues: [v]}, {key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-k]", notValues: ["*"]}, {key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+
+headers-allow:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-K]", values: [v]}, {key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-K]", values: [V]}, {key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-K]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-K]", values: ["v*"]}, {key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-K]", values: ["*v"]}, {key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-K]", values: ["*v*"]}, {key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-k]", notValues: [v]}, {key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-k]", notValues: ["*"]}, {key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: v", "x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k:", "x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: ava", "x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-k: a,v", "x-rule: 7"], istio: {status: 403}}
+
+proxy-headers-deny:
+  objects:
+  - {kind: Secret, name: site, namespace: istio-system, data: {tls.crt: "FILE:site.crt", tls.key: "FILE:site.key", ca.crt: "FILE:ca.crt"}}
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}, {port: {number: 443, name: p443, protocol: HTTPS}, hosts: ["*.site.test"], tls: {mode: SIMPLE, credentialName: site}}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*.site.test"], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[:authority]", values: [one]}, {key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[:authority]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[host]", values: [one]}, {key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[host]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[:path]", values: ["/p?q"]}, {key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[:method]", values: [GET]}, {key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[:scheme]", values: [http]}, {key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[:scheme]", values: [https]}, {key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [http]}, {key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [https]}, {key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-envoy-external-address]", notValues: [NET.26]}, {key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-envoy-internal]", values: ["true"]}, {key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*sa/web"]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: "request.headers[x-request-id]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 18"], istio: {status: 403}}
+
+proxy-headers-allow:
+  objects:
+  - {kind: Secret, name: site, namespace: istio-system, data: {tls.crt: "FILE:site.crt", tls.key: "FILE:site.key", ca.crt: "FILE:ca.crt"}}
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}, {port: {number: 443, name: p443, protocol: HTTPS}, hosts: ["*.site.test"], tls: {mode: SIMPLE, credentialName: site}}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*.site.test"], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[:authority]", values: [one]}, {key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[:authority]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[host]", values: [one]}, {key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[host]", values: [a.site.test]}, {key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[:path]", values: ["/p?q"]}, {key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[:method]", values: [GET]}, {key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[:scheme]", values: [http]}, {key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[:scheme]", values: [https]}, {key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [http]}, {key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-proto]", values: [https]}, {key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-for]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: [NET.26]}, {key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[X-Envoy-External-Address]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-envoy-external-address]", notValues: [NET.26]}, {key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-envoy-internal]", values: ["true"]}, {key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-forwarded-client-cert]", values: ["*sa/web"]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: "request.headers[x-request-id]", values: ["*"]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/p?q", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "https://a.site.test/", to: "NET.10:8443", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}

@@ -1,0 +1,968 @@
+principals-deny:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: [cluster.local/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["cluster.local/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["cluster.local/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["cluster.local/*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["cluster.local*"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["cluster.local/ns/*/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["spiffe://cluster.local/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*.local/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*cluster.local/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: [web]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: [cluster.local/ns/istio-system/sa/istio-ingressgateway-service-account]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: [cluster.local/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: ["cluster.local/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: ["cluster.local/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: ["cluster.local/*"]}}], when: [{key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r20, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: ["cluster.local*"]}}], when: [{key: "request.headers[x-rule]", values: ["20"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r21, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: ["*/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["21"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r22, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["22"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r23, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.principal, values: [cluster.local/ns/shop/sa/web]}, {key: "request.headers[x-rule]", values: ["23"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r24, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.principal, values: ["cluster.local/ns/shop/*"]}, {key: "request.headers[x-rule]", values: ["24"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r25, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.principal, values: ["cluster.local/ns/shop/sa/*"]}, {key: "request.headers[x-rule]", values: ["25"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r26, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.principal, values: ["cluster.local/*"]}, {key: "request.headers[x-rule]", values: ["26"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 403}}
+
+principals-allow:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: [cluster.local/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["cluster.local/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["cluster.local/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["cluster.local/*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["cluster.local*"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["cluster.local/ns/*/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["spiffe://cluster.local/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*.local/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*cluster.local/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: [web]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: [cluster.local/ns/istio-system/sa/istio-ingressgateway-service-account]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: [cluster.local/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: ["cluster.local/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: ["cluster.local/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: ["cluster.local/*"]}}], when: [{key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r20, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: ["cluster.local*"]}}], when: [{key: "request.headers[x-rule]", values: ["20"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r21, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: ["*/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["21"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r22, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["22"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r23, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.principal, values: [cluster.local/ns/shop/sa/web]}, {key: "request.headers[x-rule]", values: ["23"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r24, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.principal, values: ["cluster.local/ns/shop/*"]}, {key: "request.headers[x-rule]", values: ["24"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r25, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.principal, values: ["cluster.local/ns/shop/sa/*"]}, {key: "request.headers[x-rule]", values: ["25"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r26, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.principal, values: ["cluster.local/*"]}, {key: "request.headers[x-rule]", values: ["26"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+
+namespaces-deny:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: [shop]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: ["sh*"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: ["*op"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: ["s*p"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: ["*ho*"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: ["istio-*"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: ["*-system"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: [SHOP]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {namespaces: [web]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notNamespaces: [shop]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notNamespaces: ["sh*"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notNamespaces: ["*op"]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notNamespaces: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notNamespaces: ["s*p"]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notNamespaces: ["*ho*"]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.namespace, values: [shop]}, {key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.namespace, values: ["sh*"]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.namespace, values: ["*op"]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.namespace, values: ["*"]}, {key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r20, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.namespace, values: ["s*p"]}, {key: "request.headers[x-rule]", values: ["20"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r21, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: source.namespace, values: ["*ho*"]}, {key: "request.headers[x-rule]", values: ["21"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r22, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {serviceAccounts: [web]}}], when: [{key: "request.headers[x-rule]", values: ["22"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r23, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {serviceAccounts: [shop/web]}}], when: [{key: "request.headers[x-rule]", values: ["23"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r24, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {serviceAccounts: [other]}}], when: [{key: "request.headers[x-rule]", values: ["24"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r25, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {serviceAccounts: [team/other]}}], when: [{key: "request.headers[x-rule]", values: ["25"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r26, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notServiceAccounts: [web]}}], when: [{key: "request.headers[x-rule]", values: ["26"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r27, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {trustDomains: [cluster.local]}}], when: [{key: "request.headers[x-rule]", values: ["27"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r28, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {trustDomains: ["cluster*"]}}], when: [{key: "request.headers[x-rule]", values: ["28"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r29, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {trustDomains: ["*.local"]}}], when: [{key: "request.headers[x-rule]", values: ["29"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r30, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {trustDomains: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["30"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r31, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notTrustDomains: [cluster.local]}}], when: [{key: "request.headers[x-rule]", values: ["31"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+
+namespaces-allow:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: [shop]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["sh*"]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["*op"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["s*p"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["*ho*"]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["istio-*"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["*-system"]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: [SHOP]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {namespaces: [web]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notNamespaces: [shop]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notNamespaces: ["sh*"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notNamespaces: ["*op"]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notNamespaces: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notNamespaces: ["s*p"]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notNamespaces: ["*ho*"]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.namespace, values: [shop]}, {key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.namespace, values: ["sh*"]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.namespace, values: ["*op"]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.namespace, values: ["*"]}, {key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r20, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.namespace, values: ["s*p"]}, {key: "request.headers[x-rule]", values: ["20"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r21, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: source.namespace, values: ["*ho*"]}, {key: "request.headers[x-rule]", values: ["21"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r22, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {serviceAccounts: [web]}}], when: [{key: "request.headers[x-rule]", values: ["22"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r23, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {serviceAccounts: [shop/web]}}], when: [{key: "request.headers[x-rule]", values: ["23"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r24, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {serviceAccounts: [other]}}], when: [{key: "request.headers[x-rule]", values: ["24"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r25, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {serviceAccounts: [team/other]}}], when: [{key: "request.headers[x-rule]", values: ["25"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r26, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notServiceAccounts: [web]}}], when: [{key: "request.headers[x-rule]", values: ["26"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r27, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {trustDomains: [cluster.local]}}], when: [{key: "request.headers[x-rule]", values: ["27"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r28, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {trustDomains: ["cluster*"]}}], when: [{key: "request.headers[x-rule]", values: ["28"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r29, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {trustDomains: ["*.local"]}}], when: [{key: "request.headers[x-rule]", values: ["29"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r30, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {trustDomains: ["*"]}}], when: [{key: "request.headers[x-rule]", values: ["30"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r31, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notTrustDomains: [cluster.local]}}], when: [{key: "request.headers[x-rule]", values: ["31"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 20"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 21"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 22"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 23"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 24"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 25"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 26"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 27"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 27"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 28"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 28"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 29"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 29"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 30"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 30"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 31"], istio: {status: 403}}
+  - {by: plain, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 31"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 31"], istio: {status: 403}}
+
+addresses-deny:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {ipBlocks: [NET.20]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {ipBlocks: [NET.10/32]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {ipBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {ipBlocks: [NET.24]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {ipBlocks: ["192.0.2.0/24"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {ipBlocks: [NET.7/24]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {ipBlocks: ["0.0.0.0/0"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.20]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.10/32]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.24]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: ["192.0.2.0/24"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.7/24]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: ["0.0.0.0/0"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notRemoteIpBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notRemoteIpBlocks: [NET.24]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notRemoteIpBlocks: ["192.0.2.0/24"]}}], when: [{key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: remote.ip, values: [NET.26]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: destination.ip, values: [NET.22]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{when: [{key: destination.ip, values: ["10.250.1.102"]}, {key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+
+addresses-allow:
+  objects:
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: [NET.20]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: [NET.10/32]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: [NET.24]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: ["192.0.2.0/24"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: [NET.7/24]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {ipBlocks: ["0.0.0.0/0"]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r7, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: [NET.20]}}], when: [{key: "request.headers[x-rule]", values: ["7"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r8, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: [NET.10/32]}}], when: [{key: "request.headers[x-rule]", values: ["8"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r9, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["9"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r10, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: [NET.24]}}], when: [{key: "request.headers[x-rule]", values: ["10"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r11, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: ["192.0.2.0/24"]}}], when: [{key: "request.headers[x-rule]", values: ["11"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r12, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: [NET.7/24]}}], when: [{key: "request.headers[x-rule]", values: ["12"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r13, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {remoteIpBlocks: ["0.0.0.0/0"]}}], when: [{key: "request.headers[x-rule]", values: ["13"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r14, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notRemoteIpBlocks: [NET.26]}}], when: [{key: "request.headers[x-rule]", values: ["14"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r15, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notRemoteIpBlocks: [NET.24]}}], when: [{key: "request.headers[x-rule]", values: ["15"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r16, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notRemoteIpBlocks: ["192.0.2.0/24"]}}], when: [{key: "request.headers[x-rule]", values: ["16"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r17, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: remote.ip, values: [NET.26]}, {key: "request.headers[x-rule]", values: ["17"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r18, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: destination.ip, values: [NET.22]}, {key: "request.headers[x-rule]", values: ["18"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r19, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{when: [{key: destination.ip, values: ["10.250.1.102"]}, {key: "request.headers[x-rule]", values: ["19"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 7"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 7"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 8"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 8"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 9"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 9"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 10"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 10"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 10"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 11"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 11"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 12"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 13"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 14"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 14"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 14"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 15"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 15"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 16"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 17"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 17"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 18"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: plain, url: "http://one/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-rule: 19"], istio: {status: 403}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1", "x-rule: 19"], istio: {status: 403}}
+
+aliases-deny:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"trustDomainAliases": ["old.test"]}'}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: [old.test/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: [cluster.local/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["old.test/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["old.test/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: ["*.test/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {principals: [else.test/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notPrincipals: [old.test/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+
+aliases-allow:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"trustDomainAliases": ["old.test"]}'}}
+  - {kind: AuthorizationPolicy, name: r0, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: [old.test/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["0"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r1, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: [cluster.local/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["1"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r2, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["old.test/ns/shop/*"]}}], when: [{key: "request.headers[x-rule]", values: ["2"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r3, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["old.test/ns/shop/sa/*"]}}], when: [{key: "request.headers[x-rule]", values: ["3"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r4, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*.test/ns/shop/sa/web"]}}], when: [{key: "request.headers[x-rule]", values: ["4"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r5, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: [else.test/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["5"]}]}]}}
+  - {kind: AuthorizationPolicy, name: r6, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {notPrincipals: [old.test/ns/shop/sa/web]}}], when: [{key: "request.headers[x-rule]", values: ["6"]}]}]}}
+  requests:
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 0"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 1"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 2"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 3"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 4"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 5"], istio: {status: 403}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-rule: 6"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+
+y-remote-trusted:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"defaultConfig": {"discoveryAddress": "istiod.istio-system.svc:15012", "gatewayTopology": {"numTrustedProxies": 1}}}'}}
+  - {kind: Gateway, name: gw, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p80, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: AuthorizationPolicy, name: a, namespace: shop, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.26, NET.20]}}]}]}}
+  requests:
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out1, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one/", to: "10.250.1.102:80", istio: {status: 403}}
