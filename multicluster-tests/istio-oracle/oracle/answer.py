@@ -10,9 +10,10 @@ from .request import Request
 OUTCOME = ("status", "backends")
 REMOVED = "(removed)"
 
+# The headers of the test itself, of framing, and the diagnostic that Isthmus adds to its own errors.
 IGNORED = re.compile(
     r"request\.(host|x-id|x-do|content-length|transfer-encoding)"
-    r"|response\.(x-app|date|connection|content-length|transfer-encoding)"
+    r"|response\.(x-isthmus-denial|date|connection|content-length|transfer-encoding)"
 )
 # Proxies set these headers on almost every request, so only requests about them compare them.
 PROXY_HEADERS = re.compile(

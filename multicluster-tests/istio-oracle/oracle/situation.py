@@ -1,5 +1,6 @@
 """Situations, and the files in `recordings` that hold them."""
 
+import re
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -40,12 +41,21 @@ def to_yaml(situations: list[Situation]) -> str:
     return "\n".join(situation.to_yaml() for situation in situations)
 
 
-def select(situations: list[Situation], patterns: list[str]) -> list[Situation]:
+def select(files: list[Path], patterns: list[str]) -> list[Situation]:
     """The situations whose names match any pattern. Without patterns, all situations."""
+    situations = [it for path in files if _may_match(path, patterns) for it in read(path)]
     for pattern in patterns:
         if not any(fnmatchcase(it.name, pattern) for it in situations):
             raise Failure(f'no situation matches "{pattern}"', "use a name or a pattern such as 'scope-*'")
     return [it for it in situations if any(fnmatchcase(it.name, pattern) for pattern in patterns or ["*"])]
+
+
+def _may_match(path: Path, patterns: list[str]) -> bool:
+    """Looks only at the names in a file, because parsing all recordings takes several seconds."""
+    if not patterns or not path.is_file():
+        return True
+    names = re.findall(r"^(\S+):", path.read_text(), re.MULTILINE)
+    return any(fnmatchcase(name, pattern) for name in names for pattern in patterns)
 
 
 def describe(item: Json) -> str:

@@ -1,0 +1,100 @@
+"""Isthmus, as a fleet in network namespaces."""
+
+import json
+import re
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from . import Json, cluster, credentials
+from .processes import CommandFailed, run
+from .situation import Situation
+from .traffic import Traffic
+
+
+@dataclass
+class Observation:
+    """What Isthmus did in a situation."""
+
+    answers: list[Json] = field(default_factory=list)
+    findings: list[str] = field(default_factory=list)
+    rejected: list[Json] = field(default_factory=list)
+
+
+class Fleet:
+    def __init__(self, hubctl: Path, directory: Path) -> None:
+        self.command = [str(hubctl), "--fleet", str(directory / "fleet"), "fleet"]
+        net = re.findall(r"east/agent\s.*?(10\.\d+\.\d+\.)", run(*self.command, "status").stdout)[0]
+        self.pods = cluster.workloads(net)
+        self.services = cluster.services()
+        self.traffic = Traffic(directory, net)
+        self.rules = ""
+        self._change("apply", self.services)
+
+    def observe(self, situation: Situation) -> Observation:
+        seen = Observation()
+        self._forget_failures(situation)
+        applied = self._apply(situation.objects, seen) if situation.objects else []
+        self._forward_cluster_ips(applied)
+        seen.answers = [self.traffic.ask(request) for request in situation.requests]
+        if applied:
+            self._change("delete", applied)
+        self._forget_failures(situation)
+        return seen
+
+    def _forget_failures(self, situation: Situation) -> None:
+        """Restarts the sidecars that test ejections, because their counts of failures outlast a DestinationRule."""
+        if "outlierDetection" not in json.dumps(situation.objects):
+            return
+        clients = {request.by for request in situation.requests if request.server}
+        for pod in self.pods:
+            if pod.proxy and pod.name in clients:
+                run(*self.command, "kill", f"east/{pod.name}-1/sidecar")
+                run(*self.command, "start", f"east/{pod.name}-1/sidecar")
+
+    def _apply(self, objects: list[Json], seen: Observation) -> list[Json]:
+        """Applies the valid objects, and returns their manifests."""
+        manifests = [self.traffic.manifest(item) for item in objects]
+        try:
+            messages = self._change("apply", manifests).stderr
+        except CommandFailed as error:
+            if "nothing was changed" not in error.stderr:
+                raise
+            if len(objects) > 1:
+                return [manifest for item in objects for manifest in self._apply([item], seen)]
+            seen.rejected += objects
+            seen.findings.append(" ".join(error.stderr.partition("error: ")[2].split()))
+            return []
+        seen.findings += [line for line in messages.splitlines() if line.startswith(("Error", "Warning", "Info"))]
+        return manifests
+
+    def _change(self, verb: str, manifests: list[Json]) -> subprocess.CompletedProcess[str]:
+        """Returns when all proxies have the change."""
+        return run(*self.command, verb, "east", "-f", "-", stdin="\n---\n".join(map(json.dumps, manifests)))
+
+    def _forward_cluster_ips(self, manifests: list[Json]) -> None:
+        rules = cluster.kube_proxy_rules(self.services + manifests, self.pods)
+        if rules != self.rules:
+            for pod in self.pods:
+                run(*self.command, "exec", f"east/{pod.name}-1", "--", "nft", "-f", "-", stdin=rules)
+            self.rules = rules
+
+
+@contextmanager
+def running(programs: Path, directory: Path) -> Iterator[Fleet]:
+    hubctl = programs / "hubctl"
+    credentials.create_certificates(directory)
+    file = cluster.fleet_file()
+    for workload in file["clusters"][0]["workloads"]:
+        workload["command"] = cluster.application(workload["name"], directory)
+    try:
+        run(hubctl, "fleet", "up", "-f", "-", "--dir", directory / "fleet", stdin=json.dumps(file))
+        yield Fleet(hubctl, directory)
+    finally:
+        if (directory / "fleet").exists():
+            # `fleet down` removes the fleet's directory.
+            for log in (directory / "fleet").rglob("*.log"):
+                log.rename(directory / "-".join(log.relative_to(directory).parts))
+            run(hubctl, "fleet", "down", directory / "fleet")

@@ -1,0 +1,1 @@
+"""The application in every pod: a backend, and a client that sends requests on command."""
