@@ -4,13 +4,24 @@ import os
 import signal
 import sys
 import tempfile
-from argparse import ArgumentParser, Namespace
+from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 from . import HOME, REPOSITORY, Failure, explanations, fleet, situation
+from .generator import generate
+from .recorder import record
+from .recorder.programs import Programs
 from .replay import replay
+
+ISTIO_FILES = {
+    "--pilot-discovery": "the binary of istiod",
+    "--pilot-agent": "the binary of Istio's agent",
+    "--envoy": "the binary of Envoy",
+    "--crds": "Istio's crd-all.gen.yaml",
+    "--bootstrap": "Istio's envoy_bootstrap.json",
+}
 
 
 def parser() -> ArgumentParser:
@@ -29,7 +40,36 @@ def parser() -> ArgumentParser:
         default=os.environ.get("ISTHMUS_TEST_PROGRAMS", REPOSITORY / "target/debug"),
         help="directory of the binaries (default: $ISTHMUS_TEST_PROGRAMS, or target/debug)",
     )
+
+    command = commands.add_parser("record", parents=[common], help="print situations with the answers of Istio")
+    command.set_defaults(run=run_record)
+    command.add_argument("files", nargs="+", type=Path, metavar="FILE", help="situations, with or without answers")
+    for flag, meaning in ISTIO_FILES.items():
+        command.add_argument(flag, required=True, type=existing_file, metavar="PATH", help=meaning)
+
+    command = commands.add_parser("generate", help="print the situations for a range of seeds, without answers")
+    command.set_defaults(run=run_generate)
+    command.add_argument("first", type=int)
+    command.add_argument("last", type=int)
     return root
+
+
+def existing_file(text: str) -> Path:
+    if not Path(text).is_file():
+        raise ArgumentTypeError(f"{text} is not a file")
+    return Path(text).resolve()
+
+
+def run_generate(options: Namespace) -> bool:
+    print(situation.to_yaml([generate(seed) for seed in range(options.first, options.last + 1)]), end="")
+    return True
+
+
+def run_record(options: Namespace) -> bool:
+    chosen = situation.select(options.files, options.only)
+    programs = Programs(options.pilot_discovery, options.pilot_agent, options.envoy, options.crds, options.bootstrap)
+    with working_directory(options.dir) as directory:
+        return record(chosen, programs, directory)
 
 
 def run_replay(options: Namespace) -> bool:

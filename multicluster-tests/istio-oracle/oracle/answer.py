@@ -24,6 +24,8 @@ VOLATILE = [
     (re.compile(r"\b[0-9a-f]{64}\b"), "SHA256"),
     (re.compile(r'"-----BEGIN[^"]*"'), "PEM"),
     (re.compile(r'="[0-9a-f]{12,16}"'), "=RANDOM"),
+    # Each cluster of a fleet has a trust domain, for which Istio's default is an alias.
+    (re.compile(r"spiffe://east\.demo/"), "spiffe://cluster.local/"),
 ]
 
 
@@ -57,7 +59,7 @@ def difference(istio: Json, isthmus: Json) -> Json:
 
 
 def _at_backend(request: Request, hit: Json) -> Json:
-    seen = {key: hit[key] for key in ("tls", "proxy") if key in hit}
+    seen: Json = {key: hit[key] for key in ("tls", "proxy") if key in hit}
     if "headers" not in hit:
         return seen
     headers = _by_name(hit["headers"])
