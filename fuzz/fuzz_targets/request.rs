@@ -126,7 +126,8 @@ fuzz_target!(|text: &str| {
         };
         let decision = mesh::request::route(&world.view, &asked);
         let _edits = mesh::request::rewrite(&decision, &request);
-        let asked = AccessRequest { peer: None, port: 9080, http, claims: None, connection };
+        let asked =
+            AccessRequest { peer: None, port: 9080, http, claims: None, connection, ..AccessRequest::default() };
         let _access = mesh::request::authorize(&world.inbound, &asked);
         let _limits = mesh::request::applicable_rate_limits(&world.inbound.rate_limits, &asked);
     }

@@ -3,6 +3,7 @@
 //! Each object has been validated before. Most checks read the manifests, some the compiled configuration; each has a
 //! module. Findings never change what is compiled.
 
+mod access_differences;
 mod aliases;
 mod calls;
 mod candidate;

@@ -85,6 +85,7 @@ fn add_listeners(
 
 fn add_workloads(resolved: &Resolved<'_>, mut compiled: Compiled) -> Compiled {
     gateways::set_trusted_hops(resolved, &mut compiled);
+    traffic::set_default_retry(resolved, &mut compiled);
     security::compile(resolved, &mut compiled);
     responses::compile(resolved, &mut compiled);
     telemetry::compile(resolved, &mut compiled);

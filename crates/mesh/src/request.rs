@@ -45,22 +45,24 @@ mod weights;
 
 pub use address_family::{in_other_family, order_addresses};
 pub use authorize::{
-    AccessDecision, AccessRequest, InboundDecision, InboundPeer, PortScope, authorize, authorize_inbound,
-    authorize_inbound_udp, authorize_locally, policy_for_peer, reauthorize_inbound, select_authorizers,
+    AccessDecision, AccessRequest, Doubts, Forwarder, InboundDecision, InboundPeer, PortScope, authorize,
+    authorize_inbound, authorize_inbound_udp, authorize_locally, imitates_member, is_anonymous_in_istio, mesh_server,
+    policy_for_peer, reauthorize_inbound, reported_server_name, select_authorizers, server_names_at_gateway,
+    server_names_at_sidecar, trusts_forwarder,
 };
 pub use backend_address::is_in_backend_scope;
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
 pub use blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
-pub use check_format::{CheckFacts, ClientCertificate, render_check_header, unsupported_check_operators};
+pub use check_format::{CheckFacts, render_check_header, unsupported_check_operators};
 pub use external_auth::{is_reserved_for_proxies, may_authorizer_edit, route_authorizer};
-pub use facts::{Claims, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
+pub use facts::{Claims, ClientCertificate, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
 pub use failure::{Failure, ResponseStatus, http_of_grpc};
 pub use fair_share::{
     FlowMemory, Holdings, MemoryLevel, RankedFlow, ShareVerdict, Source, fair_share, flows_to_shed, is_plentiful,
     memory_for_flows, next_window,
 };
 pub use format::{FormatFacts, render_format, unsupported_operators};
-pub use forwarded::{FORWARDED_FOR, FORWARDED_PROTO, client_scheme, remote_ip};
+pub use forwarded::{EXTERNAL_ADDRESS, FORWARDED_FOR, FORWARDED_PROTO, client_scheme, remote_ip};
 pub use hash::{HashMember, HashRing};
 pub use head::{
     AdmittedRequest, HEAD_MAX, HEADERS_MAX, HeadRefusal, HeadRules, MESH_HEAD_MAX, MESH_HEADERS_MAX, RequestHead,
@@ -93,8 +95,8 @@ pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
     LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession, RouteDecision, RouteOutcome,
     RouteRequest, ServiceScope, SetCookie, Target, Tier, abandoned_session, apply_cors, apply_headers, cors,
-    has_address, must_reroute, retarget, rewrite, route, route_call, route_check, route_to, session_after,
-    session_cookie,
+    has_address, header_operations, must_reroute, retarget, rewrite, route, route_call, route_check, route_to,
+    session_after, session_cookie,
 };
 pub use session::{Session, default_session_name};
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};

@@ -267,9 +267,8 @@ impl UpstreamError {
     /// The status of the response that the client gets.
     pub fn status(&self) -> StatusCode {
         match self.denial {
-            Some(Denial::Policy | Denial::SourceMismatch | Denial::MtlsRequired | Denial::MtlsDisabled) => {
-                StatusCode::FORBIDDEN
-            }
+            Some(Denial::Policy | Denial::SourceMismatch | Denial::MtlsRequired) => StatusCode::FORBIDDEN,
+            Some(Denial::MtlsDisabled) => StatusCode::SERVICE_UNAVAILABLE,
             Some(Denial::NoRoute) => StatusCode::NOT_FOUND,
             Some(Denial::PayloadTooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
             _ if self.failure == Failure::Cancelled => StatusCode::BAD_REQUEST,

@@ -9,6 +9,7 @@ pub(crate) mod head_size;
 pub mod headers;
 pub(crate) mod http1_client;
 pub(crate) mod interim;
+pub mod peer_report;
 pub mod reply;
 pub mod serve;
 pub mod target;

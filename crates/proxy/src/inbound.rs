@@ -6,6 +6,7 @@
 //! again for open flows when the policies change.
 
 mod client_address;
+mod downstream;
 mod flow;
 mod http;
 mod joining;
@@ -33,7 +34,6 @@ use crate::overload;
 use crate::per_view::PerView;
 use crate::policy::circuit_breaker::CircuitBreaker;
 use crate::policy::enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
-use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{
     Downstream, INBOUND_PASSTHROUGH, INTRODUCTION, Party, Record, Recorder, Reporter, WorkloadMetadata,
 };
@@ -189,20 +189,6 @@ impl Caller {
             CallerIdentity::Plain => overload::Source::Address(self.source.ip()),
         }
     }
-
-    fn downstream_info(&self, ends: &Ends, port: u16) -> DownstreamInfo {
-        DownstreamInfo {
-            peer: self.peer.authenticated().cloned(),
-            certificate: None,
-            local_identity: ends.local_identity.clone(),
-            port,
-            source: Some(self.source),
-            remote_ip: None,
-            destination_ip: self.destination_ip,
-            sni: None,
-            scheme: "http",
-        }
-    }
 }
 
 /// A port that may be opened, and its application.
@@ -350,18 +336,6 @@ impl Engine {
             Ok(AdmittedPort { port, requested: number, app, upstream: app.to_string().into(), protocol })
         });
         (decision, admitted)
-    }
-
-    /// Resolves when the workload's policies deny a flow that was admitted on `view`.
-    fn until_denied(
-        &self,
-        view: &Arc<View>,
-        caller: &Caller,
-        admitted: &AdmittedPort,
-        content: FlowContent,
-    ) -> UntilDenied {
-        let downstream = caller.downstream_info(&self.ends(view, caller), admitted.port.number);
-        self.reauthorizer.until_denied(view, admitted.open_flow(downstream, content))
     }
 
     /// Copies the decision on the port `requested`, and names the service that owns the port.

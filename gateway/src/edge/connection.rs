@@ -6,6 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use identity::peer_identity;
 use mesh::model::{Server, ServerProtocol, ServerTlsMode, View};
+use mesh::request::imitates_member;
 use proxy::io::detect::Rewind;
 use proxy::io::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
 use proxy::io::proxy_protocol::{self, HeaderError, ReportedAddresses};
@@ -192,6 +193,8 @@ impl Edge {
         } else if let Some(leaf) = chain.first().filter(|_| self.tls.is_verified(tls, &self.view(), chain)) {
             connection.certificate = client_cert_header(leaf);
             connection.certificate_parts = client_certificate(leaf).map(Arc::new);
+            connection.doubts.certificate =
+                connection.certificate_parts.as_ref().is_some_and(|it| imitates_member(&self.view(), it));
         }
         connection.scheme = "https";
         connection.server = Some(Arc::new(HandshakeServer { protocol: server.protocol, tls: tls.clone() }));

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use http::HeaderValue;
 use identity::PeerIdentity;
 use mesh::model::{ServerProtocol, ServerTls, SpiffeId, View};
-use mesh::request::ClientCertificate;
+use mesh::request::{ClientCertificate, Doubts};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::DownstreamInfo;
 
@@ -26,10 +26,14 @@ pub(super) struct ConnectionInfo {
     pub(super) peer: Option<Arc<PeerIdentity>>,
     /// The header value for a client certificate from outside the mesh.
     pub(super) certificate: Option<HeaderValue>,
-    /// The same certificate, for external authorizers.
+    /// The same certificate, for policies and external authorizers.
     pub(super) certificate_parts: Option<Arc<ClientCertificate>>,
     /// The gateway's identity, on a connection with mesh mTLS.
     pub(super) local_identity: Option<SpiffeId>,
+    /// The SNI that a mesh peer would have sent in Istio.
+    pub(super) reported_sni: Option<Arc<str>>,
+    /// What policies must not take for granted.
+    pub(super) doubts: Doubts,
     /// The server that terminated TLS, as configured then.
     pub(super) server: Option<Arc<HandshakeServer>>,
 }
@@ -54,6 +58,8 @@ impl ConnectionInfo {
             certificate: None,
             certificate_parts: None,
             local_identity: None,
+            reported_sni: None,
+            doubts: Doubts::default(),
             server: None,
         }
     }
@@ -101,6 +107,7 @@ impl ConnectionInfo {
             destination_ip: self.destination_ip,
             sni: self.sni.clone(),
             scheme: self.scheme,
+            doubts: self.doubts.clone(),
         }
     }
 }

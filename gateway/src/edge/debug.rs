@@ -8,7 +8,7 @@ use admin_api::edge::GetListeners;
 use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetView, ProxyView, RequestQuery};
 use admin_api::{Failure, Raw};
 use mesh::model::{Listener, ServerTlsMode};
-use mesh::request::client_scheme;
+use mesh::request::{EXTERNAL_ADDRESS, client_scheme, remote_ip};
 use proxy::outbound::debug::{self, DebugRequest};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::records::redact::without_credentials;
@@ -39,10 +39,10 @@ impl Edge {
     }
 
     /// Explains a request of a client at a port: the gateway's own policies, then the routes. The client's address is
-    /// unknown, so rules about addresses do not match.
+    /// taken from `x-forwarded-for`; without that header, rules about addresses do not match.
     async fn explain(&self, query: &RequestQuery) -> Result<Explanation, Failure> {
         let view = self.view();
-        let described =
+        let mut described =
             DebugRequest::from_query(query, view.paths()).map_err(|error| Failure::new(error, EXPLAIN_HINT))?;
         let port = described.request.port;
         let Some(workload) = view.workload.clone() else {
@@ -60,6 +60,10 @@ impl Edge {
             .map_err(|error| Failure::new(error, "add the host to a server of a Gateway"))?;
         let hops = workload.config.inbound.trusted_hops;
         let scheme = protocol.scheme.map(|own| client_scheme(&described.request.headers, own, hops));
+        described.hops = hops.max(1);
+        described.request.sni = protocol.tls.then(|| described.request.host.clone());
+        let client = remote_ip(&described.request.headers, Ipv4Addr::UNSPECIFIED.into(), described.hops);
+        described.request.headers.insert(EXTERNAL_ADDRESS, proxy::http::headers::address_value(client));
         let request_context = RequestContext {
             port,
             source: SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)),

@@ -2,12 +2,9 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use http::header::{Entry, HeaderMap, HeaderName, HeaderValue};
-use mesh::request::{FORWARDED_FOR, FORWARDED_PROTO, remote_ip};
+use http::header::{Entry, HeaderMap, HeaderValue};
+use mesh::request::{EXTERNAL_ADDRESS, FORWARDED_FOR, FORWARDED_PROTO, remote_ip};
 use proxy::http::headers::address_value;
-
-const EXTERNAL_ADDRESS: HeaderName = HeaderName::from_static("x-envoy-external-address");
-const INTERNAL: HeaderName = HeaderName::from_static("x-envoy-internal");
 
 /// The address of a connection's peer.
 pub(super) struct PeerAddress {
@@ -23,7 +20,7 @@ impl PeerAddress {
 }
 
 /// Appends the peer to `x-forwarded-for` and sets `x-forwarded-proto`; returns the client behind the trusted hops.
-/// `scheme` is the result of `client_scheme`. `x-envoy-external-address` and `x-envoy-internal` of clients are always dropped.
+/// `scheme` is the result of `client_scheme`. As in Istio, every client is external, even with a private address.
 pub(super) fn set_forwarded_headers(
     headers: &mut HeaderMap,
     peer: &PeerAddress,
@@ -31,10 +28,6 @@ pub(super) fn set_forwarded_headers(
     hops: u32,
 ) -> IpAddr {
     let client = remote_ip(headers, peer.ip, hops);
-    if headers.keys().any(|name| *name == EXTERNAL_ADDRESS || *name == INTERNAL) {
-        headers.remove(EXTERNAL_ADDRESS);
-        headers.remove(INTERNAL);
-    }
     match headers.entry(FORWARDED_FOR) {
         Entry::Vacant(none) => drop(none.insert(peer.text.clone())),
         Entry::Occupied(mut reported) => {
@@ -45,22 +38,14 @@ pub(super) fn set_forwarded_headers(
     }
     // One plain value, so that no application reads another scheme from it than the routes did.
     headers.insert(FORWARDED_PROTO, HeaderValue::from_static(scheme));
-    if !is_internal(client) {
-        headers.insert(EXTERNAL_ADDRESS, if client == peer.ip { peer.text.clone() } else { address_value(client) });
-    }
+    headers.insert(EXTERNAL_ADDRESS, if client == peer.ip { peer.text.clone() } else { address_value(client) });
     client
-}
-
-/// Private and loopback addresses.
-fn is_internal(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => ip.is_private() || ip.is_loopback(),
-        IpAddr::V6(ip) => ip.is_unique_local() || ip.is_loopback(),
-    }
 }
 
 #[cfg(test)]
 mod tests {
+    use http::HeaderName;
+
     use super::*;
 
     /// `x-forwarded-for`, `x-forwarded-proto`, `x-envoy-external-address` and the client.
@@ -84,12 +69,12 @@ mod tests {
     #[test]
     fn headers_of_untrusted_hops_are_ignored() {
         let claims = [("x-forwarded-for", "1.1.1.1, 2.2.2.2"), ("x-forwarded-proto", "http")];
-        let lies = [("x-envoy-external-address", "1.1.1.1"), ("x-envoy-internal", "true")];
+        let lies = [("x-envoy-external-address", "1.1.1.1")];
         assert_eq!(check(&[], "9.9.9.9:1", 0), ["9.9.9.9", "https", "9.9.9.9", "9.9.9.9"]);
         assert_eq!(check(&claims, "9.9.9.9:1", 0), ["1.1.1.1, 2.2.2.2,9.9.9.9", "https", "9.9.9.9", "9.9.9.9"]);
         assert_eq!(check(&claims, "9.9.9.9:1", 1), ["1.1.1.1, 2.2.2.2,9.9.9.9", "http", "2.2.2.2", "2.2.2.2"]);
         assert_eq!(check(&claims, "9.9.9.9:1", 2), ["1.1.1.1, 2.2.2.2,9.9.9.9", "http", "1.1.1.1", "1.1.1.1"]);
-        assert_eq!(check(&lies, "10.0.0.1:1", 0), ["10.0.0.1", "https", "", "10.0.0.1"]);
+        assert_eq!(check(&lies, "10.0.0.1:1", 0), ["10.0.0.1", "https", "10.0.0.1", "10.0.0.1"]);
         assert_eq!(check(&[], "[::ffff:9.9.9.9]:1", 0), ["9.9.9.9", "https", "9.9.9.9", "9.9.9.9"]);
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use http::HeaderMap;
 use http::uri::Authority;
 use mesh::model::View;
-use mesh::request::HttpRequest;
+use mesh::request::{HttpRequest, server_names_at_gateway};
 use proxy::per_view::PerView;
 
 use super::connection_info::ConnectionInfo;
@@ -21,10 +21,12 @@ pub(super) struct HttpConnection {
 }
 
 /// How the listener treats the requests for one host on one connection.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 pub(super) struct HostRules {
     pub(super) misdirected: Option<Misdirected>,
     pub(super) translates_grpc_web: bool,
+    /// `connection.sni` of a mesh peer.
+    pub(super) server_names: Option<Arc<[String]>>,
 }
 
 impl HttpConnection {
@@ -37,7 +39,11 @@ impl HttpConnection {
             let Some(listener) = listener(view, self.info.port) else { return HostRules::default() };
             let host = host(authority.as_str());
             let misdirected = Misdirected::check(listener, &self.info, &host);
-            HostRules { misdirected, translates_grpc_web: listener.translates_grpc_web(&host) }
+            let ConnectionInfo { peer, server, reported_sni, .. } = &self.info;
+            let mesh_peer = peer.as_ref().filter(|_| server.is_none());
+            let server_names =
+                mesh_peer.and_then(|_| server_names_at_gateway(listener, Some(&host), reported_sni.as_deref()));
+            HostRules { misdirected, server_names, translates_grpc_web: listener.translates_grpc_web(&host) }
         })
     }
 }

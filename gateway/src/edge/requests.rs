@@ -5,12 +5,16 @@ use std::sync::Arc;
 
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use identity::PeerIdentity;
-use mesh::model::{Denial, Reason, ServerProtocol, ServerTlsMode, View};
-use mesh::request::{Claims, HeadRules, InboundPeer, PortScope, client_scheme, edit_response_headers, parse_value};
+use mesh::model::{Denial, Reason, View};
+use mesh::request::{
+    Claims, Doubts, HeadRules, InboundPeer, PortScope, client_scheme, edit_response_headers, is_anonymous_in_istio,
+    parse_value,
+};
 use proxy::error::flag;
 use proxy::http::body::Body;
 use proxy::http::grpc_web::GrpcWeb;
 use proxy::http::headers;
+use proxy::http::peer_report::PeerReport;
 use proxy::http::reply;
 use proxy::http::serve;
 use proxy::io::listen::{self, Lifecycle};
@@ -29,7 +33,6 @@ use tokio::net::TcpListener;
 use super::connection_info::ConnectionInfo;
 use super::http_connection::HttpConnection;
 use super::responses::{self, ResponsePlan};
-use super::servers::listener;
 use super::{Edge, client_auth, forwarded};
 
 impl Edge {
@@ -125,7 +128,8 @@ impl Edge {
         if let Some(grpc_web) = &grpc_web {
             request = grpc_web.request(request);
         }
-        let downstream = DownstreamInfo { scheme, ..connection.facts(Some(client)) };
+        let mut downstream = DownstreamInfo { scheme, ..connection.facts(Some(client)) };
+        downstream.doubts.server_names = rules.server_names;
         let response = match self.guard.admit(&workload.config.inbound, &downstream, &mut request).await {
             Ok(Admission { is_edited, response_headers, claims, reasons, audit, uncounted }) => {
                 self.reauthorize_upgrade(&mut request, &view, &downstream, claims.as_ref());
@@ -265,10 +269,17 @@ struct MeshConnection {
 
 impl MeshConnection {
     /// The listener of a port: by its number in Gateways, or by the port that it binds.
-    fn connection_info(&self, view: &View, port: u16, peer: Arc<PeerIdentity>) -> Option<ConnectionInfo> {
+    fn connection_info(
+        &self,
+        view: &View,
+        port: u16,
+        peer: Arc<PeerIdentity>,
+        report: PeerReport,
+    ) -> Option<ConnectionInfo> {
         let config = view.workload.as_ref()?.config.gateway.as_ref()?;
         let bound = || config.listeners.iter().find(|listener| listener.target_port == port);
-        let port = config.listener(port).or_else(bound)?.port;
+        let listener = config.listener(port).or_else(bound)?;
+        let port = listener.port;
         if !self.is_exported_to(view, port, &peer) {
             tracing::info!(
                 peer = %peer.id,
@@ -277,7 +288,8 @@ impl MeshConnection {
             );
             return None;
         }
-        Some(self.at_port(port, peer))
+        let doubts = Doubts { peer_identity: is_anonymous_in_istio(view, listener, &peer.id), ..Doubts::default() };
+        Some(ConnectionInfo { reported_sni: report.sni, doubts, ..self.at_port(port, peer) })
     }
 
     fn at_port(&self, port: u16, peer: Arc<PeerIdentity>) -> ConnectionInfo {
@@ -316,7 +328,8 @@ impl PeerHandler for MeshConnection {
             let port = named.or(headers::authority(&request).and_then(|authority| authority.port_u16()));
             let view = self.edge.view();
             let plan = ResponsePlan::of(&view, &request, self.source.ip(), 0);
-            let mut response = match port.and_then(|port| self.connection_info(&view, port, peer.clone())) {
+            let report = PeerReport::of_request(request.headers());
+            let mut response = match port.and_then(|port| self.connection_info(&view, port, peer.clone(), report)) {
                 Some(info) => self.edge.handle_request(request, share, view, &HttpConnection::new(info)).await,
                 None => match self.edge.start_request(request, &view, &self.at_port(port.unwrap_or_default(), peer)) {
                     Ok(started) => unknown_port(reply::is_grpc(started.request.headers())).respond(started.record),
@@ -332,11 +345,12 @@ impl PeerHandler for MeshConnection {
         Box::pin(async move {
             let view = self.edge.view();
             let port = incoming.request.uri().authority().and_then(http::uri::Authority::port_u16);
-            let Some(connection) = port.and_then(|port| self.connection_info(&view, port, peer)) else {
+            let report = PeerReport::of_flow(incoming.request.headers());
+            let Some(mut connection) = port.and_then(|port| self.connection_info(&view, port, peer, report)) else {
                 let reason = HeaderValue::from_static(Denial::UnknownPort.as_str());
                 return incoming.refuse(StatusCode::FORBIDDEN, vec![(headers::DENIAL, reason)]);
             };
-            let ended = mesh_terminated_protocol(&view, &connection);
+            let ended = client_auth::enter_mesh_server(&view, &mut connection);
             if ended == Some(Err(Denial::Policy)) {
                 let reason = HeaderValue::from_static(Denial::Policy.as_str());
                 return incoming.refuse(StatusCode::FORBIDDEN, vec![(headers::DENIAL, reason)]);
@@ -357,18 +371,4 @@ impl PeerHandler for MeshConnection {
             share.unless_shed(Box::pin(serving)).await;
         })
     }
-}
-
-/// The protocol of the servers with mesh mTLS, which has ended already for a mesh peer. A TCP flow names no server, so
-/// all of them must accept the peer; requests are checked one by one.
-fn mesh_terminated_protocol(view: &View, connection: &ConnectionInfo) -> Option<Result<ServerProtocol, Denial>> {
-    let is_mesh = |server: &&Arc<mesh::model::Server>| {
-        server.tls.as_ref().is_some_and(|tls| tls.mode == ServerTlsMode::IstioMutual)
-    };
-    let servers =
-        || listener(view, connection.port).into_iter().flat_map(|listener| listener.servers.iter().filter(is_mesh));
-    let protocol = servers().next()?.protocol;
-    let accepted = protocol == ServerProtocol::Http
-        || servers().all(|server| client_auth::is_client_authenticated(connection, server));
-    Some(if accepted { Ok(protocol) } else { Err(Denial::Policy) })
 }

@@ -168,9 +168,19 @@ async fn remote_pod<'a>(
 
 async fn ask(from: &Proxy<'_>, candidate: &ServerCandidate<'_>, request: &RequestQuery) -> ServerAuthorization {
     let peer = candidate.mutual.then(|| from.identity.clone());
-    let query = Authorize(RequestQuery { port: Some(candidate.port), peer, ..request.clone() });
+    let headers = if from.edge { Some(headers_after_gateway(request)) } else { request.headers.clone() };
+    let query = Authorize(RequestQuery { port: Some(candidate.port), peer, headers, ..request.clone() });
     let answer = candidate.admin.get_raw(&query, ADMIN_TIMEOUT).await.map_err(|error| error.to_string());
     ServerAuthorization { role: "server", name: candidate.name.clone(), answer }
+}
+
+/// The headers with those that a gateway adds. The last address of `x-forwarded-for` stands for the gateway's client.
+fn headers_after_gateway(request: &RequestQuery) -> String {
+    let given = request.headers.as_deref().unwrap_or_default();
+    let mut fields = given.lines().filter_map(|line| line.split_once(':'));
+    let forwarded = fields.rfind(|(name, _)| name.eq_ignore_ascii_case("x-forwarded-for"));
+    let client = forwarded.and_then(|(_, list)| list.rsplit(',').next()).unwrap_or("0.0.0.0");
+    format!("{given}\nx-isthmus-gateway: http\nx-envoy-external-address: {client}")
 }
 
 async fn gateways(cluster: &Cluster) -> GatewayPaths {

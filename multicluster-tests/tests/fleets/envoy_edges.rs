@@ -158,10 +158,9 @@ async fn in_front(scenario: &Scenario, certificates: &Certificates, envoy: &str,
         assert_eq!(served, [((200, "near-1".to_owned()), 200)].into(), "{}", server.log());
         let chain: Vec<&str> = outcomes[0].request_header("x-forwarded-for").split(',').map(str::trim).collect();
         assert_eq!((chain.len(), chain[0]), (3, "5.5.5.5"), "the client, Envoy's client, Envoy: {chain:?}");
-        // One trusted hop: the peer of Envoy (which writes the machine's own address for a loopback one), if it is a
-        // public address.
+        // One trusted hop: the peer of Envoy (which writes the machine's own address for a loopback one).
         let external = outcomes[0].request_header("x-envoy-external-address");
-        assert!(external.is_empty() || external == chain[1], "{:?}", outcomes[0]);
+        assert_eq!(external, chain[1], "{:?}", outcomes[0]);
     }
 }
 

@@ -25,6 +25,7 @@ pub(super) fn run_in_mesh(input: &Input<'_>, gaps: &Gaps) -> (Vec<Finding>, Hash
     let mut found = Findings::default();
     references::check(resolved, &routes, &mut found);
     calls::check(resolved, &mut found);
+    super::access_differences::check(resolved, &compiled, &mut found);
     aliases::check(resolved, &mut found);
     hosts::check(resolved, &routes, &mut found);
     rules::check(&resolved.manifests, &mut found);

@@ -30,7 +30,8 @@ pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Finding
     }
     for Policy { manifest, selection } in resolved.policies.iter() {
         let Selection::Labels { namespace, labels } = selection.as_ref() else { continue };
-        if labels.is_empty() || may_select(labels, &|workload| selection.may_be_in(workload)) {
+        let selects_any = || resolved.local.workloads.iter().any(|(pod, workload)| selection.selects(pod, workload));
+        if labels.is_empty() || may_select(labels, &|workload| selection.may_be_in(workload)) || selects_any() {
             continue;
         }
         let place = namespace.as_ref().map(|namespace| format!(" in namespace {namespace}")).unwrap_or_default();

@@ -157,6 +157,8 @@ codes! {
     SESSIONS_NOT_STICKY = "ISM0025", "SessionsNotSticky", Warning:
         "Consistent hashing or session affinity does not reach every pod of a service in another cluster: the export lists \
          no pods, or the service has more than 256.";
+    DIFFERS_FROM_ISTIO = "ISM0026", "DiffersFromIstio", Info:
+        "A setting deliberately has another effect than in Istio. The hint shows how to get the same result in both.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

@@ -20,6 +20,7 @@ const SUPPORTED_FIELDS: &[&str] = &[
     "localityLbSetting",
     "defaultConfig",
     "pathNormalization",
+    "defaultHttpRetryPolicy",
     "defaultServiceExportTo",
     "defaultVirtualServiceExportTo",
     "defaultDestinationRuleExportTo",
@@ -44,7 +45,6 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
         &["protocolDetectionTimeout", "connectTimeout", "tcpKeepalive", "h2UpgradePolicy", "h2Upgrade"],
         "set it in the connectionPool of a DestinationRule",
     ),
-    (&["defaultHttpRetryPolicy"], "set retries in the VirtualService"),
     (
         &[
             "ingressClass",
@@ -92,7 +92,10 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
         let path = format!("data.mesh.{name}");
         match name.as_str() {
             "rootNamespace" => root_namespace(config, value, &path, reader),
-            "trustDomain" => trust_domain(value, &path, reader),
+            "trustDomain" => {
+                config.istio_trust_domain =
+                    reader.member(members, name).filter(|it: &String| !it.is_empty() && it != "cluster.local")
+            }
             "trustDomainAliases" => {
                 config.trust_domain_aliases = reader.typed(&path, value).unwrap_or_default();
                 config.trust_domain_aliases.sort();
@@ -106,6 +109,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "localityLbSetting" => config.locality = reader.typed(&path, value),
             "defaultConfig" => default_config(config, value, &path, reader),
             "pathNormalization" => path_normalization(config, value, &path, reader),
+            "defaultHttpRetryPolicy" => config.default_retry = reader.member(members, name),
             "defaultServiceExportTo" => config.export_defaults.services = export_to(value, &path, reader),
             "defaultVirtualServiceExportTo" => {
                 config.export_defaults.virtual_services = export_to(value, &path, reader)
@@ -122,6 +126,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             _ => unsupported(name, &path, reader),
         }
     }
+    check_trust_domain(config, reader);
     super::telemetry::read(&mut config.telemetry, members, reader);
 }
 
@@ -140,12 +145,12 @@ fn root_namespace(config: &mut MeshConfig, value: &Value, path: &str, reader: &m
     }
 }
 
-/// `cluster.local` always means the local trust domain, so only other names are findings.
-fn trust_domain(value: &Value, path: &str, reader: &mut FieldReader<'_>) {
-    if value.as_str() != Some("cluster.local") {
-        reader.without_effect(
-            path,
-            "a cluster gets its trust domain when it joins the mesh; add other names to trustDomainAliases",
+fn check_trust_domain(config: &MeshConfig, reader: &mut FieldReader<'_>) {
+    if config.istio_trust_domain.as_ref().is_some_and(|name| !config.trust_domain_aliases.contains(name)) {
+        reader.ineffective(
+            "data.mesh.trustDomain",
+            "does not rename the trust domain, so rules with this name can deny local callers but not allow them",
+            "a cluster gets its trust domain when it joins the mesh; add this name to trustDomainAliases too",
         );
     }
 }

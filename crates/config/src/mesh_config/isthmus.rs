@@ -7,7 +7,7 @@ use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
 const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clustersetEndpoints, network, clusterDomain, \
-     accessLogKeys, istioGatewayClass, federatedTrustDomains, bundleEndpoint";
+     accessLogKeys, istioGatewayClass, federatedTrustDomains, bundleEndpoint, mirrorHost, trustedProxyNamespaces";
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if !value.is_object() && !value.is_null() {
@@ -33,6 +33,12 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
                 }
                 continue;
             }
+            "trustedProxyNamespaces" => {
+                let names: Vec<Namespace> = reader.typed(&path, value).unwrap_or_default();
+                config.trusted_proxy_namespaces.extend(names.iter().map(ToString::to_string));
+                continue;
+            }
+            "mirrorHost" => (&mut config.mirrors_keep_host, "unchanged", "shadow"),
             "accessLogKeys" => (&mut config.istio_access_log, "istio", "isthmus"),
             "istioGatewayClass" => (&mut config.serves_istio_class, "serve", "ignore"),
             "federatedTrustDomains" => {

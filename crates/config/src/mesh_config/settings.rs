@@ -1,9 +1,10 @@
 //! The parts of MeshConfig that have an effect.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::istio::destination_rule::LocalitySetting;
+use federation_crds::istio::virtual_service::HttpRetry;
 use mesh::model::{ExternalAuthorizer, PathNormalization, UnknownHosts};
 
 use super::federation::Federation;
@@ -18,6 +19,8 @@ pub const ROOT_NAMESPACE: &str = "istio-system";
 pub struct MeshConfig {
     /// Objects in this namespace apply to the whole mesh.
     pub root_namespace: String,
+    /// `trustDomain`, unless it is `cluster.local`.
+    pub istio_trust_domain: Option<String>,
     /// Aliases of the local trust domain in principals.
     pub trust_domain_aliases: Vec<String>,
     /// `outboundTrafficPolicy.mode`.
@@ -36,6 +39,12 @@ pub struct MeshConfig {
     pub drain: Option<std::time::Duration>,
     /// `pathNormalization.normalization`.
     pub paths: PathNormalization,
+    /// `defaultHttpRetryPolicy`.
+    pub default_retry: Option<HttpRetry>,
+    /// `isthmus.mirrorHost` is `unchanged`.
+    pub mirrors_keep_host: bool,
+    /// `isthmus.trustedProxyNamespaces`: sidecars believe what their workloads report about clients.
+    pub trusted_proxy_namespaces: BTreeSet<String>,
     /// `isthmus.unmeshedClients`: allowed where no ClusterTrafficPolicy says.
     pub unmeshed_clients: bool,
     /// `isthmus.unmeshedServers`: allowed where the ServiceExport does not say.
@@ -66,6 +75,7 @@ impl Default for MeshConfig {
     fn default() -> Self {
         Self {
             root_namespace: ROOT_NAMESPACE.to_owned(),
+            istio_trust_domain: None,
             trust_domain_aliases: Vec::new(),
             unknown_hosts: UnknownHosts::Allow,
             authorizers: BTreeMap::new(),
@@ -75,6 +85,9 @@ impl Default for MeshConfig {
             proxy_protocol: false,
             drain: None,
             paths: PathNormalization::default(),
+            default_retry: None,
+            mirrors_keep_host: false,
+            trusted_proxy_namespaces: BTreeSet::new(),
             unmeshed_clients: false,
             unmeshed_servers: false,
             exported_only: false,

@@ -75,11 +75,11 @@ impl<'a> Proxy<'a> {
     fn is_shared(&self) -> bool {
         !self.labels.contains_key(MANAGED_LABEL) && self.labels.get(SHARED_LABEL).is_none_or(|value| value == "true")
     }
+}
 
-    fn is_labelled_as_gateway(&self) -> bool {
-        let names_role = |value: &String| ["gateway", "ingress", "egress"].iter().any(|role| value.contains(role));
-        self.labels.contains_key(GATEWAY_ROLE_LABEL) || self.labels.get(GATEWAY_LABEL).is_some_and(names_role)
-    }
+pub(super) fn is_labelled_as_gateway(labels: &Labels) -> bool {
+    let names_role = |value: &String| ["gateway", "ingress", "egress"].iter().any(|role| value.contains(role));
+    labels.contains_key(GATEWAY_ROLE_LABEL) || labels.get(GATEWAY_LABEL).is_some_and(names_role)
 }
 
 impl<'a> Gateways<'a> {
@@ -91,7 +91,7 @@ impl<'a> Gateways<'a> {
     ) -> Self {
         let proxies: Vec<Proxy<'a>> = proxies.filter(|proxy| !proxy.is_sidecar).collect();
         let mut gateway_pods: BTreeSet<&str> =
-            proxies.iter().filter(|proxy| proxy.is_labelled_as_gateway()).map(|proxy| proxy.key).collect_tree();
+            proxies.iter().filter(|proxy| is_labelled_as_gateway(proxy.labels)).map(|proxy| proxy.key).collect_tree();
         let mut all = Vec::new();
         for manifest in manifests.iter().copied() {
             let Manifest::Gateway(gateway) = manifest else { continue };

@@ -10,9 +10,9 @@ use mesh::model::{Labels, ObjectRef, Workload};
 
 use super::addresses::own_workload_key;
 use super::gateway_api::GATEWAY_NAME_LABEL;
-use super::gateways::Gateways;
+use super::gateways::{Gateways, is_labelled_as_gateway};
 use crate::finding::{Finding, codes};
-use crate::object::{self, has_labels, namespace_of_key, reference_of};
+use crate::object::{self, namespace_of_key, reference_of};
 use crate::resolve::local::LocalCluster;
 
 /// The workloads that a policy applies to.
@@ -78,7 +78,9 @@ impl Selection {
     /// Whether a workload (`key` is `<namespace>/<pod>`) is selected.
     pub(crate) fn selects(&self, key: &str, workload: &Workload) -> bool {
         match self {
-            Self::Labels { labels, .. } => self.may_be_in(workload) && has_labels(&workload.labels, labels),
+            Self::Labels { labels, .. } => {
+                self.may_be_in(workload) && labels.iter().all(|(key, value)| has_label(workload, key, value))
+            }
             Self::Pods(pods) => pods.contains(key),
         }
     }
@@ -95,6 +97,14 @@ impl Selection {
             Self::Labels { labels, .. } if labels.is_empty() => Level::Namespace,
             _ => Level::Workload,
         }
+    }
+}
+
+/// Istio's injector adds `tlsMode` to every pod. Isthmus only implies it, because Istio's clients would send such a pod their mTLS.
+fn has_label(workload: &Workload, key: &str, value: &str) -> bool {
+    match workload.labels.get(key) {
+        Some(own) => own == value,
+        None => (key, value) == ("security.istio.io/tlsMode", "istio") && !is_labelled_as_gateway(&workload.labels),
     }
 }
 

@@ -5,12 +5,15 @@
 //! other actions ignore the field.
 
 mod attributes;
+mod doubts;
 mod federated;
+mod identity;
 mod inbound;
 mod path;
 mod principal;
 mod request;
 mod rule;
+mod server_names;
 
 use std::sync::Arc;
 
@@ -21,14 +24,16 @@ use crate::model::{
     Origin, Reason,
 };
 
-use attributes::RequestAttributes;
-use rule::{InDoubt, matching_rule};
+use attributes::Readings;
+use rule::{granting_rule, restricting_rule};
 
+pub use doubts::{Doubts, Forwarder, imitates_member, is_anonymous_in_istio, trusts_forwarder};
 pub use federated::policy_for_peer;
 pub use inbound::{
     InboundDecision, InboundPeer, PortScope, authorize_inbound, authorize_inbound_udp, reauthorize_inbound,
 };
 pub use request::AccessRequest;
+pub use server_names::{mesh_server, reported_server_name, server_names_at_gateway, server_names_at_sidecar};
 
 /// The result of the authorization policies.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -64,7 +69,7 @@ pub fn select_authorizers(
     if !policy.authorization.iter().any(|rules| matches!(rules.action, AuthorizationAction::Custom(_))) {
         return (Vec::new(), reasons);
     }
-    (custom(policy, &RequestAttributes::of(request), &mut reasons), reasons)
+    (custom(policy, &Readings::of(policy, request), &mut reasons), reasons)
 }
 
 /// The last step of [`authorize`]: the AUDIT, DENY and ALLOW policies. The authorizers must have allowed the request.
@@ -74,12 +79,12 @@ pub fn authorize_locally(policy: &InboundPolicy, request: &AccessRequest<'_>) ->
         let reasons = vec![Reason::AllowedByDefault];
         return AccessDecision { outcome: Ok(()), external_authorizers, audit: false, reasons };
     }
-    let attributes = RequestAttributes::of(request);
+    let readings = Readings::of(policy, request);
     let mut reasons = Vec::new();
-    let audit = audit(policy, &attributes, &mut reasons);
-    let mut outcome = deny(policy, &attributes, &mut reasons);
+    let audit = audit(policy, &readings, &mut reasons);
+    let mut outcome = deny(policy, &readings, &mut reasons);
     if outcome.is_ok() {
-        outcome = allow(policy, &attributes, &mut reasons);
+        outcome = allow(policy, &readings, &mut reasons);
     }
     if let Err(denial) = outcome {
         reasons.push(Reason::Denied { denial });
@@ -88,19 +93,15 @@ pub fn authorize_locally(policy: &InboundPolicy, request: &AccessRequest<'_>) ->
 }
 
 /// The authorizers of the CUSTOM policies that match, each once, ordered by name as Istio orders them.
-fn custom(
-    policy: &InboundPolicy,
-    attributes: &RequestAttributes<'_>,
-    reasons: &mut Vec<Reason>,
-) -> Vec<Arc<ExternalAuthorizer>> {
+fn custom(policy: &InboundPolicy, readings: &Readings<'_>, reasons: &mut Vec<Reason>) -> Vec<Arc<ExternalAuthorizer>> {
     let mut authorizers: Vec<Arc<ExternalAuthorizer>> = Vec::new();
     for rules in &policy.authorization {
         let AuthorizationAction::Custom(authorizer) = &rules.action else { continue };
         // Such a service can check HTTP only, so Istio ignores the policy for other connections.
-        if attributes.http.is_none() && matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. }) {
+        if readings.verified.http.is_none() && matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. }) {
             continue;
         }
-        let Some(origin) = matching_rule(rules, attributes, InDoubt::Match) else { continue };
+        let Some(origin) = restricting_rule(rules, readings) else { continue };
         if rules.dry_run {
             reasons.push(dry_run(origin, "would ask"));
             continue;
@@ -114,10 +115,10 @@ fn custom(
     authorizers
 }
 
-fn audit(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mut Vec<Reason>) -> bool {
+fn audit(policy: &InboundPolicy, readings: &Readings<'_>, reasons: &mut Vec<Reason>) -> bool {
     let mut audit = false;
     for rules in policies_with_action(policy, &AuthorizationAction::Audit) {
-        let Some(origin) = matching_rule(rules, attributes, InDoubt::Match) else { continue };
+        let Some(origin) = restricting_rule(rules, readings) else { continue };
         if rules.dry_run {
             reasons.push(dry_run(origin, "would audit"));
         } else {
@@ -128,9 +129,9 @@ fn audit(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &m
     audit
 }
 
-fn deny(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mut Vec<Reason>) -> Result<(), Denial> {
+fn deny(policy: &InboundPolicy, readings: &Readings<'_>, reasons: &mut Vec<Reason>) -> Result<(), Denial> {
     for rules in policies_with_action(policy, &AuthorizationAction::Deny) {
-        let Some(origin) = matching_rule(rules, attributes, InDoubt::Match) else { continue };
+        let Some(origin) = restricting_rule(rules, readings) else { continue };
         if rules.dry_run {
             reasons.push(dry_run(origin, "would deny"));
         } else {
@@ -142,28 +143,25 @@ fn deny(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mu
 }
 
 /// Without an enforced ALLOW policy everything is allowed; with one, what one of them matches.
-fn allow(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mut Vec<Reason>) -> Result<(), Denial> {
-    dry_run_allow(policy, attributes, reasons);
-    let mut unmatched = Vec::new();
-    for rules in policies_with_action(policy, &AuthorizationAction::Allow).filter(|rules| !rules.dry_run) {
-        if let Some(origin) = matching_rule(rules, attributes, InDoubt::NoMatch) {
-            reasons.push(Reason::Rule { origin: origin.clone() });
-            return Ok(());
-        }
-        unmatched.push(&rules.origin);
+fn allow(policy: &InboundPolicy, readings: &Readings<'_>, reasons: &mut Vec<Reason>) -> Result<(), Denial> {
+    dry_run_allow(policy, readings, reasons);
+    let enforced = policies_with_action(policy, &AuthorizationAction::Allow).filter(|rules| !rules.dry_run);
+    if let Some(origin) = granting_rule(enforced.clone(), readings) {
+        reasons.push(Reason::Rule { origin: origin.clone() });
+        return Ok(());
     }
-    if unmatched.is_empty() {
+    if enforced.clone().next().is_none() {
         reasons.push(Reason::AllowedByDefault);
         return Ok(());
     }
-    reasons.extend(unmatched.into_iter().take(NAMED_MAX).map(|object| Reason::NoRule { object: object.clone() }));
+    reasons.extend(enforced.take(NAMED_MAX).map(|rules| Reason::NoRule { object: rules.origin.clone() }));
     Err(Denial::Policy)
 }
 
 /// What the dry-run ALLOW policies would decide if they were the only ones.
-fn dry_run_allow(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mut Vec<Reason>) {
+fn dry_run_allow(policy: &InboundPolicy, readings: &Readings<'_>, reasons: &mut Vec<Reason>) {
     let on_trial = || policies_with_action(policy, &AuthorizationAction::Allow).filter(|rules| rules.dry_run);
-    let matched = on_trial().find_map(|rules| matching_rule(rules, attributes, InDoubt::NoMatch));
+    let matched = granting_rule(on_trial(), readings);
     match (matched, on_trial().next()) {
         (Some(origin), _) => reasons.push(dry_run(origin, "would allow")),
         (None, Some(rules)) => {
@@ -181,7 +179,7 @@ fn dry_run(origin: &Origin, verb: &str) -> Reason {
 fn policies_with_action<'a>(
     policy: &'a InboundPolicy,
     action: &'a AuthorizationAction,
-) -> impl Iterator<Item = &'a AuthorizationRules> + 'a {
+) -> impl Iterator<Item = &'a AuthorizationRules> + Clone + 'a {
     policy.authorization.iter().map(Arc::as_ref).filter(move |rules| rules.action == *action)
 }
 

@@ -82,6 +82,32 @@ pub struct ConnectionFacts<'a> {
     pub udp: bool,
 }
 
+/// A verified certificate of a client, with its parts written as Envoy writes them.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ClientCertificate {
+    /// The URI subject alternative names.
+    pub uris: Vec<String>,
+    /// The DNS subject alternative names.
+    pub dns_names: Vec<String>,
+    /// The subject (RFC 2253).
+    pub subject: String,
+    /// The issuer (RFC 2253).
+    pub issuer: String,
+    /// The serial number, in hexadecimal.
+    pub serial: String,
+    /// The SHA-256 of the certificate, in hexadecimal.
+    pub fingerprint: String,
+    /// The certificate as percent-encoded PEM.
+    pub pem: String,
+}
+
+impl ClientCertificate {
+    /// The client's name for gRPC authorizers: the first URI, or else the first DNS name, or else the subject.
+    pub fn principal(&self) -> &str {
+        self.uris.first().or(self.dns_names.first()).unwrap_or(&self.subject)
+    }
+}
+
 /// The claims of a verified token.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct Claims {

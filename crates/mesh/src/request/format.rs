@@ -11,9 +11,9 @@ use std::time::Duration;
 use http::HeaderMap;
 
 use crate::model::{FormatSegment, HeaderEdits, Operator, format_segments};
-use crate::request::HttpRequest;
 use crate::request::facts::query_parameter;
 use crate::request::strftime::format_time;
+use crate::request::{ClientCertificate, HttpRequest};
 
 /// The values of operators.
 #[derive(Debug, Clone, Copy)]
@@ -34,8 +34,10 @@ pub struct FormatFacts<'a> {
     pub destination_ip: Option<IpAddr>,
     /// The name in the ClientHello.
     pub sni: Option<&'a str>,
-    /// The client's authenticated identity.
-    pub peer: Option<&'a str>,
+    /// The port that the client connected to.
+    pub port: Option<u16>,
+    /// The certificate that the client authenticated with.
+    pub certificate: Option<&'a ClientCertificate>,
     /// The rule, as its object names it.
     pub route: &'a str,
 }
@@ -65,7 +67,8 @@ pub(super) fn with_blank_facts<T>(read: impl FnOnce(&FormatFacts<'_>) -> T) -> T
         remote_ip: None,
         destination_ip: None,
         sni: None,
-        peer: None,
+        port: None,
+        certificate: None,
         route: "",
     })
 }
@@ -89,10 +92,12 @@ impl HeaderEdits {
                 .map(|(name, (_, value))| (name, value))
                 .collect()
         };
+        // A client without a certificate must not fill in the header that describes the certificate.
+        let of_certificate = self.set.iter().filter(|(_, value)| value.contains("%DOWNSTREAM_PEER_"));
         Cow::Owned(Self {
             set: render_all(&self.set),
             add: render_all(&self.add),
-            remove: self.remove.clone(),
+            remove: self.remove.iter().chain(of_certificate.map(|(name, _)| name)).cloned().collect(),
             ..Self::default()
         })
     }
@@ -161,11 +166,29 @@ impl Operator<'_> {
                 text(facts.destination_ip.map(|ip| ip.to_canonical().to_string()))
             }
             ("REQUESTED_SERVER_NAME", None) => text(facts.sni.map(str::to_owned)),
-            ("DOWNSTREAM_PEER_URI_SAN", None) => text(facts.peer.map(str::to_owned)),
+            ("DOWNSTREAM_LOCAL_PORT", None) => text(facts.port.map(|port| port.to_string())),
+            ("DOWNSTREAM_LOCAL_ADDRESS", None) => {
+                let address = facts.destination_ip.map(|ip| ip.to_canonical()).zip(facts.port);
+                text(address.map(|address| SocketAddr::from(address).to_string()))
+            }
             ("ROUTE_NAME", None) => text(Some(facts.route.to_owned())),
+            (name, None) => certificate_part(name, facts.certificate.unwrap_or(&ClientCertificate::default())),
             _ => None,
         }
     }
+}
+
+fn certificate_part(operator: &str, certificate: &ClientCertificate) -> Option<String> {
+    Some(match operator {
+        "DOWNSTREAM_PEER_URI_SAN" => certificate.uris.join(","),
+        "DOWNSTREAM_PEER_DNS_SAN" => certificate.dns_names.join(","),
+        "DOWNSTREAM_PEER_SUBJECT" => certificate.subject.clone(),
+        "DOWNSTREAM_PEER_ISSUER" => certificate.issuer.clone(),
+        "DOWNSTREAM_PEER_SERIAL" => certificate.serial.clone(),
+        "DOWNSTREAM_PEER_FINGERPRINT_256" => certificate.fingerprint.clone(),
+        "DOWNSTREAM_PEER_CERT" => certificate.pem.clone(),
+        _ => return None,
+    })
 }
 
 /// `%PATH(query:source)%`; `None` for an unknown option.
@@ -227,6 +250,8 @@ mod tests {
             path_and_query: "/p?q=%2Fa+%z",
             headers: &headers,
         };
+        let uris = vec!["spiffe://east.demo/ns/default/sa/web".to_owned()];
+        let certificate = ClientCertificate { uris, subject: "CN=web".into(), ..ClientCertificate::default() };
         let facts = FormatFacts {
             request: &request,
             protocol: "HTTP/2",
@@ -236,7 +261,8 @@ mod tests {
             remote_ip: Some("192.0.2.7".parse().unwrap()),
             destination_ip: Some("10.0.0.1".parse().unwrap()),
             sni: Some("a.example"),
-            peer: Some("spiffe://east.demo/ns/default/sa/web"),
+            port: Some(8443),
+            certificate: Some(&certificate),
             route: "first",
         };
         assert_eq!(render_format(text, &facts), expected, "{text}");
@@ -260,11 +286,19 @@ mod tests {
         check("%DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT%", "10.0.0.9");
         check("%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%", "10.0.0.1");
         check("%REQUESTED_SERVER_NAME% %DOWNSTREAM_PEER_URI_SAN%", "a.example spiffe://east.demo/ns/default/sa/web");
+        check("%DOWNSTREAM_PEER_SUBJECT% %DOWNSTREAM_LOCAL_ADDRESS%", "CN=web 10.0.0.1:8443");
         check("%ROUTE_NAME%", "first");
         check("%REQUEST_HEADER(x-user)% %RESPONSE_HEADER(x-served)% %START_TIME(%F)%", "jason v1 2026-11-23");
         check("%PATH% %PATH(NQ)% <%PATH(WQ:ORIG)%> %REQ_WITHOUT_QUERY(:PATH)%", "/p?q=%2Fa+%z /p <> /p");
         check("%QUERY_PARAM(q)%<%QUERY_PARAM(none)%>", "/a+%z<>");
         check("%DOWNSTREAM_REMOTE_PORT% %DOWNSTREAM_DIRECT_REMOTE_PORT%", "0 4711");
+    }
+
+    #[test]
+    fn a_client_without_a_certificate_cannot_supply_its_subject() {
+        let set = [("x-subject".to_owned(), "%DOWNSTREAM_PEER_SUBJECT%".to_owned())].into();
+        let edits = HeaderEdits { set, ..HeaderEdits::default() };
+        assert_eq!(with_blank_facts(|facts| edits.rendered(facts).remove.clone()), ["x-subject"]);
     }
 
     #[test]

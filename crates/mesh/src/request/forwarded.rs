@@ -8,6 +8,8 @@ use super::header_values::{list_elements, parse_value};
 
 /// The list to which each proxy appends the address of its client.
 pub const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+/// The client of the last gateway, behind that gateway's trusted proxies.
+pub const EXTERNAL_ADDRESS: HeaderName = HeaderName::from_static("x-envoy-external-address");
 /// The scheme that the first client used.
 pub const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 

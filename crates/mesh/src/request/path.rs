@@ -85,15 +85,15 @@ fn unreserved(byte: u8) -> Option<char> {
     (byte.is_ascii_alphanumeric() || b"-._~".contains(&byte)).then_some(char::from(byte))
 }
 
-/// RFC 3986 §5.2.4 for a path that begins with a slash.
+/// RFC 3986 §5.2.4 for a path that begins with a slash. Servlet containers read `..;x` as `..`, so it is resolved too.
 fn remove_dot_segments(path: &str) -> String {
     let mut kept: Vec<&str> = Vec::new();
     let mut segments = path.split('/').skip(1).peekable();
     while let Some(segment) = segments.next() {
         let last = segments.peek().is_none();
-        match segment {
-            "." | ".." => {
-                if segment == ".." {
+        match segment.split_once(';').map_or(segment, |(name, _)| name) {
+            dots @ ("." | "..") => {
+                if dots == ".." {
                     kept.pop();
                 }
                 if last {
@@ -137,6 +137,10 @@ mod tests {
             ("/a/b/..", Some("/a/")),
             ("/a/b/.", Some("/a/b/")),
             ("/..", Some("/")),
+            ("/a/..;/b", Some("/b")),
+            ("/a/%2e.;x=1;y/b", Some("/b")),
+            ("/a/.;x/b;y", Some("/a/b;y")),
+            ("/a/...;/b", Some("/a/...;/b")),
             ("/../../a", Some("/a")),
             ("/a/%2e%2e/b", Some("/b")),
             ("/a/%2E%2e/b", Some("/b")),
@@ -205,7 +209,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn a_normalised_path_stays_as_it_is(path in "\\PC{0,40}", steps in "(/|\\.|%2e|%2E|\\\\|a|%61|%|%34|1|%2f|%5C){0,24}") {
+        fn a_normalised_path_stays_as_it_is(path in "\\PC{0,40}", steps in "(/|\\.|%2e|%2E|\\\\|a|;|%61|%|%34|1|%2f|%5C){0,24}") {
             use PathNormalization::{Base, DecodeAndMergeSlashes, MergeSlashes};
             for (path, how) in [path, format!("/{steps}")].iter().flat_map(|path| {
                 [Base, MergeSlashes, DecodeAndMergeSlashes].map(|how| (path, how))

@@ -46,7 +46,7 @@ pub use decision::{
     Affinity, CrossClusterRouting, InjectedFault, LocalTiers, ResumedSession, RouteDecision, RouteOutcome,
     ServiceScope, SetCookie,
 };
-pub use edits::{RequestEdits, apply_headers, rewrite};
+pub use edits::{RequestEdits, apply_headers, header_operations, rewrite};
 pub use index::has_address;
 pub use newer_view::{must_reroute, retarget};
 pub use request::{EntryPoint, RouteRequest};
@@ -64,6 +64,7 @@ pub fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
     }
     withdrawn::reject_passthrough(&context, &mut decision);
     if let Some(http) = request.http {
+        rules::apply_default_retry(&context, &mut decision);
         request_overrides::apply_request_overrides(http, request.entry_point, &mut decision);
     }
     decision

@@ -15,8 +15,13 @@ use crate::http::target::AbsoluteForm;
 
 /// Tells the server's sidecar the port: of the workload or of the service.
 pub const PORT: HeaderName = HeaderName::from_static("x-isthmus-port");
-/// From an ingress gateway to a server's sidecar: the address of the outside client. It only divides the gateway's share.
+/// From an ingress gateway to a server's sidecar: the address of the outside client. The address only divides the gateway's share.
 pub(crate) const CLIENT: HeaderName = HeaderName::from_static("x-isthmus-client");
+/// From a gateway to a server's sidecar: `http` if it has described its client in the forwarding headers, and `tcp` if it relays
+/// bytes. A request with [`CLIENT`] does not need it.
+pub(crate) const GATEWAY: HeaderName = HeaderName::from_static("x-isthmus-gateway");
+/// Between proxies: the result of `mesh::request::reported_server_name`.
+pub(crate) const SNI: HeaderName = HeaderName::from_static("x-isthmus-sni");
 /// Set on a local reply that a limit has caused.
 pub(crate) const OVERLOADED: HeaderName = HeaderName::from_static("x-envoy-overloaded");
 /// Set on local replies: the reason in kebab case.
@@ -97,7 +102,7 @@ fn is_hop_by_hop(name: &str) -> bool {
 }
 
 fn is_trusted(name: &str) -> bool {
-    name.starts_with(INTERNAL_PREFIX) || name == XFCC_NAME
+    name.starts_with(INTERNAL_PREFIX) || name == XFCC_NAME || name == "x-envoy-internal"
 }
 
 /// Removes hop-by-hop headers (RFC 9110 §7.6.1), and those named by `connection`. `te: trailers` stays: gRPC servers require

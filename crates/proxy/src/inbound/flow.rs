@@ -5,14 +5,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::BytesMut;
-use http::{HeaderValue, StatusCode};
+use http::{HeaderMap, HeaderValue, StatusCode};
 use mesh::model::{Denial, Protocol, Reason, View};
 use mesh::request::InboundDecision;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
+use super::downstream::add_server_names;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::flag;
 use crate::http::headers::DENIAL;
+use crate::http::peer_report::PeerReport;
 use crate::http::serve;
 use crate::io::copy::copy_reporting;
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
@@ -23,7 +25,7 @@ use crate::io::when_woken::when_woken;
 use crate::outbound::note_copy;
 use crate::overload::{Cost, Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
-use crate::policy::enforcer::{EVADES_AUTHORIZER, FlowContent, evades_authorizer};
+use crate::policy::enforcer::{DownstreamInfo, EVADES_AUTHORIZER, FlowContent, evades_authorizer};
 use crate::policy::open_flow::{GRACE, UntilDenied};
 use crate::records::access::{ClosedBy, Record};
 use crate::transport::hbone::Incoming;
@@ -33,6 +35,8 @@ use crate::transport::http2::WAN_STREAM_WINDOW;
 pub(super) struct InboundConnection {
     pub(super) caller: Arc<Caller>,
     pub(super) admitted: AdmittedPort,
+    pub(super) downstream: Box<DownstreamInfo>,
+    report: PeerReport,
     pub(super) record: Record,
     pub(super) view: Arc<View>,
     pub(super) share: Share,
@@ -41,6 +45,21 @@ pub(super) struct InboundConnection {
 }
 
 impl Engine {
+    /// Describes a flow. `head` is that of a peer's CONNECT, and empty for plain text.
+    pub(super) fn connection(
+        &self,
+        caller: Arc<Caller>,
+        admitted: AdmittedPort,
+        record: Record,
+        view: Arc<View>,
+        head: &HeaderMap,
+    ) -> InboundConnection {
+        let (report, source) = (PeerReport::of_flow(head), caller.share_source(head));
+        let mut downstream = Box::new(caller.downstream_info(&self.ends(&view, &caller), admitted.port.number));
+        add_server_names(&mut downstream, &view, &admitted, &record.authority, &report);
+        InboundConnection { caller, admitted, downstream, report, record, view, share: Share::default(), source }
+    }
+
     /// A CONNECT of a peer.
     pub(super) async fn serve_connect(self: Arc<Self>, incoming: Incoming, caller: Arc<Caller>) {
         let authority = incoming.request.uri().authority().cloned();
@@ -58,8 +77,8 @@ impl Engine {
                 return self.record_refused(record, denial, flag::NONE);
             }
         };
-        let (share, source) = (Share::default(), caller.share_source(incoming.request.headers()));
-        let connection = InboundConnection { caller, admitted, record, view, share: share.clone(), source };
+        let connection = self.connection(caller, admitted, record, view, incoming.request.headers());
+        let share = connection.share.clone();
         let Some(connection) = self.admit_flow(connection) else { return refuse_connect(incoming, Denial::Overloaded) };
         match connection.admitted.protocol {
             Protocol::Tcp | Protocol::TcpServerFirst => Box::pin(self.serve_opaque_connect(incoming, connection)).await,
@@ -107,10 +126,16 @@ impl Engine {
         match admitted {
             Ok(admitted) => {
                 let _open = self.plain_text_clients.open(source.ip(), number);
-                let (share, source) = (Share::default(), Source::Address(source.ip()));
-                let connection = InboundConnection { caller, admitted, record, view, share: share.clone(), source };
-                let Some(connection) = self.admit_flow(connection) else { return stream.abort() };
-                let serving = Arc::clone(&self).serve_connection(Box::new(stream), connection);
+                let connection = self.connection(caller, admitted, record, view, &HeaderMap::new());
+                let share = connection.share.clone();
+                let Some(mut connection) = self.admit_flow(connection) else { return stream.abort() };
+                let serving = async {
+                    let InboundConnection { view, admitted, downstream, .. } = &mut connection;
+                    match self.read_sni(Box::new(stream), view, admitted.protocol, downstream).await {
+                        Ok(io) => Arc::clone(&self).serve_connection(io, connection).await,
+                        Err(error) => tracing::debug!(%error, "a connection failed"),
+                    }
+                };
                 share.unless_shed(Box::pin(serving)).await;
             }
             Err(denial) => {
@@ -254,12 +279,13 @@ impl Engine {
     }
 
     async fn serve_http(self: Arc<Self>, io: BoxedStream, connection: InboundConnection) {
-        let InboundConnection { caller, admitted, view, mut record, source, .. } = connection;
-        let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Requests);
+        let denied = self.until_denied(&connection, FlowContent::Requests);
+        let InboundConnection { caller, admitted, view, mut record, source, report, .. } = connection;
         // Each request is authorized as the flow was: an export covers the service port, not the port of the pod.
         let (engine, number, client) = (self.clone(), admitted.requested, caller.clone());
-        let handle =
-            move |request, share| engine.serve_request(request, (share, source.clone()), &client, Some(number));
+        let handle = move |request, share| {
+            engine.serve_request(request, (share, source.clone()), &client, Some((number, &report)))
+        };
         let served = serve::serve(io, &self.config.limits, &self.config.life, Box::new(handle));
         // New requests are denied meanwhile.
         let denied = async {
@@ -311,16 +337,15 @@ impl Engine {
         connection: &mut InboundConnection,
     ) -> Result<Option<Permit>, (Denial, &'static str)> {
         let Some(workload) = &connection.view.workload else { return Err((Denial::Draining, flag::NONE)) };
-        let ends = self.ends(&connection.view, &connection.caller);
-        let downstream = connection.caller.downstream_info(&ends, connection.admitted.port.number);
+        let downstream = &*connection.downstream;
         let peer = downstream.peer.as_ref().map(|peer| &peer.id);
         let policy = &*mesh::request::policy_for_peer(&connection.view, &workload.config.inbound, peer);
         let record = &mut connection.record;
-        if connection.admitted.protocol == Protocol::Auto && evades_authorizer(policy, &downstream) {
+        if connection.admitted.protocol == Protocol::Auto && evades_authorizer(policy, downstream) {
             record.reasons.push(Reason::Note { text: EVADES_AUTHORIZER.into() });
             return Err((Denial::Policy, flag::NONE));
         }
-        match self.config.policy_enforcer.admit_connection(policy, &downstream).await {
+        match self.config.policy_enforcer.admit_connection(policy, downstream).await {
             Ok(admission) => {
                 record.reasons.extend(admission.reasons);
                 record.audit = admission.audit;
@@ -349,10 +374,15 @@ impl Engine {
         (!record.mutual_tls).then_some(self.config.limits.idle_timeout)
     }
 
+    /// Resolves when the workload's policies deny the flow.
+    pub(super) fn until_denied(&self, connection: &InboundConnection, content: FlowContent) -> UntilDenied {
+        let flow = connection.admitted.open_flow(DownstreamInfo::clone(&connection.downstream), content);
+        self.reauthorizer.until_denied(&connection.view, flow)
+    }
+
     fn until_opaque_denied(&self, connection: &InboundConnection) -> UntilDenied {
-        let InboundConnection { caller, admitted, view, .. } = connection;
-        let content = if admitted.protocol == Protocol::Auto { FlowContent::Undeclared } else { FlowContent::Opaque };
-        self.until_denied(view, caller, admitted, content)
+        let is_undeclared = connection.admitted.protocol == Protocol::Auto;
+        self.until_denied(connection, if is_undeclared { FlowContent::Undeclared } else { FlowContent::Opaque })
     }
 
     async fn relay(

@@ -11,11 +11,13 @@ use http_body::Body as _;
 use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View};
 use mesh::request::{Blame, Culprit, HeadRules, parse_value};
 
+use super::downstream::{add_forwarded_client, add_server_names};
 use super::remote_pod::test_when_slow;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, Oversize, TrackedBody};
 use crate::http::headers;
+use crate::http::peer_report::PeerReport;
 use crate::http::reply;
 use crate::http::target;
 use crate::http::upgrade::{self, Switch, Upgrade};
@@ -32,7 +34,7 @@ use crate::transport::pool::connection::UpstreamProtocol;
 const FORWARD_PROXY_PORT: &str = "http-proxy";
 
 impl Engine {
-    /// Forwards a request to the application. `listener_port` is the port that it arrived on; on the mTLS port, which
+    /// Forwards a request to the application. `flow` has the port of the flow that carries it; on the mTLS port, which
     /// serves all ports, the peer's sidecar names the port.
     ///
     /// The part before the first wait is not in the future: its locals would take room there, which is allocated and
@@ -42,10 +44,15 @@ impl Engine {
         mut request: Request<Body>,
         (share, source): (Share, Source),
         caller: &Arc<Caller>,
-        listener_port: Option<u16>,
+        flow: Option<(u16, &PeerReport)>,
     ) -> BoxFuture<'static, Response<Body>> {
         let view = self.config.directory.view();
         let ends = self.ends(&view, caller);
+        let listener_port = flow.map(|(port, _)| port);
+        let policy = view.workload.as_ref().map(|workload| &workload.config.inbound);
+        // Most workloads have no policy that could read it.
+        let policy = policy.filter(|policy| !policy.authorization.is_empty() || !policy.rate_limits.is_empty());
+        let own_report = policy.filter(|_| flow.is_none()).map(|_| PeerReport::of_request(request.headers()));
         let named = request.headers().get(headers::PORT).and_then(parse_value);
         target::keep_absolute_form(&mut request);
         // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
@@ -100,7 +107,14 @@ impl Engine {
             request = request.map(|body| record.count_request_messages(TrackedBody::wrap(body, count)));
             record.count_received(move || received.load(Ordering::Relaxed));
         }
-        let downstream = caller.downstream_info(&ends, admitted.port.number);
+        let mut downstream = caller.downstream_info(&ends, admitted.port.number);
+        if let Some(report) = flow.map(|(_, report)| report).or(own_report.as_ref()) {
+            add_forwarded_client(&mut downstream, &view, request.headers(), report);
+            // A tunnel is also subject to later policies.
+            if switch.is_some() || policy.is_some_and(InboundPolicy::reads_sni) {
+                add_server_names(&mut downstream, &view, &admitted, authority.as_str(), report);
+            }
+        }
         let context = RequestContext { view, downstream, admitted, authority, protocol, switch, grpc, record };
         Box::pin(Arc::clone(self).forward_request(request, context))
     }

@@ -43,9 +43,8 @@ impl Engine {
             }
         };
         let app = admitted.app.address;
-        let (share, source) = (Share::default(), caller.share_source(incoming.request.headers()));
-        let Some(mut connection) = self.admit_flow(InboundConnection { caller, admitted, record, view, share, source })
-        else {
+        let connection = self.connection(caller, admitted, record, view, incoming.request.headers());
+        let Some(mut connection) = self.admit_flow(connection) else {
             return refuse_connect(incoming, mesh::model::Denial::Overloaded);
         };
         let permit = match self.enforce_policy(&mut connection).await {
@@ -64,8 +63,8 @@ impl Engine {
         };
         let capsules = (hbone::CAPSULE_PROTOCOL, HeaderValue::from_static("?1"));
         if let Ok(io) = incoming.accept(vec![capsules]) {
-            let InboundConnection { caller, admitted, record, view, share, .. } = connection;
-            let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Opaque);
+            let denied = self.until_denied(&connection, FlowContent::Opaque);
+            let InboundConnection { record, view, share, .. } = connection;
             drop(view);
             self.relay_datagrams(socket, (io, datagrams), record, denied, &share).await;
         }

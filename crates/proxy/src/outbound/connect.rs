@@ -12,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
-use super::exchange::is_pod_ending;
+use super::exchange::{is_pod_ending, reported_sni};
 use super::refusing_pods::AVOIDED_FOR_TCP;
 use super::remote_flows::FlowRequest;
 use super::servers::{server_party, unmeshed_server_label, unreached_server};
@@ -20,7 +20,7 @@ use super::upstream::Origin;
 use super::{Engine, TargetKey, remote_key};
 use crate::error::UpstreamError;
 use crate::http::body::{UploadWatch, chain};
-use crate::http::headers::CLIENT;
+use crate::http::headers::{CLIENT, GATEWAY, SNI};
 use crate::io::stream::BoxedStream;
 use crate::overload::{Cost, Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
@@ -387,6 +387,8 @@ async fn send_connect(
     let authority = format!("{host}:{port}");
     let mut headers = Vec::from_iter(Engine::introduction(view).map(|value| (INTRODUCTION, value)));
     headers.extend(ingress.outside_client().map(|client| (CLIENT, client)));
+    headers.extend(ingress.gateway_kind(decision).map(|kind| (GATEWAY, kind)));
+    headers.extend(reported_sni(view, decision).map(|name| (SNI, name)));
     let connecting = match decision.protocol {
         Protocol::Udp => hbone.connect_udp(&host, port, headers).await,
         _ => {

@@ -12,7 +12,7 @@ use mesh::request::{
 };
 
 use crate::overload::Source;
-use crate::policy::enforcer::PendingLimits;
+use crate::policy::enforcer::{PendingLimits, certificate_of_peer};
 use crate::records::access::{Downstream, Record};
 
 /// What a gateway knows about a connection that it accepted.
@@ -233,6 +233,18 @@ impl IngressKind {
     pub(super) fn outside_client(&self) -> Option<HeaderValue> {
         let Self::Gateway(context) = self else { return None };
         context.peer.is_none().then(|| crate::http::headers::address_value(context.client()))
+    }
+
+    /// The value of [`GATEWAY`](crate::http::headers::GATEWAY), at a gateway.
+    pub(super) fn gateway_kind(&self, decision: &RouteDecision) -> Option<HeaderValue> {
+        let kind = if decision.rule.is_some() { "http" } else { "tcp" };
+        matches!(self, Self::Gateway(_)).then(|| HeaderValue::from_static(kind))
+    }
+
+    /// The client's certificate, at a gateway.
+    pub(super) fn certificate(&self) -> Option<Arc<ClientCertificate>> {
+        let Self::Gateway(context) = self else { return None };
+        context.peer.as_deref().map(certificate_of_peer).or_else(|| context.certificate.clone())
     }
 
     /// The claims of the request's verified token; sidecars route before tokens are verified.

@@ -1,12 +1,17 @@
 //! The debug pages that sidecars and gateways share: the decision on a request that is not sent. Nothing is verified or
 //! counted: identity and claims are taken as given.
 
+use std::net::Ipv4Addr;
+
 use admin_api::Failure;
 use admin_api::proxy::{Authorization, Explanation, RequestQuery, TokenRule};
 use http::{HeaderMap, HeaderName, HeaderValue};
-use mesh::model::{PathNormalization, Protocol, Reason, RouteLimits, SpiffeId, View, Workload};
-use mesh::request::{AccessRequest, Claims, InboundPeer, PortScope, RouteDecision};
+use mesh::model::{PathNormalization, Protocol, Reason, RouteLimits, SpiffeId, View, Workload, WorkloadPort};
+use mesh::request::{
+    AccessRequest, Claims, ConnectionFacts, Doubts, FORWARDED_FOR, InboundPeer, PortScope, RouteDecision,
+};
 
+use crate::http::peer_report::PeerReport;
 use crate::outbound::ExplainRequest;
 
 /// A request as the parameters of a page describe it.
@@ -22,6 +27,10 @@ pub struct DebugRequest {
     pub peer: Option<SpiffeId>,
     /// The claims of its token, as if they had been verified.
     pub claims: Option<Claims>,
+    /// The number of trusted proxies in `x-forwarded-for`.
+    pub hops: u32,
+    /// What the proxy could not know about such a request.
+    pub doubts: Doubts,
 }
 
 impl DebugRequest {
@@ -41,10 +50,31 @@ impl DebugRequest {
         Ok(Self {
             request,
             udp: query.udp,
+            hops: 0,
+            doubts: Doubts::default(),
             http: query.method.is_some() || query.path.is_some() || query.headers.is_some(),
             peer: peer.map_err(|error| format!("peer: {error}"))?,
             claims: claims.map_err(|error| format!("claims: {error}"))?.map(|all| Claims { all }),
         })
+    }
+
+    /// The request as a sidecar would see it at this port.
+    fn at_sidecar(&self, view: &View, workload: &Workload, port: Option<&WorkloadPort>) -> Self {
+        let ExplainRequest { host, headers, sni, .. } = &self.request;
+        let forwarder = PeerReport::of_request(headers).forwarder;
+        let is_trusted = mesh::request::trusts_forwarder(view, self.peer.as_ref(), forwarder);
+        let names = |port| mesh::request::server_names_at_sidecar(workload, port, host, sni.as_deref());
+        let server_names = self.peer.as_ref().and(port).map(names);
+        let doubts = Doubts { forwarded_headers: !is_trusted, server_names, ..Doubts::default() };
+        Self { hops: is_trusted.into(), doubts, ..self.clone() }
+    }
+
+    /// The client's address is known only if `x-forwarded-for` has it.
+    fn connection(&self) -> ConnectionFacts<'_> {
+        let headers = &self.request.headers;
+        let is_reported = self.hops > 0 && headers.contains_key(FORWARDED_FOR);
+        let remote_ip = is_reported.then(|| mesh::request::remote_ip(headers, Ipv4Addr::UNSPECIFIED.into(), self.hops));
+        ConnectionFacts { remote_ip, sni: self.request.sni.as_deref(), ..ConnectionFacts::default() }
     }
 
     /// `GET /`.
@@ -90,10 +120,11 @@ pub fn describe_authorization(
         false => mesh::request::authorize_inbound(view, inbound_peer, port, scope),
     };
     let own_port = transport.outcome.as_ref().map_or(port, |port| port.number);
-    let opaque = |port: &mesh::model::WorkloadPort| {
-        matches!(port.protocol, Protocol::Tcp | Protocol::TcpServerFirst | Protocol::Udp)
-    };
-    let http = (!transport.outcome.as_ref().is_ok_and(opaque)).then_some("http");
+    let opaque =
+        |port: &WorkloadPort| matches!(port.protocol, Protocol::Tcp | Protocol::TcpServerFirst | Protocol::Udp);
+    let debug_request = &debug_request.at_sidecar(view, workload, transport.outcome.as_ref().ok());
+    let scheme = mesh::request::client_scheme(&debug_request.request.headers, "http", debug_request.hops);
+    let http = (!transport.outcome.as_ref().is_ok_and(opaque)).then_some(scheme);
     let answer = describe_policy(view, workload, debug_request, own_port, http, None);
     // That no policy forbids the transport adds nothing to the policies' reasons on the request.
     let of_transport = transport.reasons.iter().filter(|reason| **reason != Reason::AllowedByDefault).cloned();
@@ -120,7 +151,9 @@ pub fn describe_policy(
         port,
         http: http.as_ref(),
         claims: debug_request.claims.as_ref(),
-        ..AccessRequest::default()
+        connection: debug_request.connection(),
+        certificate: None,
+        doubts: Some(&debug_request.doubts),
     };
     let inbound = &*mesh::request::policy_for_peer(view, &workload.config.inbound, request.peer);
     let access = mesh::request::authorize(inbound, &request);

@@ -6,8 +6,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use http::uri::{Authority, PathAndQuery};
 use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode, header, request};
-use mesh::model::{AbortStatus, HeaderEdits, HttpAction};
-use mesh::request::{CorsDecision, FormatFacts, HttpRequest, RouteDecision, RouteOutcome, http_of_grpc};
+use mesh::model::{AbortStatus, HeaderEdits, HttpAction, View};
+use mesh::request::{
+    CorsDecision, FormatFacts, HttpRequest, RouteDecision, RouteOutcome, header_operations, http_of_grpc,
+};
 
 use super::context::IngressKind;
 use super::decide::facts;
@@ -16,6 +18,7 @@ use crate::http::reply;
 use crate::policy::enforcer::ResponseHeaders;
 
 const ORIGINAL_PATH: HeaderName = HeaderName::from_static("x-envoy-original-path");
+const ORIGINAL_HOST: HeaderName = HeaderName::from_static("x-envoy-original-host");
 const SERVICE_TIME: HeaderName = HeaderName::from_static("x-envoy-upstream-service-time");
 
 /// The changes that one decision makes to the response, also to a local reply.
@@ -39,6 +42,7 @@ struct FormatContext {
     head: request::Parts,
     authority: Authority,
     ingress: IngressKind,
+    port: Option<u16>,
     route: String,
     started: Duration,
 }
@@ -46,18 +50,20 @@ struct FormatContext {
 impl FormatContext {
     /// `None` unless the decision's header operations depend on the request or the response.
     fn for_decision(
+        view: &View,
         decision: &RouteDecision,
         head: &request::Parts,
         authority: &Authority,
         ingress: &IngressKind,
     ) -> Option<Box<Self>> {
-        operations(decision).find(|found| found.request.has_operators() || found.response.has_operators())?;
+        header_operations(decision).find(|found| found.request.has_operators() || found.response.has_operators())?;
         let route = decision.rule.as_ref().and_then(|rule| rule.origin.name.clone()).unwrap_or_default();
         let started = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         Some(Box::new(Self {
             head: head.clone(),
             authority: authority.clone(),
             ingress: ingress.clone(),
+            port: ingress.dialled(view).map(|address| address.port()),
             route,
             started,
         }))
@@ -66,7 +72,7 @@ impl FormatContext {
     fn render<'a>(&self, edits: &'a HeaderEdits, response: Option<(u16, &HeaderMap)>) -> Cow<'a, HeaderEdits> {
         let request = facts(&self.head, &self.authority, &self.ingress);
         let connection = self.ingress.facts();
-        let peer = self.ingress.peer().map(|peer| peer.id.to_string());
+        let certificate = self.ingress.certificate();
         edits.rendered(&FormatFacts {
             request: &request,
             protocol: protocol(self.head.version),
@@ -76,7 +82,8 @@ impl FormatContext {
             remote_ip: connection.remote_ip,
             destination_ip: connection.destination_ip,
             sni: connection.sni,
-            peer: peer.as_deref(),
+            port: self.port,
+            certificate: certificate.as_deref(),
             route: &self.route,
         })
     }
@@ -94,6 +101,7 @@ fn protocol(version: http::Version) -> &'static str {
 impl<'d> ResponseEdits<'d> {
     /// Call it before anything of the request is changed.
     pub(super) fn of(
+        view: &View,
         decision: &'d RouteDecision,
         head: &request::Parts,
         authority: &Authority,
@@ -108,7 +116,7 @@ impl<'d> ResponseEdits<'d> {
                 CorsDecision::Nothing => cors = Some(Box::default()),
             }
         }
-        let format_context = FormatContext::for_decision(decision, head, authority, ingress);
+        let format_context = FormatContext::for_decision(view, decision, head, authority, ingress);
         let cookie = decision.affinity.as_ref().and_then(|affinity| affinity.set_cookie.as_ref());
         let cookie = cookie.and_then(|cookie| HeaderValue::from_bytes(cookie.value.as_bytes()).ok());
         Self {
@@ -148,7 +156,7 @@ impl<'d> ResponseEdits<'d> {
     pub(super) fn apply<B>(&self, response: &mut Response<B>) {
         self.of_authorizer.apply(response.headers_mut());
         let status = response.status().as_u16();
-        for edits in operations(self.decision).map(|operations| &operations.response) {
+        for edits in header_operations(self.decision).map(|operations| &operations.response) {
             let edits = match &self.format_context {
                 Some(format_context) => format_context.render(edits, Some((status, response.headers()))),
                 None => Cow::Borrowed(edits),
@@ -173,26 +181,17 @@ pub(super) fn service_time(headers: &mut HeaderMap, time: Duration) {
     headers.insert(SERVICE_TIME, SHORT.get(millis).cloned().unwrap_or_else(|| millis.into()));
 }
 
-/// The header operations of a decision: of its rule, then of its destination.
-fn operations(decision: &RouteDecision) -> impl Iterator<Item = &mesh::model::HeaderOperations> {
-    let rule = decision.rule.as_deref();
-    let drawn = rule.zip(decision.destination).and_then(|(rule, number)| match &rule.action {
-        HttpAction::Route(destinations) => destinations.get(number),
-        _ => None,
-    });
-    rule.map(|rule| &rule.headers).into_iter().chain(drawn.map(|drawn| &drawn.headers))
-}
-
-/// Changes the head of a request and the authority that the server sees, as its rule says.
+/// Changes the head of a request and the authority that the server sees, as its rule says. `None` if the
+/// rewritten path is invalid.
 pub(super) fn edit(
     decision: &RouteDecision,
     answers: &ResponseEdits<'_>,
     head: &mut request::Parts,
     authority: &mut Authority,
     scheme: &str,
-) {
+) -> Option<()> {
     if decision.rule.is_none() {
-        return;
+        return Some(());
     }
     let original = head.uri.path_and_query().cloned();
     let original = original.as_ref().map_or("/", PathAndQuery::as_str);
@@ -204,12 +203,17 @@ pub(super) fn edit(
         headers: &head.headers,
     };
     let edits = mesh::request::rewrite(decision, &facts);
-    for operations in operations(decision) {
+    for operations in header_operations(decision) {
         mesh::request::apply_headers(&answers.of_request(&operations.request), &mut head.headers);
     }
-    if let Some(path) = edits.path_and_query.and_then(|path| PathAndQuery::try_from(path).ok()) {
+    if let Some(path) = edits.path_and_query.filter(|path| path != "*" || original != "*") {
+        let path = match path.as_bytes().first() {
+            Some(b'/') => path,
+            None | Some(b'?') => format!("/{path}"),
+            Some(_) => return None,
+        };
         let mut parts = head.uri.clone().into_parts();
-        parts.path_and_query = Some(path);
+        parts.path_and_query = Some(PathAndQuery::try_from(path).ok()?);
         if let Ok(uri) = http::Uri::from_parts(parts) {
             head.uri = uri;
         }
@@ -218,8 +222,12 @@ pub(super) fn edit(
         }
     }
     if let Some(rewritten) = edits.authority.and_then(|authority| authority.parse().ok()) {
+        if let Ok(original) = HeaderValue::from_str(authority.as_str()) {
+            head.headers.insert(ORIGINAL_HOST, original);
+        }
         *authority = rewritten;
     }
+    Some(())
 }
 
 /// The local reply of a decision: a redirect or a direct response.

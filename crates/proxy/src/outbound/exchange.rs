@@ -35,6 +35,11 @@ pub(super) fn is_pod_ending(error: &UpstreamError) -> bool {
     })
 }
 
+/// The value of [`headers::SNI`].
+pub(super) fn reported_sni(view: &View, decision: &RouteDecision) -> Option<HeaderValue> {
+    HeaderValue::try_from(mesh::request::reported_server_name(view, decision)?.into_owned()).ok()
+}
+
 impl Engine {
     /// Sends a request to one target and waits for the head of the response.
     pub(super) async fn exchange(
@@ -87,6 +92,11 @@ impl Engine {
             request.headers_mut().insert(headers::PORT, HeaderValue::from(port));
             if let Some(client) = outgoing.ingress.outside_client() {
                 request.headers_mut().insert(headers::CLIENT, client);
+            } else if let Some(kind) = outgoing.ingress.gateway_kind(attempts.decision) {
+                request.headers_mut().insert(headers::GATEWAY, kind);
+            }
+            if let Some(name) = reported_sni(outgoing.view, attempts.decision) {
+                request.headers_mut().insert(headers::SNI, name);
             }
             crate::http::target::write_headers(&mut request);
             if !lease.is_introduced() {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use http::{Request, Response, request};
 use http_body_util::{BodyExt, Limited};
 use mesh::model::{ExternalAuth, Host, HttpRule, View};
-use mesh::request::{OwnCall, RouteDecision};
+use mesh::request::{Doubts, OwnCall, RouteDecision};
 
 use super::Outbound;
 use super::context::{IngressKind, RequestContext};
@@ -78,6 +78,7 @@ impl Outbound {
             destination_ip: context.destination_ip,
             sni: context.sni.clone(),
             scheme: context.scheme,
+            doubts: Doubts::default(),
         }
     }
 }

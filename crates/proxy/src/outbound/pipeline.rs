@@ -48,7 +48,7 @@ impl Pipeline {
             record.set_downstream_port(Some(self.ingress.host_and_port(&self.authority).1));
         });
         headers::strip_steering(&mut self.head.headers);
-        let mut answers = ResponseEdits::of(&decision, &self.head, &self.authority, &self.ingress);
+        let mut answers = ResponseEdits::of(&self.view, &decision, &self.head, &self.authority, &self.ingress);
         if let Some(limits) = GatewayLimits::of(&decision, &self.ingress, answers.has_preflight()) {
             match Box::pin(limits.admit(&self.outbound, &mut self.head, &mut self.body)).await {
                 Ok(admission) => {
@@ -80,10 +80,12 @@ impl Pipeline {
             answers.apply(&mut response);
             return local_reply(response, record, flag);
         }
-        edits::edit(&decision, &answers, &mut self.head, &mut self.authority, self.ingress.scheme());
+        if edits::edit(&decision, &answers, &mut self.head, &mut self.authority, self.ingress.scheme()).is_none() {
+            return refuse_edited_head(&self.head, record, HeadRefusal::TargetForm);
+        }
         record.update(|record| record.keep_request_headers(&self.head.headers));
         if !head_size::may_send_request(&self.head, self.authority.as_str()) {
-            return refuse_edited_head(&self.head, record);
+            return refuse_edited_head(&self.head, record, HeadRefusal::TooLarge);
         }
         let body = record.watch_upload(std::mem::take(&mut self.body));
         let mut response = match self.switch.take() {
@@ -300,11 +302,14 @@ fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressK
     record.failure_reply(response, &blame)
 }
 
-/// The local reply to a request whose head was within the limit until rules edited it.
-fn refuse_edited_head(head: &request::Parts, mut record: OpenRecord) -> Response<Body> {
-    let error = "the edited request headers are too large; hint: check the header rules of the route";
+/// The local reply to a request whose head was valid until rules edited it.
+fn refuse_edited_head(head: &request::Parts, mut record: OpenRecord, refusal: HeadRefusal) -> Response<Body> {
+    let error = match refusal {
+        HeadRefusal::TooLarge => "the edited request headers are too large; hint: check the header rules of the route",
+        _ => "the rewritten path is invalid; hint: make the route's rewrite produce a path that begins with /",
+    };
     record.update(|record| record.error = Some(error.into()));
-    record.refuse_head(HeadRefusal::TooLarge, head.version, reply::is_grpc(&head.headers))
+    record.refuse_head(refusal, head.version, reply::is_grpc(&head.headers))
 }
 
 /// Records a local reply with its flag.

@@ -40,7 +40,7 @@ use outcome::PolicyEvaluation;
 use refusal_reason::RefusalReason;
 
 pub use downstream::DownstreamInfo;
-pub(crate) use downstream::with_access_request;
+pub(crate) use downstream::{certificate_of_peer, with_access_request};
 pub use edits::ResponseHeaders;
 pub use limits::PendingLimits;
 pub use outcome::{Admission, ConnectionAdmission, ConnectionRefusal, Refusal};

@@ -27,6 +27,15 @@ fn rules(action: AuthorizationAction, from: Vec<SourceMatch>, to: Vec<OperationM
     Arc::new(AuthorizationRules { origin: object, action, rules: vec![rule], dry_run: false })
 }
 
+/// A policy with one condition.
+pub(crate) fn when(action: AuthorizationAction, key: ConditionKey, value: ConditionValue) -> InboundPolicy {
+    let mut policy = rules(action, Vec::new(), Vec::new());
+    Arc::make_mut(&mut policy).rules[0]
+        .when
+        .push(Condition { key, values: AnyNot { any: vec![value], not: Vec::new() } });
+    InboundPolicy { authorization: vec![policy], ..InboundPolicy::default() }
+}
+
 fn get_only(account: &str) -> Arc<AuthorizationRules> {
     let principals = AnyNot { any: vec![StringMatch::Suffix(format!("/sa/{account}"))], not: Vec::new() };
     let methods = AnyNot { any: vec![StringMatch::Exact("GET".into())], not: Vec::new() };
@@ -44,7 +53,7 @@ fn governed(protocol: Protocol, inbound: InboundPolicy) -> ViewBuilder {
     view
 }
 
-async fn server(world: &World, protocol: Protocol, inbound: InboundPolicy) -> Server {
+pub(crate) async fn server(world: &World, protocol: Protocol, inbound: InboundPolicy) -> Server {
     let app = http_app("reviews").await;
     let credentials = world.credentials("east", &id("east", "reviews"));
     Server::start(credentials, governed(protocol, inbound), app, address()).await

@@ -224,3 +224,50 @@ async fn a_gateway_speaks_http1_to_a_port_without_a_protocol_unless_told_otherwi
         assert_eq!(seen["version"], expected, "{content_type}");
     }
 }
+
+#[tokio::test]
+async fn only_a_trusted_gateway_reports_the_address_of_a_client() {
+    let world = World::new();
+    let office = ConditionValue::Block("192.0.2.0/24".parse().unwrap());
+    let mut policy = crate::inbound::when(AuthorizationAction::Allow, ConditionKey::RemoteIp, office);
+    policy.trusted_proxy_namespaces.insert("edge".into());
+    let server = crate::inbound::server(&world, Protocol::Http, policy).await;
+    let view = |protocol| ViewBuilder::cluster("east").local("reviews", protocol, &[server.ip]);
+    let request = || {
+        let request = Request::get("/").header("host", "reviews").header("x-forwarded-for", "192.0.2.7");
+        request.header("x-isthmus-gateway", "http").header("x-isthmus-client", "192.0.2.7")
+    };
+    for (cluster, namespace, status) in [
+        ("east", "istio-system", 200),
+        ("west", "istio-system", 200),
+        ("east", "default", 200),
+        ("east", "edge", 200),
+        ("east", "team", 403),
+    ] {
+        let identity = format!("spiffe://{cluster}.demo/ns/{namespace}/sa/edge").parse().unwrap();
+        let gateway =
+            Client::start_with_view(world.credentials(cluster, &identity), edge(view(Protocol::Http), rule()));
+        // An upgrade travels in a flow of its own.
+        for request in [request(), request().header("connection", "upgrade").header("upgrade", "websocket")] {
+            let response = through(&gateway, request.body(body::empty()).unwrap(), ingress()).await;
+            assert_eq!(response.status(), status, "{identity}");
+        }
+    }
+    let sidecars = [Protocol::Http, Protocol::Tcp].map(|protocol| Client::start(&world, view(protocol)));
+    for at in [sidecars[0].capture("reviews").await, sidecars[1].capture("reviews").await, (server.ip, PORT).into()] {
+        assert_eq!(http1(at, request().body(body::empty()).unwrap()).await.status(), 403, "{at}");
+    }
+}
+
+#[tokio::test]
+async fn a_rewritten_path_must_begin_with_a_slash_after_any_spaces() {
+    let world = World::new();
+    let server = Server::start_meshed(&world, "east", "reviews", Protocol::Http, http_app("one").await).await;
+    for (uri, status) in [(" /", 200), (" ", 400), ("n/", 400), ("/a b", 400)] {
+        let view = ViewBuilder::cluster("east").local("reviews", Protocol::Http, &[server.ip]);
+        let rule = HttpRule { rewrite: Some(Rewrite { uri: Some(uri.into()), ..Rewrite::default() }), ..rule() };
+        let gateway = Client::start_with_view(world.credentials("east", &id("east", "edge")), edge(view, rule));
+        let request = Request::get("http://shop.example/x").body(body::empty()).unwrap();
+        assert_eq!(through(&gateway, request, ingress()).await.status(), status, "{uri:?}");
+    }
+}

@@ -98,3 +98,27 @@ async fn a_mesh_connection_outlives_a_certificate_that_its_peer_renews() {
     let connecting = kept.connect("egress.istio-system:80", Vec::new()).await.unwrap();
     assert_eq!(ask(connecting.io, "a.example").await.unwrap(), "200 plain");
 }
+
+#[tokio::test]
+async fn a_mesh_peer_cannot_evade_a_rule_with_the_sni_of_another_server() {
+    let servers = ["a.example", "b.example"].map(|host| server(&[host], json!({"mode": "istio-mutual"}), "here"));
+    let object = json!({"kind": "AuthorizationPolicy", "namespace": "ns", "name": "a"});
+    let when = json!([{"key": "sni", "values": {"any": [{"text": {"exact": "a.example"}}]}}]);
+    let deny = json!([{"origin": object, "action": "deny", "rules": [{"origin": {"object": object, "path": ""}, "when": when}]}]);
+    let view = configured(view(&[listener(443, &servers)], &[]), |config| {
+        config.inbound.authorization = serde_json::from_value(deny).unwrap();
+    });
+    let world = World::new(&Ca::new(), view);
+    let mtls = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = mtls.local_addr().unwrap();
+    telemetry::spawn(world.edge.clone().serve_mesh(mtls));
+    let web = connect_hbone(address, &world.trust.web()).await.unwrap();
+    for sni in [None, Some("a.example"), Some("b.example")] {
+        for (host, status) in [("a.example", "403"), ("b.example", "200")] {
+            let header = sni.map(|name| ("x-isthmus-sni".parse().unwrap(), name.parse().unwrap()));
+            let connecting = web.connect("egress.istio-system:443", Vec::from_iter(header)).await.unwrap();
+            let answer = ask(connecting.io, host).await.unwrap();
+            assert!(answer.starts_with(status), "{sni:?} {host}: {answer}");
+        }
+    }
+}

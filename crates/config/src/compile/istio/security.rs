@@ -2,11 +2,13 @@
 
 mod authorization;
 mod conditions;
+mod identities;
 mod inline_keys;
 mod listener_ports;
 mod peer_authentication;
 mod rate_limits;
 mod scope;
+mod service_targets;
 mod sources;
 mod tokens;
 mod warnings;
@@ -16,6 +18,7 @@ use std::sync::Arc;
 use mesh::model::InboundPolicy;
 
 use crate::compile::compiled::Compiled;
+use crate::mesh_config::ROOT_NAMESPACE;
 use crate::resolve::Resolved;
 use scope::selected;
 
@@ -27,6 +30,8 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     let key_servers = tokens::key_servers(resolved, &tokens);
     warnings::read(resolved, &mut compiled.findings);
     let limits = rate_limits::read(resolved, &mut compiled.findings);
+    let service_targets = service_targets::ServiceTargets::read(resolved);
+    let names = identities::LocalNames::new(resolved);
     for (key, workload) in &resolved.local.workloads {
         let (mtls, port_mtls) = peers.of(key, workload);
         let plain_ports = peer_authentication::plain_ports(mtls.as_ref(), &port_mtls);
@@ -44,8 +49,17 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             body_limits: selected(&limits.bodies, key, workload),
             ..InboundPolicy::default()
         };
+        let is_gateway = resolved.gateways.is_gateway(key);
+        service_targets.remove_widening(&mut inbound.authorization, is_gateway, &mut compiled.findings);
+        if is_gateway {
+            inbound.partner_domains = names.partners(&inbound);
+        } else if !inbound.authorization.is_empty() || !inbound.rate_limits.is_empty() {
+            let root = &resolved.mesh_config.root_namespace;
+            inbound.root_namespace = (root != ROOT_NAMESPACE).then(|| root.clone());
+            inbound.trusted_proxy_namespaces.clone_from(&resolved.mesh_config.trusted_proxy_namespaces);
+        }
         if let Some(gateway) = compiled.workloads.get(key).and_then(|it| it.gateway.as_ref())
-            && resolved.gateways.is_gateway(key)
+            && is_gateway
         {
             listener_ports::translate(&mut inbound, gateway, workload);
         }

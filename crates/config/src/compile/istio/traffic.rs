@@ -25,6 +25,7 @@ use crate::compile::compiled::Compiled;
 use crate::compile::memo::Memo;
 use crate::resolve::Resolved;
 
+pub(crate) use retries::set_default_retry;
 pub(crate) use virtual_service::{BoundRoutes, Remembered};
 
 /// Compiles the hosts and their routes. Returns the VirtualServices in order of precedence, which gateways bind too.

@@ -138,3 +138,16 @@ fn a_deny_rule_without_ports_is_reported_only_if_it_can_meet_tcp() {
         assert_eq!(Cluster::with(&[public(FROM_ALL), tcp, deny]).with_finding("IST0133"), ["edge/access"]);
     }
 }
+
+#[test]
+fn a_rule_that_means_something_else_in_istio_is_reported() {
+    for (rule, code, count) in [
+        ("{to: [{operation: {ports: ['80']}}]}", "ISM0026", 1),
+        ("{to: [{operation: {ports: ['8080']}}]}", "ISM0026", 0),
+        ("{from: [{source: {notNamespaces: [shop]}}]}", "ISM0026", 1),
+        ("{from: [{source: {remoteIpBlocks: [10.0.0.0/8]}}]}", "ISM0026", 0),
+        ("{from: [{source: {principals: ['spiffe://cluster.local/ns/a/sa/b']}}]}", "IST0133", 1),
+    ] {
+        assert_eq!(Cluster::with(&[public(FROM_ALL), policy("ALLOW", rule)]).with_finding(code).len(), count, "{rule}");
+    }
+}

@@ -94,6 +94,9 @@ pub struct TrafficPolicy {
     /// TLS towards the endpoints.
     #[serde(default)]
     pub tls: ClientTls,
+    /// `tls.sni` with `ISTIO_MUTUAL`, which the server's policies see as `connection.sni`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mesh_sni: Option<String>,
     /// Limit of concurrent retries; `None` = only `ConnectionPool::max_retries`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_budget: Option<RetryBudget>,

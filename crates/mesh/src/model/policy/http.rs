@@ -91,7 +91,7 @@ pub struct HttpRule {
     /// Cross-origin rules.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cors: Option<CorsPolicy>,
-    /// Header operations of the whole rule; those of a destination come after.
+    /// Header operations of the whole rule.
     #[serde(default, skip_serializing_if = "HeaderOperations::is_empty")]
     pub headers: HeaderOperations,
     /// The authorizer that must allow each request. Set it with [`Self::require_external_auth`].

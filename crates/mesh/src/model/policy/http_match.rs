@@ -62,6 +62,6 @@ pub struct HttpMatch {
 }
 
 impl HttpMatch {
-    /// Keys of `headers` that every request meets. Istio ignores them, because it has fields of the same names.
+    /// Keys of `headers` that proxies up to version 0.4 ignore.
     pub const IGNORED_HEADERS: [&str; 4] = ["uri", "scheme", "method", "authority"];
 }

@@ -1,6 +1,6 @@
 //! Policies for inbound traffic: PeerAuthentication, RequestAuthentication, AuthorizationPolicy, limits.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,9 +45,24 @@ pub struct InboundPolicy {
     /// Number of trusted hops in `x-forwarded-for` (MeshConfig `gatewayTopology.numTrustedProxies`).
     #[serde(default)]
     pub trusted_hops: u32,
+    /// The root namespace, unless it is `istio-system`. Its gateways may report their clients to a sidecar.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub root_namespace: Option<String>,
+    /// All workloads of these namespaces may report their clients (MeshConfig `isthmus.trustedProxyNamespaces`).
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub trusted_proxy_namespaces: BTreeSet<String>,
+    /// The trust domains outside the mesh that a gateway's rules name. Only their client certificates can gain access.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub partner_domains: BTreeSet<String>,
 }
 
 impl InboundPolicy {
+    /// Whether a rule has a condition on `connection.sni`.
+    pub fn reads_sni(&self) -> bool {
+        let rules = self.authorization.iter().flat_map(|policy| &policy.rules);
+        rules.flat_map(|rule| &rule.when).any(|condition| condition.key == ConditionKey::Sni)
+    }
+
     /// The limits of a port: its own, else the workload's; with the port if they are its own, because they are then
     /// counted separately.
     pub fn pool_of(&self, port: u16) -> Option<(&ConnectionPool, Option<u16>)> {
@@ -203,6 +218,32 @@ pub enum AuthorizationAction {
     Custom(Arc<ExternalAuthorizer>),
 }
 
+impl AuthorizationAction {
+    /// What a match of a rule's positive lists, such as `hosts`, means for a request.
+    pub fn effect(&self) -> Effect {
+        if matches!(self, Self::Allow) { Effect::Grants } else { Effect::Restricts }
+    }
+}
+
+/// What it means for a request that it matches a rule or a list. In doubt, a match restricts but does not grant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Effect {
+    /// A match can let the request in: an ALLOW rule, or an exception of another rule.
+    Grants,
+    /// A match can keep the request out.
+    Restricts,
+}
+
+impl Effect {
+    /// The effect of the negative list, such as `notHosts`.
+    pub fn opposite(self) -> Self {
+        match self {
+            Self::Grants => Self::Restricts,
+            Self::Restricts => Self::Grants,
+        }
+    }
+}
+
 /// `extensionProviders` of MeshConfig: `envoyExtAuthzHttp` and `envoyExtAuthzGrpc`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -303,6 +344,12 @@ impl<T> AnyNot<T> {
     pub fn fits(&self, mut matches: impl FnMut(&T) -> bool) -> bool {
         (self.any.is_empty() || self.any.iter().any(&mut matches)) && !self.not.iter().any(matches)
     }
+
+    /// Like [`Self::fits`] in a rule with this effect. Each element is compared with the effect of its list.
+    pub fn fits_with(&self, effect: Effect, matches: impl Fn(&T, Effect) -> bool) -> bool {
+        (self.any.is_empty() || self.any.iter().any(|element| matches(element, effect)))
+            && !self.not.iter().any(|element| matches(element, effect.opposite()))
+    }
 }
 
 /// `source`. Principals are without `spiffe://`; the compiler has replaced `cluster.local` by the local trust domain and
@@ -338,7 +385,7 @@ pub struct SourceMatch {
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct OperationMatch {
-    /// The authority, compared without case; with and without its port.
+    /// The authority, compared without case. A list that restricts also matches it without its port.
     #[serde(default)]
     pub hosts: AnyNot<StringMatch>,
     /// Ports of the workload.

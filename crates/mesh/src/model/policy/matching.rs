@@ -139,6 +139,7 @@ impl StringMatch {
 
     /// Compares without regard to ASCII case (`ignoreUriCase`); a regular expression has its own flags.
     pub fn matches_ignoring_case(&self, text: &str) -> bool {
+        let original = text;
         let (text, lower) = (text.to_ascii_lowercase(), |wanted: &String| wanted.to_ascii_lowercase());
         match self {
             Self::Exact(wanted) => lower(wanted) == text,
@@ -147,7 +148,7 @@ impl StringMatch {
             Self::Suffix(suffix) => text.ends_with(&lower(suffix)),
             Self::Contains(part) => text.contains(&lower(part)),
             Self::Present => !text.is_empty(),
-            Self::Regex(pattern) => pattern.matches(&text),
+            Self::Regex(pattern) => pattern.matches(original),
         }
     }
 

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{GatewayConfig, InboundPolicy, OutboundPolicy, PathNormalization, RateLimit, ResponseRules, Telemetry};
+use super::{
+    GatewayConfig, InboundPolicy, OutboundPolicy, PathNormalization, RateLimit, ResponseRules, RetryPolicy, Telemetry,
+};
 
 /// The configuration of one workload: who may reach it, and what it may reach. For a gateway also its listeners.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -24,6 +26,9 @@ pub struct WorkloadConfig {
     /// How the paths of requests that it sends and receives are normalized (MeshConfig).
     #[serde(default, skip_serializing_if = "PathNormalization::is_default")]
     pub paths: PathNormalization,
+    /// The retries of requests whose rule sets none (MeshConfig `defaultHttpRetryPolicy`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub default_retry: Option<Arc<RetryPolicy>>,
     /// Whether its access log has Istio's keys (MeshConfig).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub istio_access_log: bool,

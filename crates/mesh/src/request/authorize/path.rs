@@ -1,6 +1,16 @@
 //! Paths as policies match them against templates.
 
+use std::borrow::Cow;
+
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+
 use crate::model::TemplateSegment;
+
+/// The path with the characters that a URI must not contain percent-encoded, as Envoy's normalization leaves it.
+pub(super) fn escaped(path: &str) -> Cow<'_, str> {
+    const NOT_IN_URI: &AsciiSet = &CONTROLS.add(b'"').add(b'^').add(b'{').add(b'|').add(b'}');
+    utf8_percent_encode(path, NOT_IN_URI).into()
+}
 
 /// Whether a path fits a template. As in Envoy, `{*}` is one segment that is not empty, and `{**}` is what follows a slash,
 /// however much: `/a/{**}` fits `/a/` and `/a/b/c`, not `/a`.

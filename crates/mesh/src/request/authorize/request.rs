@@ -1,7 +1,8 @@
 //! The request or connection to authorize.
 
+use super::doubts::Doubts;
 use crate::model::SpiffeId;
-use crate::request::{Claims, ConnectionFacts, HttpRequest};
+use crate::request::{Claims, ClientCertificate, ConnectionFacts, HttpRequest};
 
 /// The input of [`authorize`](super::authorize).
 #[derive(Debug, Clone, Copy, Default)]
@@ -16,4 +17,8 @@ pub struct AccessRequest<'a> {
     pub claims: Option<&'a Claims>,
     /// What is known about the connection that carries the request.
     pub connection: ConnectionFacts<'a>,
+    /// The verified certificate of a gateway's client from outside the mesh.
+    pub certificate: Option<&'a ClientCertificate>,
+    /// What is uncertain about the client; `None` if nothing is.
+    pub doubts: Option<&'a Doubts>,
 }

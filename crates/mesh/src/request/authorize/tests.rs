@@ -5,6 +5,7 @@
 
 mod conditions;
 mod connections;
+mod doubts;
 mod federation;
 mod newer;
 mod operations;
@@ -22,7 +23,7 @@ use serde_json::{Map, Value};
 use super::*;
 use crate::model::Host;
 use crate::model::*;
-use crate::request::{Claims, ConnectionFacts, HttpRequest};
+use crate::request::{Claims, ClientCertificate, ConnectionFacts, HttpRequest};
 
 /// Runs a table of `(policies, request, decision)`.
 fn check_all(cases: &[(&str, &str, &str)]) {
@@ -48,7 +49,8 @@ fn check(policies: &str, request: &str) -> String {
 fn decide(policies: &str, request: &str) -> AccessDecision {
     let lines = policies.lines().map(str::trim).filter(|line| !line.is_empty());
     let authorization = lines.enumerate().map(|(number, line)| Arc::new(policy(number, line))).collect();
-    let policy = InboundPolicy { authorization, ..InboundPolicy::default() };
+    let partner_domains = ["partner.test".to_owned()].into();
+    let policy = InboundPolicy { authorization, partner_domains, ..InboundPolicy::default() };
     Request::read(request).with(|request| authorize(&policy, request))
 }
 
@@ -217,6 +219,8 @@ struct Request {
     remote_ip: Option<IpAddr>,
     destination_ip: Option<IpAddr>,
     sni: Option<String>,
+    certificate: Option<ClientCertificate>,
+    doubts: Doubts,
 }
 
 impl Request {
@@ -234,6 +238,8 @@ impl Request {
             remote_ip: None,
             destination_ip: None,
             sni: None,
+            certificate: None,
+            doubts: Doubts::default(),
         };
         text.split_whitespace().for_each(|word| request.word(word));
         request
@@ -262,6 +268,14 @@ impl Request {
             "remote" => self.remote_ip = value.parse().ok(),
             "dst" => self.destination_ip = value.parse().ok(),
             "sni" => self.sni = Some(value.into()),
+            "cert" => {
+                let uris = value.split_terminator(',').map(|name| format!("spiffe://{name}")).collect();
+                self.certificate = Some(ClientCertificate { uris, ..ClientCertificate::default() });
+            }
+            "direct" => self.doubts.forwarded_headers = true,
+            "plain-server" => self.doubts.peer_identity = true,
+            "imitation" => self.doubts.certificate = true,
+            "names" => self.doubts.server_names = Some(value.split_terminator(',').map(Into::into).collect()),
             "claims" => {
                 let all: Map<String, Value> = serde_json::from_str(value).unwrap_or_else(|_| panic!("{word}"));
                 self.claims = Some(Claims { all });
@@ -296,6 +310,8 @@ impl Request {
             http: (!self.opaque).then_some(&http),
             claims: self.claims.as_ref(),
             connection,
+            certificate: self.certificate.as_ref(),
+            doubts: Some(&self.doubts),
         })
     }
 }

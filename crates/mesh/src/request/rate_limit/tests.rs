@@ -32,7 +32,14 @@ fn with_access_request<T>(ask: impl FnOnce(&AccessRequest<'_>) -> T) -> T {
         remote_ip: "1.1.1.1".parse().ok(),
         ..ConnectionFacts::default()
     };
-    ask(&AccessRequest { peer: Some(&web), port: 9080, http: Some(&http), claims: Some(&claims), connection })
+    ask(&AccessRequest {
+        peer: Some(&web),
+        port: 9080,
+        http: Some(&http),
+        claims: Some(&claims),
+        connection,
+        ..AccessRequest::default()
+    })
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use http::{HeaderMap, HeaderName, HeaderValue};
 
 use super::RouteDecision;
-use crate::model::{HeaderEdits, HttpAction, HttpRule, PATTERN_STEPS_MAX, RegexRewrite, StringMatch};
+use crate::model::{HeaderEdits, HeaderOperations, HttpAction, HttpRule, PATTERN_STEPS_MAX, RegexRewrite, StringMatch};
 use crate::request::HttpRequest;
 
 /// Changes of path and authority; `None` leaves them as they are.
@@ -33,7 +33,25 @@ fn new_path(rule: &HttpRule, matched: Option<usize>, request: &HttpRequest<'_>) 
         (None, Some(uri)) => replace_matched(rule, matched, path, uri),
         (None, None) => rewrite.full_path.clone()?,
     };
-    Some(new + rest)
+    // Istio ignores an empty `uri`, so users remove a prefix with a space, which the next server skips.
+    let trimmed = Some(new.trim_start_matches(' ')).filter(|path| path.starts_with('/'));
+    Some([trimmed.unwrap_or(&new), rest].concat())
+}
+
+/// The header operations of a decision, in the order in which they apply. A destination's come last, except that Istio
+/// applies them first in a VirtualService rule with several destinations.
+pub fn header_operations(decision: &RouteDecision) -> impl Iterator<Item = &HeaderOperations> {
+    let rule = decision.rule.as_deref();
+    let destinations = match rule.map(|rule| &rule.action) {
+        Some(HttpAction::Route(destinations)) => destinations.as_slice(),
+        _ => &[],
+    };
+    let drawn = decision.destination.and_then(|number| destinations.get(number));
+    let mut operations = [rule.map(|rule| &rule.headers), drawn.map(|drawn| &drawn.headers)];
+    if destinations.len() > 1 && rule.is_some_and(|rule| rule.origin.object.kind == "VirtualService") {
+        operations.reverse();
+    }
+    operations.into_iter().flatten()
 }
 
 /// The path, and its query and fragment.
@@ -131,7 +149,7 @@ fn authority_of(edits: &HeaderEdits) -> Option<String> {
 }
 
 /// Removes, then sets, then adds, which is Envoy's order. The authority is not a header here: [`rewrite`] changes it.
-/// Invalid header values are left out.
+/// Invalid values are left out, and so are `x-isthmus-*` headers, which other proxies trust.
 pub fn apply_headers(edits: &HeaderEdits, headers: &mut HeaderMap) {
     if edits.is_empty() {
         return;
@@ -161,7 +179,9 @@ struct ParsedEdits {
 impl ParsedEdits {
     fn of(edits: &HeaderEdits) -> Self {
         let name = |name: &String| {
-            let internal = name.starts_with(':') || name.eq_ignore_ascii_case("host");
+            let internal = name.starts_with(':')
+                || name.eq_ignore_ascii_case("host")
+                || name.to_ascii_lowercase().starts_with("x-isthmus-");
             if internal { None } else { HeaderName::try_from(name).ok() }
         };
         // Bytes, because conversions from text reject what is not ASCII.

@@ -46,6 +46,10 @@ fn request(context: &Context<'_>, listener: &Listener, http: &HttpRequest<'_>, d
     else {
         return decision.no_route(None);
     };
+    // As in Istio, only `*` serves a name with a final dot. Rules on `:authority` do not expect that spelling.
+    if http.authority.as_bytes().get(host.len()) == Some(&b'.') && pattern.as_str() != "*" {
+        return decision.no_route(None);
+    }
     let has = |server: &Server| {
         server.hosts.iter().any(|own| own.host == *pattern)
             || server.routes_for(&host).any(|routes| routes.host == *pattern)

@@ -62,10 +62,7 @@ pub(super) fn is_met(context: &Context<'_>, condition: &HttpMatch, request: &Htt
         && text(&condition.scheme, request.scheme)
         && text(&condition.authority, request.authority)
         && condition.headers.iter().all(|(name, wanted)| header_matches(request, name, wanted))
-        && condition
-            .literal_headers
-            .iter()
-            .all(|(name, wanted)| header(request, name).is_some_and(|it| wanted.matches(&it)))
+        && condition.literal_headers.iter().all(|(name, wanted)| header_matches(request, name, wanted))
         && !condition.without_headers.iter().any(|(name, unwanted)| header_is_unwanted(request, name, unwanted))
         && condition.query_params.iter().all(|(name, wanted)| parameter_matches(request, name, wanted))
         && claims_match(context, condition)
@@ -120,23 +117,18 @@ fn path_matches(condition: &HttpMatch, request: &HttpRequest<'_>) -> bool {
 }
 
 fn header_matches(request: &HttpRequest<'_>, name: &str, wanted: &StringMatch) -> bool {
-    if HttpMatch::IGNORED_HEADERS.contains(&name) {
-        return true;
-    }
     match header(request, name) {
         None => false,
         Some(_) if *wanted == StringMatch::Present => true,
-        Some(value) => wanted.matches(&value),
+        Some(Cow::Borrowed(only)) => wanted.matches(only),
+        // A repeated header matches as one list, or by any of its fields.
+        Some(Cow::Owned(list)) => wanted.matches(&list) || request.header_fields(name).any(|it| wanted.matches(&it)),
     }
 }
 
 /// A missing header counts as empty, unless the condition excludes its presence.
 fn header_is_unwanted(request: &HttpRequest<'_>, name: &str, unwanted: &StringMatch) -> bool {
-    let value = header(request, name);
-    match unwanted {
-        StringMatch::Present => value.is_some(),
-        _ => unwanted.matches(value.as_deref().unwrap_or_default()),
-    }
+    if header(request, name).is_some() { header_matches(request, name, unwanted) } else { unwanted.matches("") }
 }
 
 /// A header, or one of HTTP/2's pseudo-headers. Several fields are joined by `,`.

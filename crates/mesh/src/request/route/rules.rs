@@ -116,6 +116,16 @@ pub(super) fn apply(
     }
 }
 
+/// Gives a request for a known service the retries of MeshConfig, unless its rule has its own.
+pub(super) fn apply_default_retry(context: &Context<'_>, decision: &mut RouteDecision) {
+    if let Some(retry) = context.workload().and_then(|workload| workload.config.default_retry.as_ref())
+        && decision.service.is_some()
+        && decision.rule.as_ref().is_none_or(|rule| rule.retry.is_none())
+    {
+        decision.retry = Arc::clone(retry);
+    }
+}
+
 fn inject_fault(fault: &FaultInjection, entropy: u64, decision: &mut RouteDecision) {
     if let Some(delay) = fault.delay.filter(|delay| draw::hits(delay.share, entropy, DrawPurpose::Delay)) {
         decision.fault.delay = Some(delay.delay);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use http::{HeaderMap, Request};
 use identity::PeerIdentity;
 use mesh::model::{InboundPolicy, SpiffeId};
-use mesh::request::{AccessRequest, Claims, ClientCertificate, ConnectionFacts, HttpRequest};
+use mesh::request::{AccessRequest, Claims, ClientCertificate, ConnectionFacts, Doubts, HttpRequest};
 
 use crate::http::headers;
 
@@ -31,6 +31,8 @@ pub struct DownstreamInfo {
     pub sni: Option<Arc<str>>,
     /// `http` or `https`, as the client used.
     pub scheme: &'static str,
+    /// What is uncertain about the client.
+    pub doubts: Doubts,
 }
 
 impl DownstreamInfo {
@@ -50,12 +52,16 @@ impl DownstreamInfo {
         ["http", "https"].into_iter().find(is_reported).unwrap_or(self.scheme)
     }
 
-    /// The client's certificate. Of a mesh peer's certificate, only the identity and the fingerprint are known.
+    /// The client's certificate.
     pub(super) fn client_certificate(&self) -> Option<Arc<ClientCertificate>> {
-        let Some(peer) = &self.peer else { return self.certificate.clone() };
-        let (uris, fingerprint) = (vec![peer.id.to_string()], identity::hex(&peer.fingerprint));
-        Some(Arc::new(ClientCertificate { uris, fingerprint, ..ClientCertificate::default() }))
+        self.peer.as_deref().map(certificate_of_peer).or_else(|| self.certificate.clone())
     }
+}
+
+/// Of a mesh peer's certificate, only the identity and the fingerprint are known.
+pub(crate) fn certificate_of_peer(peer: &PeerIdentity) -> Arc<ClientCertificate> {
+    let (uris, fingerprint) = (vec![peer.id.to_string()], identity::hex(&peer.fingerprint));
+    Arc::new(ClientCertificate { uris, fingerprint, ..ClientCertificate::default() })
 }
 
 /// Builds the request attributes, for a request or for a connection without one.
@@ -78,6 +84,8 @@ pub(crate) fn with_access_request<B, T>(
         port: downstream.port,
         http: http.as_ref(),
         claims,
+        certificate: downstream.certificate.as_deref(),
+        doubts: Some(&downstream.doubts),
         connection: ConnectionFacts {
             source_ip: downstream.source.map(|source| source.ip()),
             remote_ip: downstream.remote_ip,

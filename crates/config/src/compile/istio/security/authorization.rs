@@ -6,15 +6,16 @@ use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::{Action, DRY_RUN_ANNOTATION, PolicyRule, parse_dry_run};
 use federation_crds::{Kind, Manifest};
 use mesh::model::{
-    AuthorizationAction, AuthorizationRule, AuthorizationRules, ExternalAuthorizer, Namespace, ObjectRef, Origin,
+    AuthorizationAction, AuthorizationRule, AuthorizationRules, ConditionKey, ExternalAuthorizer, Namespace, ObjectRef,
+    Origin,
 };
 
 use super::conditions;
+use super::identities::LocalNames;
 use super::scope::Scoped;
 use super::sources::InvalidValue;
 use super::sources::RuleReader;
 use crate::finding::{Finding, codes};
-use crate::mesh_config::MeshConfig;
 use crate::object;
 use crate::resolve::Resolved;
 use crate::resolve::policies::Policy;
@@ -24,7 +25,7 @@ pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<
     let mut scoped = Vec::new();
     for Policy { manifest, selection: scope } in resolved.policies.iter() {
         let Manifest::AuthorizationPolicy(policy) = manifest else { continue };
-        let part = rules(policy, resolved, &resolved.mesh_config, findings);
+        let part = rules(policy, resolved, findings);
         scoped.push(Scoped { scope: scope.clone(), part: Arc::new(part) });
     }
     scoped
@@ -49,32 +50,32 @@ pub(super) fn for_caller(
     policy
 }
 
-fn rules(
-    policy: &AuthorizationPolicy,
-    resolved: &Resolved<'_>,
-    mesh_config: &MeshConfig,
-    findings: &mut Vec<Finding>,
-) -> AuthorizationRules {
+fn rules(policy: &AuthorizationPolicy, resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> AuthorizationRules {
     let origin = object::reference(Kind::AuthorizationPolicy, &policy.metadata);
     let annotations = policy.metadata.annotations.as_ref();
     let dry_run =
         annotations.and_then(|all| all.get(DRY_RUN_ANNOTATION)).is_some_and(|value| parse_dry_run(value) == Some(true));
-    let reader = RuleReader::new(&origin.namespace, resolved, mesh_config);
-    let compiled = action(policy, &origin.namespace, resolved).and_then(|action| {
-        let rules = policy.spec.rules.iter().enumerate();
-        let rules = rules.map(|(index, rule)| one_rule(&origin, index, rule, &reader)).collect::<Result<_, _>>()?;
-        Ok((action, rules))
+    let action = action(policy, &origin.namespace, resolved).unwrap_or_else(|(path, message)| {
+        let hint = "until this is fixed, the policy denies all requests that its rules match";
+        findings.push(object::finding(&origin, path, codes::REFERENCED_RESOURCE_NOT_FOUND, message).hint(hint));
+        AuthorizationAction::Deny
     });
-    match compiled {
-        Ok((action, rules)) => AuthorizationRules { origin, action, rules, dry_run },
+    let reader = RuleReader { namespace: &origin.namespace, names: LocalNames::new(resolved), effect: action.effect() };
+    let rules = policy.spec.rules.iter().enumerate();
+    match rules.map(|(index, rule)| one_rule(&origin, index, rule, &reader)).collect::<Result<Vec<_>, _>>() {
+        Ok(mut rules) => {
+            if policy.spec.action == Action::Custom && action == AuthorizationAction::Deny {
+                // DENY rules apply after the verification of tokens, which may have removed or added these headers.
+                for rule in &mut rules {
+                    rule.when.retain(|condition| !matches!(condition.key, ConditionKey::Header(_)));
+                }
+            }
+            AuthorizationRules { origin, action, rules, dry_run }
+        }
         // It is unknown what the policy should deny, so it denies everything.
         Err((path, message)) => {
-            let code = match path.as_str() {
-                "spec.provider.name" => codes::REFERENCED_RESOURCE_NOT_FOUND,
-                _ => codes::NOT_COMPILED,
-            };
             let hint = "until this is fixed, the policy denies all requests";
-            findings.push(object::finding(&origin, path, code, message).hint(hint));
+            findings.push(object::finding(&origin, path, codes::NOT_COMPILED, message).hint(hint));
             deny_all(origin, dry_run)
         }
     }

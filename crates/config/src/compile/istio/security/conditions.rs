@@ -3,8 +3,9 @@
 use federation_crds::istio::authorization_policy::When;
 use mesh::model::{AnyNot, Condition, ConditionKey, ConditionValue, StringMatch};
 
+use super::identities::namespace;
 use super::sources::InvalidValue;
-use super::sources::{RuleReader, any_not, block, port};
+use super::sources::{RuleReader, any_not, block, port, texts};
 
 /// Compiles one condition.
 pub(super) fn read(when: &When, path: &str, reader: &RuleReader<'_>) -> Result<Condition, InvalidValue> {
@@ -18,17 +19,18 @@ pub(super) fn read(when: &When, path: &str, reader: &RuleReader<'_>) -> Result<C
         ConditionKey::DestinationPort => {
             any_not(&when.values, &when.not_values, |value| port(value).map(ConditionValue::Port))
         }
-        ConditionKey::SourcePrincipal => Ok(texts(when, |values| reader.principals(values))),
-        ConditionKey::SourceTrustDomain => Ok(texts(when, |values| reader.domains(values))),
-        ConditionKey::SourceServiceAccount => Ok(texts(when, |values| reader.accounts(values))),
-        _ => Ok(texts(when, |values| values.iter().map(|value| StringMatch::of_policy_value(value)).collect())),
+        ConditionKey::SourceNamespace => any_not(&when.values, &when.not_values, namespace).map(as_values),
+        ConditionKey::SourcePrincipal => Ok(as_values(reader.principals(&when.values, &when.not_values))),
+        ConditionKey::SourceTrustDomain => Ok(as_values(reader.domains(&when.values, &when.not_values))),
+        ConditionKey::SourceServiceAccount => Ok(as_values(reader.accounts(&when.values, &when.not_values))),
+        _ => Ok(as_values(texts(&when.values, &when.not_values))),
     };
     Ok(Condition { key, values: values.map_err(|why| (format!("{path}.values"), why))? })
 }
 
-fn texts(when: &When, read: impl Fn(&[String]) -> Vec<StringMatch>) -> AnyNot<ConditionValue> {
-    let all = |values: &[String]| read(values).into_iter().map(ConditionValue::Text).collect();
-    AnyNot { any: all(&when.values), not: all(&when.not_values) }
+fn as_values(lists: AnyNot<StringMatch>) -> AnyNot<ConditionValue> {
+    let [any, not] = [lists.any, lists.not].map(|list| list.into_iter().map(ConditionValue::Text).collect());
+    AnyNot { any, not }
 }
 
 fn key(text: &str) -> Option<ConditionKey> {

@@ -7,16 +7,9 @@ use std::sync::Arc;
 
 use mesh::CollectTree as _;
 use mesh::model::{
-    AnyNot, AuthorizationAction, AuthorizationRules, ConditionKey, ConditionValue, GatewayConfig, HttpMatch,
-    InboundPolicy, Listener, RateLimit, Workload,
+    AnyNot, AuthorizationRules, ConditionKey, ConditionValue, Effect, GatewayConfig, HttpMatch, InboundPolicy,
+    Listener, RateLimit, Workload,
 };
-
-/// What it means for a request that its port is in a list.
-#[derive(Clone, Copy)]
-enum Effect {
-    Restricts,
-    Grants,
-}
 
 /// The ports that lead to one listener.
 struct Names {
@@ -53,10 +46,7 @@ impl Names {
 
 impl ListenerNames {
     fn add_to_rules(&self, policy: &mut AuthorizationRules) {
-        let effects = match policy.action {
-            AuthorizationAction::Allow => [Effect::Grants, Effect::Restricts],
-            _ => [Effect::Restricts, Effect::Grants],
-        };
+        let effects = [policy.action.effect(), policy.action.effect().opposite()];
         for rule in &mut policy.rules {
             for operation in &mut rule.to {
                 self.add_to_lists(&mut operation.ports, effects, |port| port);

@@ -1,3 +1,5 @@
+mod as_in_istio;
+
 use std::collections::BTreeMap;
 
 use mesh::model::{AuthorizationAction, MeshInfo, MtlsMode, PathMatch, StringMatch, TrustDomain, WorkloadConfig};
@@ -279,10 +281,6 @@ fn principals_have_every_name_of_the_own_trust_domain() {
         ("principals: [cluster.local/ns/a/sa/b]", vec![exact("east.demo/ns/a/sa/b"), exact("old.demo/ns/a/sa/b")]),
         ("principals: [east.demo/ns/a/sa/b]", vec![exact("east.demo/ns/a/sa/b"), exact("old.demo/ns/a/sa/b")]),
         ("principals: [old.demo/ns/a/sa/b]", vec![exact("east.demo/ns/a/sa/b"), exact("old.demo/ns/a/sa/b")]),
-        (
-            "principals: ['spiffe://cluster.local/ns/a/sa/b']",
-            vec![exact("east.demo/ns/a/sa/b"), exact("old.demo/ns/a/sa/b")],
-        ),
         ("principals: [west.demo/ns/a/sa/b]", vec![exact("west.demo/ns/a/sa/b")]),
         ("principals: ['*/ns/a/sa/b']", vec![suffix("/ns/a/sa/b")]),
         ("principals: ['*']", vec![StringMatch::Present]),

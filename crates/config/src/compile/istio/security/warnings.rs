@@ -37,9 +37,8 @@ fn note_star(origin: &ObjectRef, path: String, value: &str, findings: &mut Vec<F
     findings.push(object::finding(origin, path, codes::SCHEMA_WARNING, message).hint(hint));
 }
 
-/// Fields of a source whose values may contain wildcards.
-const WILDCARD_FIELDS: [&str; 6] =
-    ["principals", "notPrincipals", "requestPrincipals", "notRequestPrincipals", "namespaces", "notNamespaces"];
+/// Fields of a source whose values may have a wildcard only at one end.
+const WILDCARD_FIELDS: [&str; 4] = ["principals", "notPrincipals", "requestPrincipals", "notRequestPrincipals"];
 
 /// Values that may contain wildcards, and their paths.
 fn values<'a>(rule: &'a PolicyRule, path: &str) -> Vec<(String, &'a str)> {
@@ -91,7 +90,7 @@ mod tests {
                 &["spec.rules[0].to[0].operation.paths[0]"],
             ),
             (
-                "{rules: [{from: [{source: {principals: ['*/ns/a/*'], namespaces: [a*]}}]}]}",
+                "{rules: [{from: [{source: {principals: ['*/ns/a/*'], namespaces: [a*b]}}]}]}",
                 &["spec.rules[0].from[0].source.principals[0]"],
             ),
             ("{action: DENY, rules: [{when: [{key: source.namespace, values: [a]}]}]}", &[]),

@@ -15,9 +15,18 @@ use super::objects::Notes;
 use super::pool::duration;
 use super::retries::retries;
 use crate::finding::codes;
+use crate::mesh_config::MeshConfig;
+
+/// Proxies trust the headers with this prefix, and older proxies would let a rule set them.
+const INTERNAL_PREFIX: &str = "x-isthmus-";
 
 /// Compiles a rule; `None` if none of its actions, or none of its conditions, compiles.
-pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleContext<'_, '_>) -> Option<HttpRule> {
+pub(super) fn rule(
+    route: &crd::HttpRoute,
+    origin: Origin,
+    mesh_config: &MeshConfig,
+    scope: &mut RuleContext<'_, '_>,
+) -> Option<HttpRule> {
     let path = origin.path.clone();
     let mut matches = Vec::new();
     for (index, found) in route.matches.iter().enumerate() {
@@ -33,6 +42,10 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
     }
     let mut action = action(route, &path, scope)?;
     let unweighted = if let HttpAction::Route(all) = &mut action { take_unweighted(all) } else { Vec::new() };
+    let mut mirrors = faults::mirrors(route, &path, scope);
+    for mirror in &mut mirrors {
+        mirror.keeps_authority = mesh_config.mirrors_keep_host;
+    }
     Some(HttpRule {
         matches,
         action,
@@ -40,7 +53,7 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
         timeout: duration(&route.timeout, &format!("{path}.timeout"), scope.notes).filter(|timeout| !timeout.is_zero()),
         retry: route.retries.as_ref().map(|found| retries(found, &format!("{path}.retries"), scope.notes).into()),
         fault: route.fault.as_ref().map(|found| faults::fault(found, &format!("{path}.fault"), scope.notes)),
-        mirrors: faults::mirrors(route, &path, scope),
+        mirrors,
         external_auth: None,
         limits: None,
         sessions: None,
@@ -87,9 +100,12 @@ fn headers(found: &Option<crd::Headers>, path: &str, notes: &mut Notes<'_>) -> H
         let Some(operations) = operations else { continue };
         for (word, map) in [("set", &operations.set), ("add", &operations.add)] {
             for (name, value) in map {
+                let path = format!("{path}.headers.{side}.{word}[{name:?}]");
+                if name.to_ascii_lowercase().starts_with(INTERNAL_PREFIX) {
+                    notes.add(codes::WITHOUT_EFFECT, &path, "only proxies can set this header", "use another name");
+                }
                 let unknown = mesh::request::unsupported_operators(value);
                 if !unknown.is_empty() {
-                    let path = format!("{path}.headers.{side}.{word}[{name:?}]");
                     let message = format!("{} is sent literally", unknown.join(", "));
                     let hint = "see docs/config/virtual-service.md for the supported operators, or use a literal value";
                     notes.add(codes::WITHOUT_EFFECT, path, message, hint);
@@ -103,9 +119,10 @@ fn headers(found: &Option<crd::Headers>, path: &str, notes: &mut Notes<'_>) -> H
 fn edits(found: &Option<crd::HeaderOperations>) -> HeaderEdits {
     let Some(found) = found else { return HeaderEdits::default() };
     let lower = |(name, value): (&String, &String)| (name.to_ascii_lowercase(), value.clone());
+    let is_allowed = |(name, _): &(String, String)| !name.starts_with(INTERNAL_PREFIX);
     HeaderEdits {
-        set: found.set.iter().map(lower).collect_tree(),
-        add: found.add.iter().map(lower).collect_tree(),
+        set: found.set.iter().map(lower).filter(is_allowed).collect_tree(),
+        add: found.add.iter().map(lower).filter(is_allowed).collect_tree(),
         remove: found.remove.iter().map(|name| name.to_ascii_lowercase()).collect(),
         ..HeaderEdits::default()
     }

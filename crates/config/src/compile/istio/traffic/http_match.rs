@@ -7,6 +7,7 @@ use mesh::CollectTree as _;
 use mesh::model::{ClaimMatch, HttpMatch, Namespace, Pattern, StringMatch};
 
 use super::objects::Notes;
+use crate::finding::codes;
 
 /// Compiles a match; `None` if a part of it does not compile, because without that part it would match too much.
 pub(super) fn http_match(spec: &crd::HttpMatchRequest, path: &str, notes: &mut Notes<'_>) -> Option<HttpMatch> {
@@ -29,6 +30,11 @@ pub(super) fn http_match(spec: &crd::HttpMatchRequest, path: &str, notes: &mut N
         source_namespace: compiler.namespace(&spec.source_namespace),
         gateways: spec.gateways.iter().cloned().collect_tree(),
     };
+    for name in HttpMatch::IGNORED_HEADERS.into_iter().filter(|name| compiled.headers.contains_key(*name)) {
+        let message = format!("matches a header with the name {name:?}, not the {name} of the request");
+        let hint = format!("to match the request's {name}, move the condition to {path}.{name}");
+        compiler.notes.add(codes::SCHEMA_WARNING, format!("{path}.headers[{name:?}]"), message, hint);
+    }
     compiler.complete.then_some(compiled)
 }
 

@@ -1,13 +1,41 @@
 //! `retries`.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use federation_crds::istio::virtual_service::HttpRetry;
-use mesh::model::{RetryCondition, RetryPolicy};
+use mesh::model::{ObjectRef, RetryCondition, RetryPolicy};
 
 use super::objects::Notes;
 use super::pool::duration;
+use crate::compile::compiled::Compiled;
 use crate::finding::codes;
+use crate::mesh_config::ROOT_NAMESPACE;
+use crate::resolve::Resolved;
+
+/// Gives every proxy the `defaultHttpRetryPolicy` of MeshConfig.
+pub(crate) fn set_default_retry(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+    let Some(written) = &resolved.mesh_config.default_retry else { return };
+    let object =
+        Arc::new(ObjectRef { kind: "ConfigMap".into(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() });
+    let path = "data.mesh.defaultHttpRetryPolicy";
+    let mut findings = Vec::new();
+    let mut notes = Notes { object, findings: &mut findings };
+    if u32::try_from(written.attempts).is_err() {
+        notes.not_compiled(format!("{path}.attempts"), format!("invalid number of retries {}", written.attempts));
+    }
+    let policy = Arc::new(retries(written, path, &mut notes));
+    // No validator has seen MeshConfig, so a value that does not compile is the user's mistake.
+    for finding in findings.iter_mut().filter(|finding| finding.code == codes::NOT_COMPILED) {
+        finding.code = codes::MESH_CONFIG;
+    }
+    if findings.iter().all(|finding| finding.code != codes::MESH_CONFIG) {
+        for key in resolved.local.workloads.keys() {
+            compiled.workloads.entry(key.clone()).or_default().default_retry = Some(Arc::clone(&policy));
+        }
+    }
+    compiled.findings.extend(findings);
+}
 
 /// The retry policy of a rule. Absent fields are as in the default policy; zero attempts means no retries.
 pub(super) fn retries(found: &HttpRetry, path: &str, notes: &mut Notes<'_>) -> RetryPolicy {

@@ -122,6 +122,7 @@ impl<'a> EffectivePolicy<'a> {
             warmup: balancing.and_then(|WithPath(it, path)| balancer::warmup(it, path, notes)),
             pool: self.connection_pool.map(|WithPath(it, path)| pool(it, &path, upstream, notes)).unwrap_or_default(),
             outlier: self.outlier_detection.map(|WithPath(it, path)| outlier(it, &path, notes)),
+            mesh_sni: self.tls.as_ref().and_then(|WithPath(it, _)| client_tls::mesh_sni(it)),
             tls: self
                 .tls
                 .map(|WithPath(it, path)| client_tls::client_tls(it, &path, secrets, notes))

@@ -16,6 +16,7 @@ use super::objects::{Notes, Object, in_order};
 use super::opaque;
 use crate::compile::memo::Memo;
 use crate::finding::{Finding, codes};
+use crate::mesh_config::MeshConfig;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_names::{gateway, gateways};
 use crate::resolve::hosts::Hosts;
@@ -69,6 +70,7 @@ pub(super) fn compile(
             let mut compiler = VirtualServiceCompiler {
                 hosts,
                 scoping: &resolved.scoping,
+                mesh_config: &resolved.mesh_config,
                 delegates: &delegates,
                 with_hosts: &with_hosts,
                 used: &mut used,
@@ -126,6 +128,7 @@ fn by_reach(oldest_first: &[BoundRoutes]) -> Vec<BoundRoutes> {
 }
 
 struct VirtualServiceCompiler<'a, 'b> {
+    mesh_config: &'a MeshConfig,
     hosts: &'a Hosts<'a>,
     scoping: &'a Scoping,
     delegates: &'a Delegates<'a>,
@@ -172,7 +175,7 @@ impl VirtualServiceCompiler<'_, '_> {
             }
             let origin = origin(object, index, &route.name);
             let mut scope = RuleContext { hosts: self.hosts, namespace: &object.namespace, notes: self.notes };
-            rules.extend(http::rule(&route, origin, &mut scope).map(Arc::new));
+            rules.extend(http::rule(&route, origin, self.mesh_config, &mut scope).map(Arc::new));
         }
         rules
     }
@@ -223,7 +226,7 @@ impl VirtualServiceCompiler<'_, '_> {
             let origin = origin(owner, inner, &merged.name);
             let mut notes = Notes { object: Arc::clone(&owner.reference), findings: self.notes.findings };
             let mut scope = RuleContext { hosts: self.hosts, namespace: &owner.namespace, notes: &mut notes };
-            rules.extend(http::rule(&merged, origin, &mut scope).map(Arc::new));
+            rules.extend(http::rule(&merged, origin, self.mesh_config, &mut scope).map(Arc::new));
         }
         rules
     }

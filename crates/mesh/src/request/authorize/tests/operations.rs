@@ -3,27 +3,28 @@
 use super::check_all;
 
 #[test]
-fn hosts_ignore_case_and_are_compared_with_and_without_the_port() {
+fn hosts_ignore_case_and_only_restrictions_ignore_the_port() {
     check_all(&[
         ("ALLOW to hosts=reviews", "host=reviews", "allow"),
-        ("ALLOW to hosts=reviews", "host=reviews:9080", "allow"),
+        ("ALLOW to hosts=reviews", "host=reviews:9080", "deny"),
         ("ALLOW to hosts=reviews:9080", "host=reviews:9080", "allow"),
         ("ALLOW to hosts=reviews:9080", "host=reviews:9081", "deny"),
         ("ALLOW to hosts=reviews:9080", "host=reviews", "deny"),
         ("ALLOW to hosts=Reviews.Example", "host=rEVIEWS.eXAMPLE", "allow"),
         ("ALLOW to hosts=*.example.com", "host=a.example.com", "allow"),
-        ("ALLOW to hosts=*.example.com", "host=a.example.com:443", "allow"),
+        ("ALLOW to hosts=*.example.com", "host=a.example.com:443", "deny"),
         ("ALLOW to hosts=*.example.com", "host=example.com", "deny"),
         ("ALLOW to hosts=api.*", "host=API.example.com", "allow"),
         ("ALLOW to hosts=example.com:*", "host=example.com:8080", "allow"),
         ("ALLOW to hosts=*", "host=x", "allow"),
+        ("ALLOW to hosts!=admin", "host=admin.:80", "deny"),
         ("ALLOW to hosts=a,b", "host=b", "allow"),
         ("DENY to hosts=admin.example.com", "host=ADMIN.example.com:80", "deny"),
         ("DENY to hosts=admin.example.com", "host=www.example.com", "allow"),
-        ("DENY to hosts!=www.example.com", "host=www.example.com:80", "allow"),
+        ("DENY to hosts!=www.example.com", "host=www.example.com:80", "deny"),
         ("DENY to hosts!=www.example.com", "host=evil.example.com", "deny"),
-        ("ALLOW to hosts=[::1]", "host=[::1]:80", "allow"),
-        ("ALLOW to hosts=example.com", "host=example.com.", "allow"),
+        ("ALLOW to hosts=[::1]", "host=[::1]:80", "deny"),
+        ("ALLOW to hosts=example.com", "host=example.com.", "deny"),
     ]);
 }
 
@@ -78,6 +79,8 @@ fn paths_are_compared_normalised_and_without_their_query() {
         ("DENY to paths!=/api/*", "path=/api/x", "allow"),
         ("DENY to paths!=/api/*", "path=/api/../x", "deny"),
         ("DENY to paths!=/healthz", "path=/healthz", "allow"),
+        ("DENY to paths=/a%7Cb", "path=/a|b", "deny"),
+        ("DENY to paths=/a|b", "path=/a|b", "deny"),
         ("ALLOW to paths=/a,/b", "path=/b", "allow"),
         ("ALLOW to paths=/api/* paths!=/api/secret", "path=/api/secret", "deny"),
         ("ALLOW to paths=/api/* paths!=/api/secret", "path=/api/open", "allow"),
@@ -101,6 +104,8 @@ fn path_templates() {
         ("DENY to paths=/{**}/secret", "path=/a/b/public", "allow"),
         ("DENY to paths!=/ok/{*}", "path=/ok/1", "allow"),
         ("DENY to paths!=/ok/{*}", "path=/ok/1/2", "deny"),
+        ("ALLOW to paths=/a/{*}", "path=/a/[x]", "deny"),
+        ("DENY to paths=/a/{*}", "path=/a/[x]", "deny"),
         ("ALLOW to paths=/a/{*},/b", "path=/b", "allow"),
     ]);
 }

@@ -35,6 +35,7 @@ fn a_path_is_compared_without_its_query() {
 #[test]
 fn the_case_of_a_path_can_be_ignored() {
     conditions("PATH=/Api", &["GET reviews/api", "GET reviews/API"], &["GET reviews/apis"]);
+    conditions("PATH~=/Api.*", &["GET reviews/Api/x"], &["GET reviews/api/x"]);
     conditions("PATH^=/api", &["GET reviews/Api/x"], &["GET reviews/ap"]);
 }
 
@@ -51,8 +52,8 @@ fn methods_schemes_and_authorities_are_compared_as_they_are_written() {
 fn headers_are_required_or_excluded() {
     conditions(
         "header:user=jason",
-        &["GET reviews/ user=jason"],
-        &["GET reviews/", "GET reviews/ user=Jason", "GET reviews/ user=jason user=other"],
+        &["GET reviews/ user=jason", "GET reviews/ user=other user=jason"],
+        &["GET reviews/", "GET reviews/ user=Jason", "GET reviews/ user=jason,other"],
     );
     conditions("header:user^=ja", &["GET reviews/ user=jason", "GET reviews/ user=ja"], &["GET reviews/ user=j"]);
     conditions("header:user~=.*on", &["GET reviews/ user=jason"], &["GET reviews/ user=jasons"]);
@@ -64,7 +65,8 @@ fn headers_are_required_or_excluded() {
     conditions("without:user=", &["GET reviews/ user=x"], &["GET reviews/", "GET reviews/ user="]);
     conditions("without:user~=.*", &[], &["GET reviews/", "GET reviews/ user=x"]);
     conditions("header::method=PUT", &["PUT reviews/"], &["GET reviews/"]);
-    conditions("header:uri=/never", &["GET reviews/"], &[]);
+    conditions("header:uri=/", &["GET reviews/ uri=/"], &["GET reviews/"]);
+    conditions("without:user=jason", &[], &["GET reviews/ user=x user=jason"]);
 }
 
 #[test]

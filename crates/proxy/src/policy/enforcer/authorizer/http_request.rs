@@ -105,6 +105,7 @@ fn with_facts<T>(
         path_and_query: target(request),
         headers: request.headers(),
     };
+    let certificate = downstream.client_certificate();
     let request = FormatFacts {
         request: &http,
         protocol: match request.version() {
@@ -118,13 +119,12 @@ fn with_facts<T>(
         remote_ip: downstream.remote_ip,
         destination_ip: downstream.destination_ip,
         sni: downstream.sni.as_deref(),
-        peer: None,
+        port: Some(downstream.port),
+        certificate: certificate.as_deref(),
         route: "",
     };
     read(&CheckFacts {
         request,
-        port: downstream.port,
-        certificate: downstream.client_certificate().as_deref(),
         local_identity: downstream.local_identity.as_ref().map(ToString::to_string).as_deref(),
         hostname: &HOSTNAME,
         environment: |name| std::env::var(name).ok(),

@@ -46,6 +46,7 @@ async fn status(pending: &PendingChecks, owner: &str, path: &str, body: Body) ->
         destination_ip: None,
         sni: None,
         scheme: "http",
+        doubts: mesh::request::Doubts::default(),
     };
     let calls = CallClient::new(Authorizer);
     let check = RouteCheck { auth: &auth, owner, timeout: None, tokens: &[], downstream, calls, pending };

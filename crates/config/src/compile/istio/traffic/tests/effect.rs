@@ -36,7 +36,7 @@ const CASES: &[(&str, &str, &[&str])] = &[
     (
         "DestinationRule",
         "{host: reviews, trafficPolicy: {tls: {mode: ISTIO_MUTUAL, sni: a.b, subjectAltNames: [a]}}}",
-        &["spec.trafficPolicy.tls.sni", "spec.trafficPolicy.tls.subjectAltNames"],
+        &["spec.trafficPolicy.tls.subjectAltNames"],
     ),
     (
         "DestinationRule",

@@ -262,6 +262,17 @@ fn objects_rank_by_reach_then_age_then_name() {
 }
 
 #[test]
+fn mesh_config_can_drop_the_suffix_of_mirrors() {
+    let spec = "{hosts: [reviews], http: [{route: [{destination: {host: reviews}}], mirror: {host: ratings}}]}";
+    let settings = "\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\n\
+                    data: {mesh: 'isthmus: {mirrorHost: unchanged}'}\n";
+    for (settings, is_kept) in [("", false), (settings, true)] {
+        let compiled = compiled(&(virtual_service("{name: r}", spec) + settings));
+        assert_eq!(routes(&compiled, "default/reviews").http[0].mirrors[0].keeps_authority, is_kept);
+    }
+}
+
+#[test]
 fn mirrors_of_a_root_apply_where_its_delegate_has_none() {
     let mirror = |subset| format!("mirrors: [{{destination: {{host: ratings, subset: {subset}}}}}]");
     let route = "route: [{destination: {host: reviews}}]";

@@ -30,10 +30,14 @@ pub(super) fn client_tls(
     match spec.mode {
         crd::ClientTlsMode::Disable => ClientTls::Disable,
         crd::ClientTlsMode::IstioMutual => {
-            let ignored = [("sni", !spec.sni.is_empty()), ("subjectAltNames", !spec.subject_alt_names.is_empty())];
-            for (field, _) in ignored.into_iter().filter(|(_, given)| *given) {
+            if !spec.subject_alt_names.is_empty() {
                 let hint = "the identity of the endpoint is verified end to end; remove the field";
-                notes.add(codes::WITHOUT_EFFECT, format!("{path}.{field}"), "has no effect with ISTIO_MUTUAL", hint);
+                notes.add(
+                    codes::WITHOUT_EFFECT,
+                    format!("{path}.subjectAltNames"),
+                    "has no effect with ISTIO_MUTUAL",
+                    hint,
+                );
             }
             ClientTls::Mutual
         }
@@ -48,6 +52,11 @@ pub(super) fn client_tls(
             }))
         }
     }
+}
+
+/// The SNI that `ISTIO_MUTUAL` reports to the server's proxy.
+pub(super) fn mesh_sni(spec: &crd::ClientTls) -> Option<String> {
+    (spec.mode == crd::ClientTlsMode::IstioMutual && !spec.sni.is_empty()).then(|| spec.sni.clone())
 }
 
 fn material(spec: &crd::ClientTls, path: &str, secrets: &mut SecretResolver<'_>, notes: &mut Notes<'_>) -> TlsMaterial {

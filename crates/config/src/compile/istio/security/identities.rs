@@ -1,0 +1,114 @@
+//! Principals, trust domains and namespaces in authorization rules.
+//!
+//! Policies are written for the trust domain that the cluster had in Istio, usually `cluster.local`. A list that grants access
+//! matches no more than it did there. A list that restricts also matches what its author probably meant.
+
+use std::collections::BTreeSet;
+
+use mesh::model::{ConditionKey, ConditionValue, Effect, InboundPolicy, Pattern, StringMatch};
+
+use crate::resolve::Resolved;
+
+/// Istio's generic name of the local trust domain.
+const GENERIC_NAME: &str = "cluster.local";
+
+/// The names of the local trust domain.
+pub(super) struct LocalNames<'a> {
+    own: &'a str,
+    /// MeshConfig's `trustDomain`.
+    in_istio: &'a str,
+    aliases: &'a [String],
+    /// The end of the default trust domains of all clusters.
+    mesh_suffix: String,
+}
+
+impl<'a> LocalNames<'a> {
+    pub(super) fn new(resolved: &'a Resolved<'_>) -> Self {
+        Self {
+            own: resolved.mesh.trust_domain.as_str(),
+            in_istio: resolved.mesh_config.istio_trust_domain.as_deref().unwrap_or(GENERIC_NAME),
+            aliases: &resolved.mesh_config.trust_domain_aliases,
+            mesh_suffix: format!(".{}", resolved.mesh.mesh_id),
+        }
+    }
+
+    /// What one value of `principals` matches.
+    pub(super) fn principal(&self, value: &str, effect: Effect) -> Vec<StringMatch> {
+        let value = value.strip_prefix("spiffe://").filter(|_| effect == Effect::Restricts).unwrap_or(value);
+        let (domain, path) = value.split_at(value.find('/').unwrap_or(value.len()));
+        let written = StringMatch::of_policy_value(value);
+        if path.is_empty() {
+            let is_local = matches!(written, StringMatch::Prefix(_)) && self.is_meant(domain, effect, false);
+            return [written]
+                .into_iter()
+                .chain(is_local.then(|| StringMatch::Prefix(format!("{}/", self.own))))
+                .collect();
+        }
+        // Istio replaces an alias only in a principal that has all five parts.
+        if domain.ends_with('*') || !self.is_meant(domain, effect, value.split('/').count() == 5) {
+            return vec![written];
+        }
+        self.with_every_name(domain, path, effect)
+    }
+
+    /// What one value of `trustDomains` matches.
+    pub(super) fn trust_domain(&self, value: &str, effect: Effect) -> Vec<StringMatch> {
+        if self.is_meant(value, effect, true) {
+            return self.with_every_name(value, "", effect);
+        }
+        vec![StringMatch::of_policy_value(value)]
+    }
+
+    /// Whether a trust domain, which may have a star at one end, stands for the local one.
+    fn is_meant(&self, domain: &str, effect: Effect, with_aliases: bool) -> bool {
+        let written = StringMatch::of_policy_value(domain);
+        let restricts = effect == Effect::Restricts;
+        // `trustDomain` alone grants nothing, because it may be the name of another cluster.
+        let is_adopted = self.in_istio == GENERIC_NAME || self.aliases.iter().any(|alias| alias == self.in_istio);
+        domain == GENERIC_NAME
+            || written.matches(self.own)
+            || ((restricts || is_adopted) && written.matches(self.in_istio))
+            || ((restricts || with_aliases) && self.aliases.iter().any(|alias| written.matches(alias)))
+    }
+
+    fn with_every_name(&self, domain: &str, path: &str, effect: Effect) -> Vec<StringMatch> {
+        let written = StringMatch::of_policy_value(domain);
+        let names = [self.own].into_iter().chain(self.aliases.iter().map(String::as_str));
+        // After a star at the start, a star at the end is literal. Only a restriction may read it as a wildcard.
+        let is_literal = effect == Effect::Grants && domain.starts_with('*') && path.ends_with('*');
+        let names = names.map(|name| if is_literal || written.matches(name) { domain } else { name });
+        // A pattern also covers other trust domains, and a certificate from outside the mesh can have any name.
+        let as_written = (effect == Effect::Restricts || domain.contains('*')).then_some(domain);
+        names.chain(as_written).map(|name| StringMatch::of_policy_value(&format!("{name}{path}"))).collect()
+    }
+
+    /// The trust domains outside the mesh that the rules name.
+    pub(super) fn partners(&self, policy: &InboundPolicy) -> BTreeSet<String> {
+        let rules = || policy.authorization.iter().flat_map(|policy| &policy.rules);
+        let lists = rules().flat_map(|rule| &rule.from).flat_map(|source| [&source.principals, &source.trust_domains]);
+        let of_conditions = rules()
+            .flat_map(|rule| &rule.when)
+            .filter(|it| matches!(it.key, ConditionKey::SourcePrincipal | ConditionKey::SourceTrustDomain))
+            .flat_map(|it| it.values.any.iter().chain(&it.values.not))
+            .filter_map(|value| if let ConditionValue::Text(text) = value { Some(text) } else { None });
+        let mut partners = BTreeSet::new();
+        for value in lists.flat_map(|list| list.any.iter().chain(&list.not)).chain(of_conditions) {
+            let (StringMatch::Exact(text) | StringMatch::Prefix(text)) = value else { continue };
+            let domain = text.split('/').next().unwrap_or_default();
+            if !domain.ends_with(&self.mesh_suffix) && !self.is_meant(domain, Effect::Restricts, true) {
+                partners.insert(domain.to_owned());
+            }
+        }
+        partners
+    }
+}
+
+/// Unlike in other fields, every star in a namespace is a wildcard.
+pub(super) fn namespace(value: &str) -> Result<StringMatch, String> {
+    let rest = value.strip_prefix('*').or_else(|| value.strip_suffix('*')).unwrap_or(value);
+    let is_name = value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-*".contains(&byte));
+    if !rest.contains('*') || !is_name {
+        return Ok(StringMatch::of_policy_value(value));
+    }
+    Pattern::new(value.replace('*', "[a-z0-9-]*")).map(StringMatch::Regex).map_err(|error| error.to_string())
+}
