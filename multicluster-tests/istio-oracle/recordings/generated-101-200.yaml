@@ -1339,3 +1339,804 @@ seed-163:
   - {by: other, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
   - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: g0}}
   - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: g0}}
+
+seed-164:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: [a.site.test]}]}}
+  - {kind: DestinationRule, name: b, namespace: none, spec: {host: "*.local", trafficPolicy: {tls: {mode: DISABLE}}, workloadSelector: {matchLabels: {app: web}}}}
+  - {kind: VirtualService, name: c, namespace: shop, spec: {hosts: [one], http: [{match: [{port: 80}], headers: {request: {set: {x-mark: c0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: c1}}}, route: [{destination: {host: one, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: d, namespace: shop, spec: {hosts: ["*.site.test", one.shop.svc.cluster.local], gateways: [istio-system/a, mesh], http: [{headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: e, namespace: istio-system, spec: {workloadSelector: {labels: {version: v1}}, egress: [{hosts: ["./*"]}], outboundTrafficPolicy: {mode: REGISTRY_ONLY}}}
+  - {kind: PeerAuthentication, name: f, namespace: team, spec: {mtls: {mode: STRICT}, selector: {matchLabels: {app: api, version: v2}}}}
+  - {kind: PeerAuthentication, name: g, namespace: istio-system, spec: {mtls: {mode: STRICT}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c1}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: other, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: closed}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+
+seed-165:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: DISABLE}}, workloadSelector: {matchLabels: {app: nobody}}}}
+  - {kind: VirtualService, name: c, namespace: shop, spec: {hosts: [one], http: [{match: [{port: 80}], headers: {request: {set: {x-mark: c0}}}, route: [{destination: {host: one, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: c1}}}, route: [{destination: {host: one, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: d, namespace: istio-system, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: e, namespace: team, spec: {workloadSelector: {labels: {version: v1}}, egress: [{hosts: ["./*", "shop/*.shop.svc.cluster.local"]}], outboundTrafficPolicy: {mode: ALLOW_ANY}}}
+  - {kind: PeerAuthentication, name: f, namespace: istio-system, spec: {mtls: {mode: UNSET}, selector: {matchLabels: {app: api, version: v2}}}}
+  - {kind: AuthorizationPolicy, name: g, namespace: shop, spec: {action: ALLOW, rules: [{from: [{source: {namespaces: [shop]}}], to: [{operation: {notPorts: ["8080"]}}]}, {to: [{operation: {paths: ["/a*"]}}]}]}}
+  - {kind: AuthorizationPolicy, name: h, namespace: shop, spec: {action: ALLOW, rules: [{from: [{source: {principals: ["*"]}}]}, {from: [{source: {ipBlocks: [NET.20, NET.24]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c1}}
+  - {by: web, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: other, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: plain, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 404}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+
+seed-166:
+  objects:
+  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: api.shop.svc.cluster.local, subsets: [{name: s, labels: {version: v1}}], exportTo: [shop]}}
+  - {kind: DestinationRule, name: b, namespace: istio-system, spec: {host: "*.local", subsets: [{name: s, labels: {version: v1}}, {name: t, labels: {version: v1}, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}], exportTo: ["*"]}}
+  - {kind: VirtualService, name: c, namespace: shop, spec: {hosts: ["*.local"], http: [{match: [{port: 80}], headers: {request: {set: {x-mark: c0}}}, route: [{destination: {host: api, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: c1}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: d, namespace: istio-system, spec: {hosts: [one.shop.svc.cluster.local], tls: [{match: [{port: 443, sniHosts: [one.shop.svc.cluster.local]}], route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 443}, subset: s}}]}]}}
+  - {kind: Sidecar, name: e, namespace: shop, spec: {egress: [{hosts: ["*/api.shop.svc.cluster.local", "shop/*.shop.svc.cluster.local"]}]}}
+  - {kind: PeerAuthentication, name: f, namespace: shop, spec: {mtls: {mode: STRICT}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: closed}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: c0}}
+
+seed-167:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {kind: DestinationRule, name: b, namespace: shop, spec: {host: api.shop.svc.cluster.local, trafficPolicy: {portLevelSettings: [{port: {number: 8081}, tls: {mode: ISTIO_MUTUAL}}]}, subsets: [{name: s, labels: {version: v2}}, {name: t, labels: {version: v2}, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}}], exportTo: ["."]}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: api.shop.svc.cluster.local, trafficPolicy: {tls: {mode: DISABLE}}, subsets: [{name: t, labels: {version: v1}, trafficPolicy: {tls: {mode: DISABLE}}}], workloadSelector: {matchLabels: {version: v1}}}}
+  - {kind: DestinationRule, name: d, namespace: istio-system, spec: {host: api.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: s, labels: {version: v2}}, {name: t, labels: {version: v1}}]}}
+  - {kind: DestinationRule, name: e, namespace: shop, spec: {host: "*.svc.cluster.local", subsets: [{name: s, labels: {version: v2}, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}, portLevelSettings: [{port: {number: 80}, tls: {mode: ISTIO_MUTUAL}}]}}, {name: t, labels: {version: v2}}]}}
+  - {kind: VirtualService, name: f, namespace: none, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: Sidecar, name: g, namespace: team, spec: {egress: [{hosts: ["./*", "istio-system/*"]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: f0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 502}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 502}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: f0}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: closed}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: closed}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 502}}
+  - {by: plain, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: f0}}
+
+seed-168:
+  objects:
+  - {kind: ServiceEntry, name: a, namespace: team, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}], resolution: NONE, exportTo: [".", istio-system]}}
+  - {kind: DestinationRule, name: b, namespace: none, spec: {host: "*.ext.test", trafficPolicy: {tls: {mode: SIMPLE, sni: b.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 443}, loadBalancer: {simple: ROUND_ROBIN}}]}}}
+  - {kind: DestinationRule, name: c, namespace: legacy, spec: {host: "*.ext.test", trafficPolicy: {portLevelSettings: [{port: {number: 80}, tls: {mode: SIMPLE, sni: c-80.test, insecureSkipVerify: true}}]}, exportTo: [team]}}
+  - {kind: DestinationRule, name: d, namespace: team, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: DISABLE}, portLevelSettings: [{port: {number: 443}, loadBalancer: {simple: ROUND_ROBIN}}]}, exportTo: ["."]}}
+  - {kind: DestinationRule, name: e, namespace: team, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: SIMPLE, sni: e.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 443}, tls: {mode: SIMPLE, sni: e-443.test, insecureSkipVerify: true}}]}}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: web, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+
+seed-169:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: [a.site.test]}]}}
+  - {kind: DestinationRule, name: b, namespace: shop, spec: {host: "*.svc.cluster.local", subsets: [{name: s, labels: {version: v1}}, {name: t, labels: {version: v1}, trafficPolicy: {tls: {mode: DISABLE}}}], exportTo: [shop]}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: api.shop.svc.cluster.local, subsets: [{name: s, labels: {version: v1}}, {name: t, labels: {version: v2}, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}}], exportTo: [istio-system]}}
+  - {kind: VirtualService, name: d, namespace: shop, spec: {hosts: [one], tcp: [{match: [{port: 9000}], route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 9000}, subset: t}}]}], http: [{match: [{sourceNamespace: team}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: api, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: e, namespace: shop, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: f, namespace: shop, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: f1}}}, route: [{destination: {host: one, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: g, namespace: team, spec: {egress: [{hosts: ["istio-system/*", shop/api.shop.svc.cluster.local]}]}}
+  - {kind: PeerAuthentication, name: h, namespace: team, spec: {mtls: {mode: UNSET}, selector: {matchLabels: {app: api}}}}
+  - {kind: AuthorizationPolicy, name: i, namespace: shop, spec: {action: ALLOW, rules: [{from: [{source: {notNamespaces: [team]}}]}, {to: [{operation: {ports: ["8081", "9000"], methods: [GET]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", request.x-mark: d1}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080"}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080"}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8080", request.x-mark: d1}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: plain, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: e0}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: f0}}
+
+seed-170:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: ServiceEntry, name: b, namespace: shop, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081, tcp: 8081}}], exportTo: [istio-system]}}
+  - {kind: ServiceEntry, name: c, namespace: team, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8090, https: 8090, tcp: 8090}}], exportTo: ["."]}}
+  - {kind: DestinationRule, name: d, namespace: shop, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: t, trafficPolicy: {tls: {mode: SIMPLE, sni: d-t.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 80}, tls: {mode: SIMPLE, sni: d-t-80.test, insecureSkipVerify: true}}]}}]}}
+  - {kind: DestinationRule, name: e, namespace: legacy, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: SIMPLE, sni: e.test, insecureSkipVerify: true}}}}
+  - {kind: VirtualService, name: f, namespace: legacy, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: y.ext.test, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: f1}}}, route: [{destination: {host: x.ext.test, port: {number: 80}, subset: t}}]}]}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8090"}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8090"}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8090", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out2:8090"}}
+  - {by: other, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8090"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "out2:8081", tls: d-t-80.test, request.x-mark: f1}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 503}}
+
+seed-171:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*.site.test"]}]}}
+  - {kind: ServiceEntry, name: b, namespace: istio-system, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081, https: 8081, tcp: 8081}}]}}
+  - {kind: ServiceEntry, name: c, namespace: team, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8090, https: 8090, tcp: 8090}}], exportTo: [team]}}
+  - {kind: DestinationRule, name: d, namespace: team, spec: {host: x.ext.test, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}, exportTo: ["*"]}}
+  - {kind: DestinationRule, name: e, namespace: legacy, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: SIMPLE, sni: e.test, insecureSkipVerify: true}}, workloadSelector: {matchLabels: {app: web}}}}
+  - {kind: VirtualService, name: f, namespace: legacy, spec: {hosts: [x.ext.test], http: [{match: [{sourceLabels: {app: web}}], headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: f1}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: g, namespace: legacy, spec: {hosts: [x.ext.test], tcp: [{match: [{port: 5432}], route: [{destination: {host: x.ext.test, port: {number: 5432}}}]}], http: [{match: [{sourceLabels: {app: web}}], headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: g1}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}], exportTo: [team]}}
+  - {kind: VirtualService, name: h, namespace: istio-system, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: i, namespace: shop, spec: {egress: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*/*"]}, {hosts: ["./*", "istio-system/*", "legacy/*"]}]}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081", request.x-mark: f0}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8090", request.x-mark: g1}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8090", request.x-mark: g1}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8081", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8090", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out2:8081"}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out2:8090"}}
+  - {by: web, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "out2:8081", request.x-mark: h0}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "out2:8081", request.x-mark: h0}}
+
+seed-172:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["./*", legacy/a.site.test]}]}}
+  - {kind: DestinationRule, name: b, namespace: none, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: b.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 8081}, tls: {mode: SIMPLE, sni: b-8081.test, insecureSkipVerify: true}}]}, exportTo: ["*"]}}
+  - {kind: DestinationRule, name: c, namespace: shop, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: c.test, insecureSkipVerify: true}}, subsets: [{name: s, trafficPolicy: {portLevelSettings: [{port: {number: 80}, tls: {mode: SIMPLE, sni: c-s-80.test, insecureSkipVerify: true}}]}}]}}
+  - {kind: VirtualService, name: d, namespace: team, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: e, namespace: istio-system, spec: {hosts: [one.shop.svc.cluster.local], tcp: [{match: [{port: 9000}], route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 9000}}}]}], http: [{match: [{sourceNamespace: team}], headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: e1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}], exportTo: ["."]}}
+  - {kind: VirtualService, name: f, namespace: shop, spec: {hosts: [one.shop.svc.cluster.local], tcp: [{match: [{port: 9000}], route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 9000}, subset: s}}]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: h, namespace: team, spec: {hosts: ["*.site.test"], gateways: [shop/a], http: [{headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: s}}]}], exportTo: [team]}}
+  - {kind: Sidecar, name: i, namespace: istio-system, spec: {egress: [{hosts: ["./*", "istio-system/*"]}]}}
+  - {kind: PeerAuthentication, name: j, namespace: shop, spec: {mtls: {mode: STRICT}}}
+  - {kind: PeerAuthentication, name: k, namespace: shop, spec: {mtls: {mode: DISABLE}}}
+  - {kind: PeerAuthentication, name: l, namespace: team, spec: {mtls: {mode: UNSET}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: d0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: d0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: closed}}
+  - {by: web, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "plain:9000", tls: c.test}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: closed}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: plain, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: closed}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: g0}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: g0}}
+
+seed-173:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*.site.test"]}]}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}, subsets: [{name: s, trafficPolicy: {tls: {mode: SIMPLE, sni: b-s.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 8081}, tls: {mode: SIMPLE, sni: b-s-8081.test, insecureSkipVerify: true}}]}}]}}
+  - {kind: DestinationRule, name: c, namespace: none, spec: {host: "*.legacy.svc.cluster.local", trafficPolicy: {tls: {mode: SIMPLE, sni: c.test, insecureSkipVerify: true}}, subsets: [{name: s}, {name: t}]}}
+  - {kind: VirtualService, name: d, namespace: legacy, spec: {hosts: [one.shop.svc.cluster.local], http: [{match: [{sourceNamespace: team}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: t}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: plain, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: e, namespace: legacy, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: Sidecar, name: f, namespace: team, spec: {workloadSelector: {labels: {version: v1}}, egress: [{hosts: ["legacy/*", "shop/*"]}]}}
+  - {kind: Sidecar, name: g, namespace: istio-system, spec: {workloadSelector: {labels: {version: v1}}, outboundTrafficPolicy: {mode: ALLOW_ANY}}}
+  - {kind: Sidecar, name: h, namespace: team, spec: {egress: [{hosts: ["./*", "shop/*", "shop/*.shop.svc.cluster.local"]}]}}
+  - {kind: PeerAuthentication, name: i, namespace: istio-system, spec: {mtls: {mode: STRICT}}}
+  - {kind: PeerAuthentication, name: j, namespace: shop, spec: {mtls: {mode: UNSET}}}
+  - {kind: PeerAuthentication, name: k, namespace: shop, spec: {mtls: {mode: STRICT}, selector: {matchLabels: {app: api}}, portLevelMtls: {"8080": {mode: STRICT}}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: d1}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 503}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: plain, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: closed}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 503}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 503}}
+
+seed-174:
+  objects:
+  - {kind: ServiceEntry, name: a, namespace: legacy, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8080, https: 8080}}]}}
+  - {kind: ServiceEntry, name: b, namespace: legacy, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081}}]}}
+  - {kind: DestinationRule, name: c, namespace: none, spec: {host: "*.ext.test", trafficPolicy: {tls: {mode: DISABLE}}}}
+  - {kind: Sidecar, name: d, namespace: istio-system, spec: {egress: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*/*"]}, {hosts: ["istio-system/*.ext.test"]}], outboundTrafficPolicy: {mode: REGISTRY_ONLY}}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: closed}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: closed}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: closed}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: closed}}
+  - {by: web, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8080"}}
+  - {by: web, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+
+seed-175:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {kind: Gateway, name: b, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*.site.test"]}]}}
+  - {kind: DestinationRule, name: c, namespace: legacy, spec: {host: "*.svc.cluster.local", trafficPolicy: {tls: {mode: SIMPLE, sni: c.test, insecureSkipVerify: true}}, subsets: [{name: s}, {name: t}]}}
+  - {kind: DestinationRule, name: d, namespace: team, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, workloadSelector: {matchLabels: {app: other}}}}
+  - {kind: DestinationRule, name: e, namespace: team, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: e.test, insecureSkipVerify: true}}, workloadSelector: {matchLabels: {app: other}}}}
+  - {kind: DestinationRule, name: f, namespace: team, spec: {host: "*.legacy.svc.cluster.local", trafficPolicy: {tls: {mode: SIMPLE, sni: f.test, insecureSkipVerify: true}}, subsets: [{name: s}, {name: t}], workloadSelector: {matchLabels: {app: other}}}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [plain.legacy.svc.cluster.local], http: [{headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}], exportTo: ["."]}}
+  - {kind: VirtualService, name: h, namespace: legacy, spec: {hosts: ["*.legacy.svc.cluster.local"], http: [{match: [{sourceNamespace: team}], headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: h1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: i, namespace: shop, spec: {hosts: [a.site.test, plain.legacy.svc.cluster.local], gateways: [shop/b, mesh], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: i0}}}, route: [{destination: {host: one, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: i1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: j, namespace: shop, spec: {egress: [{hosts: ["./*", "legacy/*.legacy.svc.cluster.local"]}]}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", tls: c.test, request.x-mark: g0}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 503}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: i0}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 200, backends: "plain:8080", tls: c.test, request.x-mark: g0}}
+  - {by: other, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: closed}}
+  - {by: web, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: closed}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", tls: c.test, request.x-mark: i1}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: i0}}
+
+seed-176:
+  objects:
+  - {kind: DestinationRule, name: a, namespace: team, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: t, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}]}}
+  - {kind: Sidecar, name: b, namespace: team, spec: {workloadSelector: {labels: {app: other}}, egress: [{hosts: ["./*", shop/one.shop.svc.cluster.local]}], outboundTrafficPolicy: {mode: REGISTRY_ONLY}}}
+  - {kind: PeerAuthentication, name: c, namespace: shop, spec: {mtls: {mode: DISABLE}, selector: {matchLabels: {app: api}}, portLevelMtls: {"8080": {mode: STRICT}}}}
+  - {kind: AuthorizationPolicy, name: d, namespace: shop, spec: {action: DENY, rules: [{from: [{source: {principals: ["*"]}}], to: [{operation: {ports: ["8080"]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 403}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 403}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8081"}}
+  - {by: web, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 403}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: closed}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 403}}
+
+seed-177:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["./*", legacy/a.site.test]}]}}
+  - {kind: ServiceEntry, name: b, namespace: team, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081, https: 8081}}], exportTo: ["."]}}
+  - {kind: DestinationRule, name: c, namespace: team, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}}
+  - {kind: VirtualService, name: d, namespace: none, spec: {hosts: ["*.test"], http: [{headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: e, namespace: legacy, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: f, namespace: istio-system, spec: {egress: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["./*", istio-system/x.ext.test, legacy/x.ext.test]}, {hosts: ["./*"]}], outboundTrafficPolicy: {mode: ALLOW_ANY}}}
+  - {kind: PeerAuthentication, name: g, namespace: istio-system, spec: {mtls: {mode: UNSET}}}
+  - {kind: PeerAuthentication, name: h, namespace: shop, spec: {mtls: {mode: UNSET}, selector: {matchLabels: {app: api, version: v2}}}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8081", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: e0}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: e0}}
+
+seed-178:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: [a.site.test]}]}}
+  - {kind: ServiceEntry, name: b, namespace: istio-system, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081}}]}}
+  - {kind: ServiceEntry, name: c, namespace: shop, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8090, https: 8090, tcp: 8090}}]}}
+  - {kind: DestinationRule, name: d, namespace: legacy, spec: {host: one.shop.svc.cluster.local, subsets: [{name: s}]}}
+  - {kind: VirtualService, name: e, namespace: istio-system, spec: {hosts: [x.ext.test], tcp: [{match: [{port: 5432}], route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 9000}, subset: s}}]}], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: f, namespace: istio-system, spec: {hosts: [x.ext.test], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [x.ext.test], http: [{headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: VirtualService, name: h, namespace: legacy, spec: {hosts: [a.site.test, x.ext.test], gateways: [shop/a, mesh], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: e0}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: e0}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: e0}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8090", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8090", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: closed}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: closed}}
+  - {by: web, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8090"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 404}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: h0}}
+
+seed-179:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*.site.test"]}]}}
+  - {kind: ServiceEntry, name: b, namespace: shop, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081, https: 8081, tcp: 8081}}], exportTo: [".", istio-system]}}
+  - {kind: ServiceEntry, name: c, namespace: team, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8090, https: 8090, tcp: 8090}}]}}
+  - {kind: DestinationRule, name: d, namespace: team, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {portLevelSettings: [{port: {number: 80}, tls: {mode: ISTIO_MUTUAL}}]}, workloadSelector: {matchLabels: {app: nobody}}}}
+  - {kind: DestinationRule, name: e, namespace: shop, spec: {host: "*.shop.svc.cluster.local", trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}}
+  - {kind: DestinationRule, name: f, namespace: team, spec: {host: one.shop.svc.cluster.local, exportTo: ["*"]}}
+  - {kind: VirtualService, name: g, namespace: legacy, spec: {hosts: [x.ext.test], http: [{headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}], exportTo: ["."]}}
+  - {kind: VirtualService, name: h, namespace: legacy, spec: {hosts: ["*.test"], http: [{headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: i, namespace: shop, spec: {hosts: [a.site.test, x.ext.test], gateways: [istio-system/a, mesh], http: [{headers: {request: {set: {x-mark: i0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}], exportTo: [istio-system]}}
+  - {kind: Sidecar, name: j, namespace: shop, spec: {workloadSelector: {labels: {version: v1}}, egress: [{hosts: ["./x.ext.test", "legacy/*"]}]}}
+  - {kind: PeerAuthentication, name: k, namespace: istio-system, spec: {mtls: {mode: DISABLE}}}
+  - {kind: AuthorizationPolicy, name: l, namespace: istio-system, spec: {selector: {matchLabels: {app: api}}, action: DENY, rules: [{from: [{source: {notIpBlocks: [NET.10]}}], to: [{operation: {ports: ["8081", "9000"], methods: [GET]}}]}]}}
+  - {kind: AuthorizationPolicy, name: m, namespace: shop, spec: {selector: {matchLabels: {version: v1}}, action: DENY, rules: [{from: [{source: {namespaces: ["te*", istio-system]}}], to: [{operation: {notPorts: ["8080"]}}]}]}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 503}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", request.x-mark: h0}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", request.x-mark: h0}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8090", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out2:8090"}}
+  - {by: other, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", request.x-mark: h0}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 503}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 503}}
+
+seed-180:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*.site.test"]}]}}
+  - {kind: DestinationRule, name: b, namespace: shop, spec: {host: "*.svc.cluster.local", subsets: [{name: s, labels: {version: v2}}, {name: t, labels: {version: v1}}]}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: api.shop.svc.cluster.local, subsets: [{name: s, labels: {version: v2}, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}}, {name: t, labels: {version: v1}}], workloadSelector: {matchLabels: {app: nobody}}}}
+  - {kind: VirtualService, name: d, namespace: shop, spec: {hosts: [one.shop.svc.cluster.local], tcp: [{match: [{port: 9000}], route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 9000}, subset: t}}]}], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one, port: {number: 80}}}]}], exportTo: ["*"]}}
+  - {kind: VirtualService, name: e, namespace: shop, spec: {hosts: [one], tcp: [{match: [{port: 9000}], route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 9000}, subset: t}}]}]}}
+  - {kind: VirtualService, name: f, namespace: shop, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: ["*.site.test"], gateways: [istio-system/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: api, port: {number: 80}, subset: t}}]}, {headers: {request: {set: {x-mark: g1}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: VirtualService, name: h, namespace: shop, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: PeerAuthentication, name: i, namespace: shop, spec: {mtls: {mode: UNSET}}}
+  - {kind: PeerAuthentication, name: j, namespace: shop, spec: {mtls: {mode: UNSET}, selector: {matchLabels: {app: api}}}}
+  - {kind: PeerAuthentication, name: k, namespace: istio-system, spec: {mtls: {mode: PERMISSIVE}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 404}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 404}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 404}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8081"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 503}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 503}}
+
+seed-181:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: "*.legacy.svc.cluster.local", subsets: [{name: s, trafficPolicy: {tls: {mode: SIMPLE, sni: b-s.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 8081}, tls: {mode: SIMPLE, sni: b-s-8081.test, insecureSkipVerify: true}}]}}, {name: t}], workloadSelector: {matchLabels: {app: other}}}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}, workloadSelector: {matchLabels: {istio: ingressgateway}}}}
+  - {kind: Sidecar, name: d, namespace: team, spec: {egress: [{hosts: ["./*", istio-system/plain.legacy.svc.cluster.local, legacy/plain.legacy.svc.cluster.local]}], outboundTrafficPolicy: {mode: REGISTRY_ONLY}}}
+  - {kind: Sidecar, name: e, namespace: shop, spec: {workloadSelector: {labels: {app: web}}, egress: [{hosts: ["./*"]}]}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 502}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 502}}
+  - {by: other, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: pong, backends: "plain:9000"}}
+  - {by: web, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: closed}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 502}}
+
+seed-182:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: DestinationRule, name: b, namespace: legacy, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: s}]}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: plain.legacy.svc.cluster.local, exportTo: ["."]}}
+  - {kind: DestinationRule, name: d, namespace: shop, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: d.test, insecureSkipVerify: true}}, exportTo: ["."]}}
+  - {kind: VirtualService, name: e, namespace: istio-system, spec: {hosts: ["*.site.test"], gateways: [istio-system/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: e1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: f, namespace: team, spec: {workloadSelector: {labels: {version: v1}}, egress: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["./*", "istio-system/*", "legacy/*"]}, {hosts: ["./*", "legacy/*"]}]}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", tls: d.test}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 503}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 503}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 503}}
+  - {by: other, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: closed}}
+  - {by: web, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: closed}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: e1}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: e0}}
+
+seed-183:
+  objects:
+  - {kind: DestinationRule, name: a, namespace: legacy, spec: {host: api.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}}
+  - {kind: DestinationRule, name: b, namespace: shop, spec: {host: api.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: s, labels: {version: v1}, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}, portLevelSettings: [{port: {number: 8081}, loadBalancer: {simple: ROUND_ROBIN}}]}}, {name: t, labels: {version: v2}}]}}
+  - {kind: VirtualService, name: c, namespace: istio-system, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: c0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: AuthorizationPolicy, name: d, namespace: shop, spec: {selector: {matchLabels: {version: v1}}, action: ALLOW, rules: [{from: [{source: {namespaces: ["te*", istio-system]}}]}, {from: [{source: {principals: ["*"]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: c0}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: other, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 403}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: c0}}
+
+seed-184:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: DestinationRule, name: b, namespace: istio-system, spec: {host: api.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: s, labels: {version: v2}, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}], exportTo: ["."]}}
+  - {kind: DestinationRule, name: c, namespace: shop, spec: {host: api.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: s, labels: {version: v2}}, {name: t, labels: {version: v2}}], exportTo: [istio-system]}}
+  - {kind: DestinationRule, name: d, namespace: shop, spec: {host: api, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}, portLevelSettings: [{port: {number: 80}, loadBalancer: {simple: ROUND_ROBIN}}]}, subsets: [{name: t, labels: {version: v1}}]}}
+  - {kind: DestinationRule, name: e, namespace: shop, spec: {host: "*.local", trafficPolicy: {tls: {mode: DISABLE}}, subsets: [{name: s, labels: {version: v1}, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}}, {name: t, labels: {version: v1}, trafficPolicy: {tls: {mode: DISABLE}}}]}}
+  - {kind: VirtualService, name: f, namespace: team, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}], exportTo: [team]}}
+  - {kind: VirtualService, name: g, namespace: legacy, spec: {hosts: [one.shop.svc.cluster.local], tls: [{match: [{port: 443, sniHosts: [one.shop.svc.cluster.local]}], route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 443}, subset: t}}]}], http: [{match: [{sourceLabels: {app: web}}], headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: g1}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}], exportTo: [istio-system]}}
+  - {kind: VirtualService, name: h, namespace: none, spec: {hosts: ["*.site.test"], gateways: [shop/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: h1}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: VirtualService, name: i, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: i0}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: i1}}}, route: [{destination: {host: api.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: Sidecar, name: j, namespace: team, spec: {workloadSelector: {labels: {app: other}}, egress: [{hosts: ["*/*.shop.svc.cluster.local", "./*", legacy/one.shop.svc.cluster.local]}]}}
+  - {kind: PeerAuthentication, name: k, namespace: shop, spec: {mtls: {mode: STRICT}, selector: {matchLabels: {version: v1}}}}
+  - {kind: AuthorizationPolicy, name: l, namespace: istio-system, spec: {selector: {matchLabels: {app: api}}, action: ALLOW, rules: [{from: [{source: {principals: ["*/sa/web"]}}]}, {from: [{source: {notNamespaces: [team]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 503}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: closed}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: closed}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: closed}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: i1}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: i0}}
+
+seed-185:
+  objects:
+  - {kind: ServiceEntry, name: a, namespace: legacy, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: NONE}}
+  - {kind: ServiceEntry, name: b, namespace: none, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 5432, name: tcp, protocol: TCP}], resolution: NONE}}
+  - {kind: DestinationRule, name: c, namespace: shop, spec: {host: "*.svc.cluster.local", trafficPolicy: {tls: {mode: DISABLE}}, workloadSelector: {matchLabels: {version: v1}}}}
+  - {kind: VirtualService, name: d, namespace: istio-system, spec: {hosts: [x.ext.test], tcp: [{match: [{port: 5432}], route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 9000}}}]}], http: [{headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: e, namespace: shop, spec: {hosts: ["*.ext.test"], tcp: [{match: [{port: 5432}], route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 9000}}}]}], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: one, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: f, namespace: istio-system, spec: {hosts: ["*.ext.test"], tcp: [{match: [{port: 5432}], route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 9000}}}]}]}}
+  - {kind: Sidecar, name: g, namespace: shop, spec: {egress: [{hosts: ["./*", istio-system/x.ext.test, "legacy/*"]}], outboundTrafficPolicy: {mode: ALLOW_ANY}}}
+  - {kind: Sidecar, name: h, namespace: team, spec: {egress: [{hosts: ["istio-system/*"]}]}}
+  - {kind: Sidecar, name: i, namespace: istio-system, spec: {workloadSelector: {labels: {version: v1}}, egress: [{hosts: ["istio-system/*", istio-system/x.ext.test]}]}}
+  - {kind: PeerAuthentication, name: j, namespace: shop, spec: {mtls: {mode: STRICT}}}
+  - {kind: PeerAuthentication, name: k, namespace: team, spec: {mtls: {mode: PERMISSIVE}}}
+  - {kind: PeerAuthentication, name: l, namespace: istio-system, spec: {mtls: {mode: UNSET}}}
+  - {kind: AuthorizationPolicy, name: m, namespace: team, spec: {action: DENY, rules: [{from: [{source: {notIpBlocks: [NET.10]}}], when: [{key: "request.headers[x-mark]", values: ["*"]}]}]}}
+  - {kind: AuthorizationPolicy, name: "n", namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: DENY, rules: [{from: [{source: {ipBlocks: [NET.20, NET.24]}}]}]}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 503}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: closed}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: web, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 503}}
+
+seed-186:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: DestinationRule, name: b, namespace: istio-system, spec: {host: "*.svc.cluster.local", trafficPolicy: {tls: {mode: SIMPLE, sni: b.test, insecureSkipVerify: true}}, workloadSelector: {matchLabels: {istio: ingressgateway}}}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: plain.legacy.svc.cluster.local}}
+  - {kind: DestinationRule, name: d, namespace: none, spec: {host: plain.legacy.svc.cluster.local, exportTo: [team]}}
+  - {kind: VirtualService, name: e, namespace: istio-system, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: f, namespace: none, spec: {hosts: [a.site.test, one.shop.svc.cluster.local], gateways: [istio-system/a, mesh], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: f1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: g, namespace: team, spec: {workloadSelector: {labels: {app: other}}, egress: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["istio-system/*", shop/one.shop.svc.cluster.local]}, {hosts: ["shop/*.shop.svc.cluster.local"]}]}}
+  - {kind: Sidecar, name: h, namespace: shop, spec: {egress: [{hosts: ["./one.shop.svc.cluster.local", legacy/plain.legacy.svc.cluster.local]}]}}
+  - {kind: Sidecar, name: i, namespace: team, spec: {egress: [{hosts: ["legacy/*", "shop/*"]}]}}
+  - {kind: PeerAuthentication, name: j, namespace: shop, spec: {mtls: {mode: UNSET}, selector: {matchLabels: {version: v1}}, portLevelMtls: {"8081": {mode: UNSET}}}}
+  - {kind: PeerAuthentication, name: k, namespace: istio-system, spec: {mtls: {mode: PERMISSIVE}}}
+  - {kind: AuthorizationPolicy, name: l, namespace: team, spec: {action: ALLOW, rules: [{from: [{source: {notNamespaces: [team]}}], when: [{key: "request.headers[x-mark]", values: ["*"]}]}, {from: [{source: {principals: ["*/sa/web"]}}], when: [{key: "request.headers[x-mark]", values: ["*"]}]}]}}
+  - {kind: AuthorizationPolicy, name: m, namespace: shop, spec: {selector: {matchLabels: {app: api, version: v2}}, action: DENY, rules: [{to: [{operation: {notPorts: ["8080"]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: e0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: e0}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", tls: b.test, request.x-mark: f1}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 503}}
+
+seed-187:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: DestinationRule, name: b, namespace: legacy, spec: {host: plain.legacy.svc.cluster.local}}
+  - {kind: DestinationRule, name: c, namespace: legacy, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}, exportTo: ["."]}}
+  - {kind: VirtualService, name: d, namespace: istio-system, spec: {hosts: [one.shop.svc.cluster.local], tcp: [{match: [{port: 9000}], route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 9000}}}]}], http: [{match: [{port: 80}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: e, namespace: shop, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: f, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: g, namespace: shop, spec: {workloadSelector: {labels: {app: nobody}}, egress: [{hosts: ["./*", "istio-system/*", "legacy/*"]}], outboundTrafficPolicy: {mode: ALLOW_ANY}}}
+  - {kind: Sidecar, name: h, namespace: shop, spec: {egress: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*/*.legacy.svc.cluster.local", "shop/*.shop.svc.cluster.local"]}, {hosts: ["./*", "./*.shop.svc.cluster.local"]}]}}
+  - {kind: PeerAuthentication, name: i, namespace: shop, spec: {mtls: {mode: UNSET}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: e0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "plain:8080", request.x-mark: d1}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "plain:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8081"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: f0}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", request.x-mark: f0}}
+
+seed-188:
+  objects:
+  - {kind: ServiceEntry, name: a, namespace: istio-system, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8080, https: 8080}}]}}
+  - {kind: ServiceEntry, name: b, namespace: legacy, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081, https: 8081}}]}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: SIMPLE, sni: c.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 80}, tls: {mode: SIMPLE, sni: c-80.test, insecureSkipVerify: true}}]}}}
+  - {kind: VirtualService, name: d, namespace: legacy, spec: {hosts: ["*.ext.test"], http: [{match: [{sourceLabels: {app: web}}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: y.ext.test, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: e, namespace: legacy, spec: {hosts: [x.ext.test], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: e1}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: f, namespace: shop, spec: {egress: [{hosts: ["*/*.ext.test", legacy/x.ext.test]}]}}
+  - {kind: Sidecar, name: g, namespace: team, spec: {workloadSelector: {labels: {app: other}}, egress: [{hosts: ["./*", "istio-system/*.ext.test", istio-system/x.ext.test]}]}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081", tls: c-80.test, request.x-mark: e1}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8080"}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8080"}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: closed}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8080", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432"}}
+  - {by: web, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081", tls: c-80.test, request.x-mark: d0}}
+  - {by: web, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8081", tls: c-80.test, request.x-mark: e0}}
+
+seed-189:
+  objects:
+  - {kind: DestinationRule, name: a, namespace: istio-system, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: a.test, insecureSkipVerify: true}}, exportTo: [".", shop]}}
+  - {kind: DestinationRule, name: b, namespace: legacy, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: b.test, insecureSkipVerify: true}}, subsets: [{name: s}]}}
+  - {kind: Sidecar, name: c, namespace: team, spec: {egress: [{hosts: ["istio-system/*.legacy.svc.cluster.local", istio-system/plain.legacy.svc.cluster.local]}], outboundTrafficPolicy: {mode: ALLOW_ANY}}}
+  - {kind: Sidecar, name: d, namespace: istio-system, spec: {egress: [{hosts: ["./*", "legacy/*"]}]}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", tls: b.test}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 200, backends: "plain:8081"}}
+  - {by: other, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: pong, backends: "plain:9000"}}
+  - {by: other, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: 200, backends: "plain:8443", tls: plain.legacy.svc.cluster.local}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", tls: b.test}}
+
+seed-190:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*.site.test"]}]}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: s}]}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}}
+  - {kind: DestinationRule, name: d, namespace: team, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}}
+  - {kind: DestinationRule, name: e, namespace: istio-system, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, exportTo: ["."]}}
+  - {kind: VirtualService, name: f, namespace: team, spec: {hosts: ["*.svc.cluster.local"], tls: [{match: [{port: 443, sniHosts: ["*.svc.cluster.local"]}], route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 443}}}]}], http: [{match: [{sourceNamespace: team}], headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: f1}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: Sidecar, name: h, namespace: team, spec: {egress: [{hosts: ["none/*.shop.svc.cluster.local", "shop/*"]}]}}
+  - {kind: Sidecar, name: i, namespace: shop, spec: {workloadSelector: {labels: {app: web}}, egress: [{hosts: ["*/*.shop.svc.cluster.local", "./*.shop.svc.cluster.local"]}]}}
+  - {kind: PeerAuthentication, name: j, namespace: shop, spec: {mtls: {mode: UNSET}, selector: {matchLabels: {app: api}}, portLevelMtls: {"9000": {mode: STRICT}}}}
+  - {kind: PeerAuthentication, name: k, namespace: shop, spec: {mtls: {mode: DISABLE}, selector: {matchLabels: {app: api, version: v2}}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 503}}
+  - {by: web, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 503}}
+  - {by: plain, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: closed}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 404}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 503}}
+
+seed-191:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: ServiceEntry, name: b, namespace: legacy, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081, tcp: 8081}}]}}
+  - {kind: ServiceEntry, name: c, namespace: none, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8090, https: 8090, tcp: 8090}}]}}
+  - {kind: DestinationRule, name: d, namespace: shop, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: SIMPLE, sni: d.test, insecureSkipVerify: true}}, subsets: [{name: s, trafficPolicy: {tls: {mode: DISABLE}, portLevelSettings: [{port: {number: 80}, loadBalancer: {simple: ROUND_ROBIN}}]}}, {name: t}], exportTo: [".", istio-system]}}
+  - {kind: DestinationRule, name: e, namespace: team, spec: {host: "*.test", trafficPolicy: {tls: {mode: SIMPLE, sni: e.test, insecureSkipVerify: true}}, subsets: [{name: s}], exportTo: [istio-system]}}
+  - {kind: DestinationRule, name: f, namespace: shop, spec: {host: x.ext.test, workloadSelector: {matchLabels: {app: nobody}}}}
+  - {kind: DestinationRule, name: g, namespace: legacy, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: SIMPLE, sni: g.test, insecureSkipVerify: true}}, subsets: [{name: s}, {name: t}], workloadSelector: {matchLabels: {app: web}}}}
+  - {kind: VirtualService, name: h, namespace: legacy, spec: {hosts: ["*.site.test"], gateways: [shop/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}]}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081", tls: d.test}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out2:8081"}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8090", tls: x.ext.test}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8090", tls: x.ext.test}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out2:8090"}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out2:8090"}}
+  - {by: web, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8090"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 404}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "out2:8081", request.x-mark: h0}}
+
+seed-192:
+  objects:
+  - {kind: DestinationRule, name: a, namespace: istio-system, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: a.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 8081}, tls: {mode: SIMPLE, sni: a-8081.test, insecureSkipVerify: true}}]}}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: "*.local", trafficPolicy: {tls: {mode: SIMPLE, sni: b.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 8081}, tls: {mode: SIMPLE, sni: b-8081.test, insecureSkipVerify: true}}]}}}
+  - {kind: DestinationRule, name: c, namespace: team, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: DISABLE}}}}
+  - {kind: DestinationRule, name: d, namespace: istio-system, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}}
+  - {kind: VirtualService, name: e, namespace: shop, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: PeerAuthentication, name: f, namespace: shop, spec: {mtls: {mode: DISABLE}}}
+  - {kind: PeerAuthentication, name: g, namespace: shop, spec: {mtls: {mode: DISABLE}, selector: {matchLabels: {app: api}}}}
+  - {kind: PeerAuthentication, name: h, namespace: team, spec: {mtls: {mode: STRICT}, selector: {matchLabels: {app: api}}}}
+  - {kind: AuthorizationPolicy, name: i, namespace: shop, spec: {action: DENY, rules: [{from: [{source: {namespaces: [shop]}}], when: [{key: "request.headers[x-mark]", values: ["*"]}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", tls: a.test, request.x-mark: e0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: e0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", request.x-mark: e0}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "plain:8080", request.x-mark: e0}}
+  - {by: other, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000", tls: b.test}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", tls: a.test}}
+  - {by: plain, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8081"}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "plain:8080", tls: a.test, request.x-mark: e0}}
+
+seed-193:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*.site.test"]}]}}
+  - {kind: DestinationRule, name: b, namespace: legacy, spec: {host: "*.local", trafficPolicy: {tls: {mode: SIMPLE, sni: b.test, insecureSkipVerify: true}}, subsets: [{name: s}, {name: t, trafficPolicy: {tls: {mode: SIMPLE, sni: b-t.test, insecureSkipVerify: true}}}]}}
+  - {kind: DestinationRule, name: c, namespace: team, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: c.test, insecureSkipVerify: true}}}}
+  - {kind: VirtualService, name: d, namespace: istio-system, spec: {hosts: [plain.legacy.svc.cluster.local], http: [{match: [{port: 80}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: t}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: e, namespace: legacy, spec: {hosts: ["*.local"], http: [{match: [{port: 80}], headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: e1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: VirtualService, name: f, namespace: legacy, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{match: [{uri: {prefix: /a}}], headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: f1}}}, route: [{destination: {host: plain, port: {number: 80}}}]}]}}
+  - {kind: VirtualService, name: g, namespace: legacy, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: h, namespace: shop, spec: {egress: [{hosts: ["*/*.legacy.svc.cluster.local"]}]}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", tls: b-t.test, request.x-mark: d0}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 503}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 503}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 200, backends: "plain:8080", tls: b-t.test, request.x-mark: d1}}
+  - {by: other, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: pong, backends: "plain:9000", tls: c.test}}
+  - {by: web, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: closed}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", tls: b.test, request.x-mark: f1}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "plain:8080", tls: b.test, request.x-mark: f0}}
+
+seed-194:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {kind: ServiceEntry, name: b, namespace: legacy, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 5432, name: tcp, protocol: TCP}], resolution: NONE}}
+  - {kind: ServiceEntry, name: c, namespace: team, spec: {hosts: [x.ext.test, y.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 443, name: https, protocol: TLS}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8090, https: 8090}}], exportTo: [shop]}}
+  - {kind: DestinationRule, name: d, namespace: legacy, spec: {host: "*.ext.test", trafficPolicy: {tls: {mode: SIMPLE, sni: d.test, insecureSkipVerify: true}}, subsets: [{name: t, trafficPolicy: {tls: {mode: SIMPLE, sni: d-t.test, insecureSkipVerify: true}}}]}}
+  - {kind: DestinationRule, name: e, namespace: shop, spec: {host: x.ext.test, trafficPolicy: {tls: {mode: SIMPLE, sni: e.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 80}, loadBalancer: {simple: ROUND_ROBIN}}]}, exportTo: [".", team]}}
+  - {kind: VirtualService, name: f, namespace: team, spec: {hosts: [x.ext.test], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: g, namespace: team, spec: {hosts: [x.ext.test], http: [{headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}], exportTo: ["."]}}
+  - {kind: Sidecar, name: h, namespace: team, spec: {egress: [{hosts: ["./*", legacy/x.ext.test]}], outboundTrafficPolicy: {mode: REGISTRY_ONLY}}}
+  requests:
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 503}}
+  - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80", tls: d.test, request.x-mark: g0}}
+  - {by: other, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 200, backends: "out1:80", tls: d.test, request.x-mark: g0}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: closed}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: closed}}
+  - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: closed}}
+  - {by: other, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: pong, backends: "out1:5432", tls: d.test}}
+  - {by: web, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:8090"}}
+  - {by: web, url: "http://x.ext.test/a", to: "NET.25:80", istio: {status: 503}}
+
+seed-195:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {portLevelSettings: [{port: {number: 8081}, tls: {mode: SIMPLE, sni: b-8081.test, insecureSkipVerify: true}}]}, workloadSelector: {matchLabels: {version: v1}}}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: "*.legacy.svc.cluster.local", trafficPolicy: {portLevelSettings: [{port: {number: 8081}, loadBalancer: {simple: ROUND_ROBIN}}]}, workloadSelector: {matchLabels: {app: nobody}}}}
+  - {kind: DestinationRule, name: d, namespace: legacy, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: d.test, insecureSkipVerify: true}}, exportTo: [".", istio-system]}}
+  - {kind: VirtualService, name: e, namespace: legacy, spec: {hosts: [plain], http: [{match: [{port: 80}], headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: e1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}], exportTo: ["."]}}
+  - {kind: Sidecar, name: f, namespace: team, spec: {egress: [{hosts: ["*/*"]}], outboundTrafficPolicy: {mode: ALLOW_ANY}}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 200, backends: "plain:8081", tls: b-8081.test}}
+  - {by: web, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: pong, backends: "plain:9000"}}
+  - {by: other, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: 200, backends: "plain:8443", tls: plain.legacy.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+
+seed-196:
+  objects:
+  - {kind: Gateway, name: a, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["*"]}]}}
+  - {kind: ServiceEntry, name: b, namespace: legacy, spec: {hosts: ["*.ext.test"], ports: [{number: 80, name: http, protocol: HTTP}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8081, tcp: 8081}}], exportTo: ["."]}}
+  - {kind: ServiceEntry, name: c, namespace: team, spec: {hosts: [x.ext.test], ports: [{number: 80, name: http, protocol: HTTP}, {number: 5432, name: tcp, protocol: TCP}], resolution: STATIC, endpoints: [{address: NET.26, ports: {http: 8090, tcp: 8090}}]}}
+  - {kind: DestinationRule, name: d, namespace: legacy, spec: {host: "*.test", trafficPolicy: {tls: {mode: SIMPLE, sni: d.test, insecureSkipVerify: true}}, subsets: [{name: s}, {name: t, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}]}}
+  - {kind: DestinationRule, name: e, namespace: shop, spec: {host: "*.test", subsets: [{name: s}, {name: t, trafficPolicy: {tls: {mode: SIMPLE, sni: e-t.test, insecureSkipVerify: true}}}], exportTo: [".", istio-system]}}
+  - {kind: DestinationRule, name: f, namespace: legacy, spec: {host: "*.test", trafficPolicy: {tls: {mode: SIMPLE, sni: f.test, insecureSkipVerify: true}, portLevelSettings: [{port: {number: 443}, tls: {mode: SIMPLE, sni: f-443.test, insecureSkipVerify: true}}]}}}
+  - {kind: VirtualService, name: g, namespace: shop, spec: {hosts: [plain.legacy.svc.cluster.local], tls: [{match: [{port: 443, sniHosts: [plain.legacy.svc.cluster.local]}], route: [{destination: {host: x.ext.test, port: {number: 443}, subset: t}}]}], http: [{match: [{sourceLabels: {app: web}}], headers: {request: {set: {x-mark: g0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: g1}}}, route: [{destination: {host: x.ext.test, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: h, namespace: team, spec: {hosts: ["*.svc.cluster.local"], tls: [{match: [{port: 443, sniHosts: ["*.svc.cluster.local"]}], route: [{destination: {host: x.ext.test, port: {number: 443}, subset: s}}]}], http: [{match: [{sourceLabels: {app: web}}], headers: {request: {set: {x-mark: h0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: h1}}}, route: [{destination: {host: x.ext.test, port: {number: 80}, subset: s}}]}]}}
+  - {kind: VirtualService, name: i, namespace: legacy, spec: {hosts: [plain.legacy.svc.cluster.local], tcp: [{match: [{port: 9000}], route: [{destination: {host: x.ext.test, port: {number: 5432}}}]}], tls: [{match: [{port: 443, sniHosts: [plain.legacy.svc.cluster.local]}], route: [{destination: {host: x.ext.test, port: {number: 443}}}]}]}}
+  - {kind: VirtualService, name: j, namespace: shop, spec: {hosts: [a.site.test], gateways: [shop/a], http: [{headers: {request: {set: {x-mark: j0}}}, route: [{destination: {host: x.ext.test, port: {number: 80}}}]}]}}
+  - {kind: Sidecar, name: k, namespace: istio-system, spec: {workloadSelector: {labels: {version: v1}}, egress: [{hosts: ["legacy/*.legacy.svc.cluster.local"]}]}}
+  - {kind: Sidecar, name: l, namespace: istio-system, spec: {egress: [{hosts: ["./*", "./*.ext.test"]}]}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "out2:8090", request.x-mark: g0}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 200, backends: "plain:8081"}}
+  - {by: other, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: pong, backends: "plain:9000"}}
+  - {by: other, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: 200, backends: "plain:8443", tls: plain.legacy.svc.cluster.local}}
+  - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out1:80"}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "out2:8090", request.x-mark: j0}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 200, backends: "out2:8090", request.x-mark: j0}}
+
+seed-197:
+  objects:
+  - {kind: ConfigMap, name: istio, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}}}
+  - {kind: VirtualService, name: c, namespace: legacy, spec: {hosts: [plain.legacy.svc.cluster.local], tls: [{match: [{port: 443, sniHosts: [plain.legacy.svc.cluster.local]}], route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 443}}}]}], exportTo: ["*"]}}
+  - {kind: VirtualService, name: d, namespace: legacy, spec: {hosts: [plain], http: [{match: [{sourceLabels: {app: web}}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: two.shop.svc.cluster.local, port: {number: 80}}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}}}]}]}}
+  requests:
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: d0}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", request.x-mark: d1}}
+  - {by: other, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080", request.x-mark: d1}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local:8081/", to: "10.250.1.105:8081", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: d0}}
+  - {by: web, url: "tcp://plain.legacy.svc.cluster.local:9000/", to: "10.250.1.105:9000", istio: {status: pong, backends: "plain:9000"}}
+  - {by: other, url: "https://plain.legacy.svc.cluster.local/", to: "10.250.1.105:443", istio: {status: 200, backends: "plain:8443", tls: plain.legacy.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/a", to: "10.250.1.105:80", istio: {status: 200, backends: "v2:8080", mtls: true, request.x-mark: d0}}
+
+seed-198:
+  objects:
+  - {kind: DestinationRule, name: a, namespace: none, spec: {host: "*.shop.svc.cluster.local", subsets: [{name: s, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}, {name: t}], exportTo: ["."]}}
+  - {kind: DestinationRule, name: b, namespace: team, spec: {host: one.shop.svc.cluster.local, exportTo: [shop]}}
+  - {kind: DestinationRule, name: c, namespace: istio-system, spec: {host: "*.shop.svc.cluster.local", trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, subsets: [{name: t, trafficPolicy: {tls: {mode: DISABLE}}}]}}
+  - {kind: VirtualService, name: d, namespace: shop, spec: {hosts: [one.shop.svc.cluster.local], tls: [{match: [{port: 443, sniHosts: [one.shop.svc.cluster.local]}], route: [{destination: {host: one, port: {number: 443}, subset: t}}]}], http: [{headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one, port: {number: 80}, subset: s}}]}]}}
+  - {kind: Sidecar, name: e, namespace: team, spec: {egress: [{hosts: ["*/one.shop.svc.cluster.local"]}]}}
+  - {kind: PeerAuthentication, name: f, namespace: shop, spec: {mtls: {mode: PERMISSIVE}, selector: {matchLabels: {app: api}}}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 503}}
+  - {by: other, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 503}}
+  - {by: web, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: plain, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 503}}
+
+seed-199:
+  objects:
+  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: plain.legacy.svc.cluster.local}}
+  - {kind: DestinationRule, name: b, namespace: istio-system, spec: {host: plain.legacy.svc.cluster.local, trafficPolicy: {tls: {mode: SIMPLE, sni: b.test, insecureSkipVerify: true}}}}
+  - {kind: DestinationRule, name: c, namespace: team, spec: {host: plain.legacy.svc.cluster.local, subsets: [{name: t}], workloadSelector: {matchLabels: {app: other}}}}
+  - {kind: VirtualService, name: d, namespace: shop, spec: {hosts: [one], http: [{match: [{uri: {prefix: /a}, sourceLabels: {app: other}}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: t}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: e, namespace: none, spec: {hosts: [one.shop.svc.cluster.local], tls: [{match: [{port: 443, sniHosts: [one.shop.svc.cluster.local]}], route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 443}, subset: t}}]}], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: VirtualService, name: f, namespace: shop, spec: {hosts: [one.shop.svc.cluster.local], tls: [{match: [{port: 443, sniHosts: [one.shop.svc.cluster.local]}], route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 443}, subset: t}}]}], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: plain.legacy.svc.cluster.local, port: {number: 80}, subset: t}}]}]}}
+  - {kind: Sidecar, name: g, namespace: istio-system, spec: {egress: [{hosts: ["legacy/*.legacy.svc.cluster.local"]}], outboundTrafficPolicy: {mode: REGISTRY_ONLY}}}
+  - {kind: Sidecar, name: h, namespace: istio-system, spec: {workloadSelector: {labels: {istio: ingressgateway}}, egress: [{hosts: ["*/one.shop.svc.cluster.local", "./*"]}]}}
+  - {kind: PeerAuthentication, name: i, namespace: shop, spec: {mtls: {mode: STRICT}, selector: {matchLabels: {version: v1}}}}
+  - {kind: PeerAuthentication, name: j, namespace: shop, spec: {mtls: {mode: PERMISSIVE}}}
+  - {kind: PeerAuthentication, name: k, namespace: shop, spec: {mtls: {mode: UNSET}}}
+  - {kind: AuthorizationPolicy, name: l, namespace: shop, spec: {selector: {matchLabels: {app: api, version: v2}}, action: DENY, rules: [{to: [{operation: {ports: ["8080"]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 502}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 502}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 502}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 502}}
+  - {by: web, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: closed}}
+  - {by: other, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: closed}}
+  - {by: web, url: "http://plain.legacy.svc.cluster.local/", to: "10.250.1.105:80", istio: {status: 200, backends: "plain:8080"}}
+  - {by: plain, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: closed}}
+  - {by: web, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 502}}
+
+seed-200:
+  objects:
+  - {kind: Gateway, name: a, namespace: istio-system, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["./*", legacy/a.site.test]}]}}
+  - {kind: DestinationRule, name: b, namespace: shop, spec: {host: one, trafficPolicy: {loadBalancer: {simple: ROUND_ROBIN}}, subsets: [{name: s, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}, portLevelSettings: [{port: {number: 80}, tls: {mode: ISTIO_MUTUAL}}]}}], exportTo: [".", team]}}
+  - {kind: DestinationRule, name: c, namespace: legacy, spec: {host: one.shop.svc.cluster.local, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}, exportTo: [legacy]}}
+  - {kind: VirtualService, name: d, namespace: team, spec: {hosts: [one.shop.svc.cluster.local], http: [{match: [{uri: {prefix: /a}, sourceLabels: {app: other}}], headers: {request: {set: {x-mark: d0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}, {headers: {request: {set: {x-mark: d1}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}], exportTo: ["."]}}
+  - {kind: VirtualService, name: e, namespace: istio-system, spec: {hosts: [one.shop.svc.cluster.local], http: [{headers: {request: {set: {x-mark: e0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}], exportTo: ["."]}}
+  - {kind: VirtualService, name: f, namespace: none, spec: {hosts: [a.site.test], gateways: [istio-system/a], http: [{headers: {request: {set: {x-mark: f0}}}, route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}, subset: s}}]}]}}
+  - {kind: Sidecar, name: g, namespace: shop, spec: {workloadSelector: {labels: {app: web}}, egress: [{port: {number: 80, name: http, protocol: HTTP}, hosts: ["./*", istio-system/one.shop.svc.cluster.local, "shop/*.shop.svc.cluster.local"]}, {hosts: ["./*", "shop/*", "shop/*.shop.svc.cluster.local"]}], outboundTrafficPolicy: {mode: REGISTRY_ONLY}}}
+  - {kind: PeerAuthentication, name: h, namespace: shop, spec: {mtls: {mode: UNSET}, selector: {matchLabels: {app: api, version: v2}}}}
+  - {kind: PeerAuthentication, name: i, namespace: team, spec: {mtls: {mode: DISABLE}, selector: {matchLabels: {app: api}}, portLevelMtls: {"8081": {mode: PERMISSIVE}}}}
+  - {kind: AuthorizationPolicy, name: j, namespace: shop, spec: {selector: {matchLabels: {app: api, version: v2}}, action: DENY, rules: [{to: [{operation: {paths: ["/a*"]}}]}]}}
+  - {kind: AuthorizationPolicy, name: k, namespace: istio-system, spec: {selector: {matchLabels: {istio: ingressgateway}}, action: ALLOW, rules: [{from: [{source: {principals: ["*/sa/web"]}}]}, {from: [{source: {remoteIpBlocks: [NET.21, NET.26]}}]}]}}
+  requests:
+  - {by: web, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d1}}
+  - {by: other, url: "http://one.shop.svc.cluster.local/a", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true, request.x-mark: d0}}
+  - {by: web, url: "http://one.shop.svc.cluster.local:8081/", to: "10.250.1.102:8081", istio: {status: 200, backends: "v1:8081", mtls: true}}
+  - {by: web, url: "tcp://one.shop.svc.cluster.local:9000/", to: "10.250.1.102:9000", istio: {status: pong, backends: "v1:9000"}}
+  - {by: web, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: web, url: "http://two.shop.svc.cluster.local/", to: "10.250.1.103:80", istio: {status: 200, backends: "v2:8080", mtls: true}}
+  - {by: plain, url: "https://one.shop.svc.cluster.local/", to: "10.250.1.102:443", istio: {status: 200, backends: "v1:8443", tls: one.shop.svc.cluster.local}}
+  - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 404}}
+  - {by: out2, url: "http://a.site.test/a", to: "NET.10:8080", istio: {status: 404}}
