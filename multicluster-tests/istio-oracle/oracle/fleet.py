@@ -2,7 +2,7 @@
 
 import json
 import re
-import subprocess
+import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -31,16 +31,19 @@ class Fleet:
         self.services = cluster.services()
         self.traffic = Traffic(directory, net)
         self.rules = ""
-        self._change("apply", self.services)
+        self.source = directory / "fleet/east/manifests"
+        self._apply(self.services)
+        self.permanent_files = set(self.source.glob("*.yaml"))
 
     def observe(self, situation: Situation) -> Observation:
         seen = Observation()
         self._forget_failures(situation)
-        applied = self._apply(situation.objects, seen) if situation.objects else []
+        # `hubctl fleet delete` would wait for the proxies a second time.
+        for file in set(self.source.glob("*.yaml")) - self.permanent_files:
+            file.unlink()
+        applied = self._apply_valid(situation.objects, seen)
         self._forward_cluster_ips(applied)
         seen.answers = [self.traffic.ask(request) for request in situation.requests]
-        if applied:
-            self._change("delete", applied)
         self._forget_failures(situation)
         return seen
 
@@ -54,25 +57,28 @@ class Fleet:
                 run(*self.command, "kill", f"east/{pod.name}-1/sidecar")
                 run(*self.command, "start", f"east/{pod.name}-1/sidecar")
 
-    def _apply(self, objects: list[Json], seen: Observation) -> list[Json]:
+    def _apply_valid(self, objects: list[Json], seen: Observation) -> list[Json]:
         """Applies the valid objects, and returns their manifests."""
         manifests = [self.traffic.manifest(item) for item in objects]
         try:
-            messages = self._change("apply", manifests).stderr
+            messages = self._apply(manifests)
         except CommandFailed as error:
-            if "nothing was changed" not in error.stderr:
+            if not objects or "nothing was changed" not in error.stderr:
                 raise
             if len(objects) > 1:
-                return [manifest for item in objects for manifest in self._apply([item], seen)]
+                return [manifest for item in objects for manifest in self._apply_valid([item], seen)]
             seen.rejected += objects
             seen.findings.append(" ".join(error.stderr.partition("error: ")[2].split()))
-            return []
+            return self._apply_valid([], seen)
         seen.findings += [line for line in messages.splitlines() if line.startswith(("Error", "Warning", "Info"))]
         return manifests
 
-    def _change(self, verb: str, manifests: list[Json]) -> subprocess.CompletedProcess[str]:
-        """Returns when all proxies have the change."""
-        return run(*self.command, verb, "east", "-f", "-", stdin="\n---\n".join(map(json.dumps, manifests)))
+    def _apply(self, manifests: list[Json]) -> str:
+        """Waits until all proxies have the objects, and returns hubctl's messages."""
+        # An agent that has read this new file has also noticed the files that were removed before.
+        marker = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": f"marker-{uuid.uuid4().hex}"}}
+        text = "\n---\n".join(map(json.dumps, [*manifests, marker]))
+        return run(*self.command, "apply", "east", "-f", "-", stdin=text).stderr
 
     def _forward_cluster_ips(self, manifests: list[Json]) -> None:
         rules = cluster.kube_proxy_rules(self.services + manifests, self.pods)
