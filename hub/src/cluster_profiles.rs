@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use hub_state::{ClusterRecord, Key, Kind, LeaseRecord, State, Value as Stored};
 use k8s_openapi::jiff::Timestamp;
-use kube::ResourceExt as _;
 use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
+use kube::{Client, ResourceExt as _};
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId};
 use serde_json::{Value, json};
@@ -17,6 +17,9 @@ use crate::node::Node;
 
 /// Names the namespace of the profiles. Not a configuration key, because an older release would reject it.
 const NAMESPACE_VARIABLE: &str = "ISTHMUS_CLUSTER_PROFILES";
+const GROUP: &str = "multicluster.x-k8s.io";
+/// The preferred version first. The fields that the hub writes are the same in both.
+const VERSIONS: [&str; 2] = ["v1alpha2", "v1alpha1"];
 const MANAGER_LABEL: &str = "x-k8s.io/cluster-manager";
 const MANAGER: &str = "isthmus";
 /// Interval between checks of the member clusters.
@@ -39,8 +42,6 @@ pub(crate) async fn run(node: Node) {
             return tracing::warn!(%error, "not writing ClusterProfiles: cannot locate the Kubernetes API server");
         }
     };
-    let kind = GroupVersionKind::gvk("multicluster.x-k8s.io", "v1alpha1", "ClusterProfile");
-    let api = Api::namespaced_with(client, &namespace, &ApiResource::from_gvk(&kind));
     let (mut written, mut resync) = (Members::new(), Instant::now());
     loop {
         sleep(INTERVAL).await;
@@ -57,10 +58,8 @@ pub(crate) async fn run(node: Node) {
             .iter()
             .map(|(name, record, lease)| (name.to_string(), profile(name, &node.inner.mesh, record, lease.as_ref())));
         let wanted: Profiles = wanted.collect_tree();
-        match timeout(TIMEOUT, write(&api, &wanted)).await {
+        match timeout(TIMEOUT, write(&client, &namespace, wanted)).await {
             Ok(Ok(())) => {}
-            // The cluster has no such kind.
-            Ok(Err(kube::Error::Api(status))) if status.is_not_found() => {}
             Ok(Err(error)) => tracing::warn!(%error, "the ClusterProfiles are not up to date"),
             Err(_) => tracing::warn!("the ClusterProfiles are not up to date: the API server is slow"),
         }
@@ -68,7 +67,21 @@ pub(crate) async fn run(node: Node) {
     }
 }
 
-async fn write(api: &Api<DynamicObject>, wanted: &Profiles) -> kube::Result<()> {
+/// Writes the newest version that the cluster serves, or nothing if the cluster does not have the kind.
+async fn write(client: &Client, namespace: &str, mut wanted: Profiles) -> kube::Result<()> {
+    for version in VERSIONS {
+        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(GROUP, version, "ClusterProfile"));
+        wanted.values_mut().for_each(|profile| profile["apiVersion"] = json!(resource.api_version));
+        match write_version(&Api::namespaced_with(client.clone(), namespace, &resource), &wanted).await {
+            // An unknown version gets a 404 in plain text, without a reason.
+            Err(kube::Error::Api(status)) if status.code == 404 => {}
+            outcome => return outcome,
+        }
+    }
+    Ok(())
+}
+
+async fn write_version(api: &Api<DynamicObject>, wanted: &Profiles) -> kube::Result<()> {
     let ours = api.list(&ListParams::default().labels(&format!("{MANAGER_LABEL}={MANAGER}"))).await?;
     let live: Profiles = ours.into_iter().map(|profile| (profile.name_any(), profile.data)).collect_tree();
     for name in live.keys().filter(|name| !wanted.contains_key(*name)) {
@@ -110,7 +123,6 @@ fn profile(name: &ClusterName, mesh: &MeshId, record: &ClusterRecord, lease: Opt
     };
     let changed = lease.map_or(record.joined_at_ms, |lease| lease.changed_at_ms);
     json!({
-        "apiVersion": "multicluster.x-k8s.io/v1alpha1",
         "kind": "ClusterProfile",
         "metadata": {"name": name, "labels": {MANAGER_LABEL: MANAGER}},
         "spec": {"displayName": name, "clusterManager": {"name": MANAGER}},
@@ -130,7 +142,39 @@ fn profile(name: &ClusterName, mesh: &MeshId, record: &ClusterRecord, lease: Opt
 
 #[cfg(test)]
 mod tests {
+    use std::sync::mpsc;
+
+    use kube::client::Body;
+    use tonic::codegen::http::{Method, Request, Response};
+
     use super::*;
+
+    /// The versions of the patches that an API server gets if it serves these versions.
+    async fn written_versions(served: &'static [&str]) -> Vec<Value> {
+        let (record, patches) = mpsc::channel();
+        let server = tower::service_fn(move |request: Request<Body>| {
+            let record = record.clone();
+            async move {
+                if !served.iter().any(|version| request.uri().path().contains(version)) {
+                    return Response::builder().status(404).body(Body::from(b"404 page not found".to_vec()));
+                }
+                if request.method() == Method::PATCH {
+                    let body = request.into_body().collect_bytes().await.unwrap();
+                    record.send(serde_json::from_slice::<Value>(&body).unwrap()["apiVersion"].take()).unwrap();
+                }
+                Ok(Response::new(Body::from(br#"{"metadata": {}, "items": []}"#.to_vec())))
+            }
+        });
+        write(&Client::new(server, "hub"), "hub", [("east".to_owned(), json!({}))].into()).await.unwrap();
+        patches.try_iter().collect()
+    }
+
+    #[tokio::test]
+    async fn the_newest_served_version_is_written() {
+        assert_eq!(written_versions(&["v1alpha1", "v1alpha2"]).await, ["multicluster.x-k8s.io/v1alpha2"; 2]);
+        assert_eq!(written_versions(&["v1alpha1"]).await, ["multicluster.x-k8s.io/v1alpha1"; 2]);
+        assert!(written_versions(&[]).await.is_empty());
+    }
 
     #[test]
     fn a_member_is_healthy_while_its_lease_lives() {
