@@ -47,6 +47,7 @@ pub use parse::{
 };
 pub use patterns::{CostlyPattern, costly_pattern};
 pub use suggest::nearest;
+pub use unsupported_kinds::advice as advice_for_kind;
 pub use validate::{validate, validate_manifest_set};
 
 /// `core/v1` kinds.

@@ -73,7 +73,7 @@ const UNSUPPORTED_KINDS: &[(&str, &[&str], &str)] = &[
 ];
 
 /// What to use instead of an unsupported kind.
-pub(crate) fn advice(api_version: &str, kind: &str) -> Option<&'static str> {
+pub fn advice(api_version: &str, kind: &str) -> Option<&'static str> {
     let group = api_version.rsplit_once('/').map_or("", |(group, _)| group);
     let found = UNSUPPORTED_KINDS.iter().find(|(of, kinds, _)| *of == group && kinds.contains(&kind));
     found.map(|(_, _, advice)| *advice)

@@ -345,6 +345,12 @@ pub(crate) struct Analyze {
     /// Analyze every cluster, including inconsistencies between clusters
     #[arg(long, conflicts_with = "cluster")]
     pub(crate) all_clusters: bool,
+    /// Report which namespaces can move from Istio, in the cluster of --context or the current context; changes nothing
+    #[arg(long, conflicts_with_all = ["files", "cluster", "all_clusters"])]
+    pub(crate) from_istio: bool,
+    /// With --from-istio, report only this namespace
+    #[arg(short, long, value_name = "NAME", requires = "from_istio", conflicts_with_all = ["files", "cluster", "all_clusters"])]
+    pub(crate) namespace: Option<String>,
 }
 
 #[derive(Debug, Args)]

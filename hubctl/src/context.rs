@@ -154,7 +154,7 @@ impl Context {
     }
 
     /// The contexts that were named, as an option or in the environment.
-    fn named_contexts(&self) -> Vec<String> {
+    pub(crate) fn named_contexts(&self) -> Vec<String> {
         if !self.contexts.is_empty() {
             return self.contexts.clone();
         }

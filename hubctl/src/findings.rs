@@ -7,6 +7,7 @@ use config::analyze::{ClusterManifests, analyze_mesh, check_key_pairs, codes};
 use config::{Finding, Severity};
 use identity::KeyPairError;
 use mesh::model::{ClusterName, Secret};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 /// ACME clients renew a certificate of 90 days when 30 are left.
@@ -55,7 +56,7 @@ pub(crate) fn render<'a>(findings: impl IntoIterator<Item = (&'a ClusterName, &'
 }
 
 /// The findings as a JSON document.
-pub(crate) fn document(cluster: &ClusterName, finding: &Finding) -> Value {
+pub(crate) fn document(cluster: &impl Serialize, finding: &Finding) -> Value {
     json!({
         "cluster": cluster,
         "code": finding.code,

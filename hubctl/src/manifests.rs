@@ -120,10 +120,14 @@ pub(crate) fn overlay(older: Vec<Manifest>, newer: Vec<Manifest>) -> Vec<Manifes
 
 /// A cluster that consists of some files only.
 pub(crate) fn single_cluster(manifests: Vec<Manifest>, others: &[Value]) -> Result<ClusterManifests> {
+    Ok(ClusterManifests::of_files(unnamed_mesh()?, manifests, others))
+}
+
+/// The names of a cluster that is not part of a mesh.
+pub(crate) fn unnamed_mesh() -> Result<MeshInfo> {
     let (cluster, mesh_id) = (ClusterName::new("local")?, MeshId::new("local")?);
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
-    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 0 };
-    Ok(ClusterManifests::of_files(mesh, manifests, others))
+    Ok(MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 0 })
 }
 
 /// Every object of a directory source, with `newer` on top. A file that the agent rejects is left out, and is a finding.

@@ -20,6 +20,7 @@ mod gateways;
 mod hidden_hosts;
 mod hosts;
 mod http_only_rules;
+pub mod migration;
 mod mtls;
 mod objects;
 mod pods;

@@ -114,6 +114,7 @@ pub(super) const EXAMPLES: &[&str] = &[
     "check",
     "check --context kind-east,kind-west",
     "analyze manifests/",
+    "analyze --from-istio --context production",
     "analyze --cluster east canary.yaml",
     "explain --from east/web --to reviews.default:9080 -H end-user:jason",
     "explain --name reviews.default.svc.clusterset.local",

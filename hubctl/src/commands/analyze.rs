@@ -1,5 +1,8 @@
 //! `hubctl analyze`: what is wrong with a configuration as a whole, before or after it is applied.
 
+mod from_istio;
+mod snapshot;
+
 use anyhow::Result;
 use config::analyze::ClusterManifests;
 use federation_crds::{Purpose, Reading};
@@ -14,6 +17,9 @@ use crate::output::{self, note};
 
 /// Exit code 1 if there is an error among the findings, or if an object is rejected. The others are analyzed all the same.
 pub(super) async fn run(context: &Context, options: &Analyze) -> Result<u8> {
+    if options.from_istio {
+        return from_istio::run(context, options.namespace.as_deref()).await;
+    }
     let mut read = manifests::parse_each(&manifests::read(&options.files)?, Purpose::Analyze);
     let refused = std::mem::take(&mut read.errors);
     if read.manifests.is_empty() && !refused.is_empty() {

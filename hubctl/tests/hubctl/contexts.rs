@@ -3,6 +3,7 @@
 mod api_server;
 mod dashboard;
 mod forwards;
+mod from_istio;
 mod live;
 mod proxies;
 
@@ -89,6 +90,7 @@ async fn server_of_east() -> ApiServer {
             ("/api/v1/namespaces", vec![namespace("default"), namespace("isthmus-system")]),
         ]
         .into(),
+        documents: [].into(),
         ports: [
             (("agent-1".to_owned(), ADMIN), agent),
             (("agent-2".to_owned(), ADMIN), second),

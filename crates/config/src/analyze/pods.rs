@@ -58,7 +58,7 @@ fn describe(pod: &Value, workload: &str) -> DescribedPod {
     }
 }
 
-fn containers(pod: &Value) -> impl Iterator<Item = &Value> {
+pub(super) fn containers(pod: &Value) -> impl Iterator<Item = &Value> {
     ["containers", "initContainers"].into_iter().flat_map(|list| pod["spec"][list].as_array()).flatten()
 }
 

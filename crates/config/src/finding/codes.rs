@@ -109,7 +109,8 @@ codes! {
     SUBSET_NOT_EVERYWHERE = "ISM0006", "SubsetMatchesNothing", Warning:
         "A subset's labels match no endpoint in the cluster and no endpoint group that other clusters export to it.";
     MESH_CONFIG = "ISM0007", "MeshConfigUnreadable", Error:
-        "A MeshConfig field is unknown or has an invalid value, so its default stays in effect.";
+        "A MeshConfig field is unknown or has an invalid value, so its default stays in effect unless the finding \
+         says otherwise.";
     TARGET_IN_OTHER_NAMESPACE = "ISM0008", "TargetInOtherNamespace", Error:
         "A policy targets a Gateway whose pods are in another namespace. It does not apply to those pods.";
     CAPTURES_FOREIGN_HOST = "ISM0009", "CapturesForeignHost", Warning:
@@ -159,6 +160,12 @@ codes! {
          no pods, or the service has more than 256.";
     DIFFERS_FROM_ISTIO = "ISM0026", "DiffersFromIstio", Info:
         "A setting deliberately has another effect than in Istio. The hint shows how to get the same result in both.";
+    NEEDS_ISTIO = "ISM0030", "NeedsIstio", Error:
+        "An object or a workload uses a part of Istio that Isthmus does not have, such as EnvoyFilter or ambient mode. \
+         Only `hubctl analyze --from-istio` reports it.";
+    MESH_CONFIG_ELSEWHERE = "ISM0031", "MeshConfigElsewhere", Error:
+        "A revision of Istio has settings that differ from the ConfigMap `istio` in `istio-system`, which is the only \
+         MeshConfig that Isthmus reads. Only `hubctl analyze --from-istio` reports it.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

@@ -27,6 +27,8 @@ use tokio_tungstenite::tungstenite::protocol::Role;
 pub(crate) struct ApiServer {
     /// By the path of their list without a namespace, such as `/api/v1/pods`.
     pub(crate) objects: BTreeMap<&'static str, Vec<Value>>,
+    /// Other responses by their path, such as `/apis`.
+    pub(crate) documents: BTreeMap<&'static str, Value>,
     /// What listens at a port of a pod.
     pub(crate) ports: BTreeMap<(String, u16), SocketAddr>,
 }
@@ -66,6 +68,9 @@ impl ApiServer {
             tokio::spawn(forward(hyper::upgrade::on(&mut request), port, target));
             return switch_protocols(request.headers());
         }
+        if let Some(document) = self.documents.get(path.as_str()) {
+            return respond(StatusCode::OK, document);
+        }
         let (list, namespace) = without_namespace(&path);
         let Some(objects) = self.objects.get(list.as_str()) else {
             return respond(StatusCode::NOT_FOUND, &json!({"kind": "Status", "code": 404, "message": path}));
@@ -77,7 +82,11 @@ impl ApiServer {
                 && namespace.as_ref().is_none_or(|namespace| object["metadata"]["namespace"] == *namespace)
         };
         let items: Vec<&Value> = objects.iter().filter(selected).collect();
-        respond(StatusCode::OK, &json!({"metadata": {}, "items": items}))
+        let number = |name| parameter(&query, name).map(|text| text.parse::<usize>().expect("a number"));
+        let start = number("continue").unwrap_or(0);
+        let end = number("limit").map_or(items.len(), |limit| items.len().min(start + limit));
+        let next = (end < items.len()).then(|| end.to_string());
+        respond(StatusCode::OK, &json!({"metadata": {"continue": next}, "items": items[start..end]}))
     }
 }
 

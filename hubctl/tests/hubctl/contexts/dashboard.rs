@@ -25,6 +25,7 @@ async fn an_addon_is_forwarded_and_a_missing_kiali_is_replaced_by_the_console() 
     let server = ApiServer {
         objects: [("/api/v1/pods", pods), ("/api/v1/namespaces", Vec::new())].into(),
         ports: [(("grafana-1".to_owned(), 3000), grafana)].into(),
+        ..ApiServer::default()
     };
     let home = tempfile::tempdir().expect("a directory");
     let home = home.path();

@@ -51,6 +51,7 @@ async fn replicas_of_the_agent_add_up_and_a_tap_goes_through_a_forwarded_port() 
     let server = ApiServer {
         objects: [("/api/v1/pods", pods), ("/api/v1/namespaces", Vec::new())].into(),
         ports: ports.map(|(pod, port, address)| ((pod.to_owned(), port), address)).into(),
+        ..ApiServer::default()
     };
     let home = tempfile::tempdir().expect("a directory");
     write_kubeconfig(home.path(), &server.start().await);
@@ -74,6 +75,7 @@ async fn permissions_in_one_namespace_allow_a_tap_there_and_nowhere_else() {
     let server = ApiServer {
         objects: [("/api/v1/pods", pods.into())].into(),
         ports: [(("web-1".to_owned(), ADMIN), sidecar), (("web-1".to_owned(), 1), listening)].into(),
+        ..ApiServer::default()
     };
     let is_allowed =
         |path: &str| path.starts_with("/api/v1/namespaces/shop/pods") || path == "/api/v1/namespaces/blog/pods";
@@ -100,6 +102,7 @@ async fn a_cluster_that_cannot_be_read_does_not_keep_commands_from_the_others() 
     let server = ApiServer {
         objects: [("/api/v1/pods", pods)].into(),
         ports: [(("web-1".to_owned(), ADMIN), sidecar), (("web-1".to_owned(), 1), listening)].into(),
+        ..ApiServer::default()
     };
     let home = tempfile::tempdir().expect("a directory");
     write_kubeconfig(home.path(), &server.start().await);
