@@ -60,6 +60,7 @@ fn of_rule(rule: &DestinationRule) -> Vec<Credential<'_>> {
             let Some(tls) = tls else { continue };
             let presents = tls.mode == ClientTlsMode::Mutual;
             found.extend(credential(format!("{path}.tls.credentialName"), &tls.credential_name, presents));
+            found.extend(credential(format!("{path}.tls.caCertCredentialName"), &tls.ca_cert_credential_name, false));
         }
     }
     found

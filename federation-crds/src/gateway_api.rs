@@ -1,4 +1,4 @@
-//! The kinds of the Kubernetes Gateway API (`gateway.networking.k8s.io`), with the fields of both channels of v1.6.
+//! The kinds of the Kubernetes Gateway API (`gateway.networking.k8s.io`), with the fields of both channels of v1.7.
 //!
 //! Users install the CRDs, so these types only read objects. Enumerations are text, because the API may add values, and
 //! an unknown value must become a condition and not a rejection. Files get no defaults from an API server, so the types

@@ -2,6 +2,7 @@
 
 mod access_logs;
 mod collectors;
+mod entry_visibility;
 mod federation;
 mod field_reader;
 mod fields;
@@ -21,6 +22,7 @@ use crate::finding::Finding;
 use crate::object;
 use field_reader::FieldReader;
 
+pub use entry_visibility::EntryVisibility;
 pub use federation::{BundleEndpoint, BundleSource, EndpointProfile, Federation, OwnEndpoint};
 pub use scoping::{ExportDefaults, NamespaceSelector};
 pub use settings::{MeshConfig, ROOT_NAMESPACE};

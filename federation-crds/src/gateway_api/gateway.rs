@@ -60,6 +60,9 @@ pub struct GatewayAddress {
     /// The address; without it, one is assigned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
+    /// From where the address may be reachable, such as `Cluster`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub routability: Option<String>,
 }
 
 /// Settings of the objects that are created for a Gateway.
@@ -180,6 +183,9 @@ pub struct GatewayListener {
     /// The routes that may attach.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub allowed_routes: Option<AllowedRoutes>,
+    /// Filters that run before routing, by phase. They are experimental, and only their presence is read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub filters: Option<serde_json::Value>,
 }
 
 /// TLS settings of a listener.

@@ -213,6 +213,7 @@ message! {
         ca_certificates: String,
         ca_crl: String,
         credential_name: String,
+        ca_cert_credential_name: String,
         subject_alt_names: Vec<String>,
         sni: String,
         insecure_skip_verify: Option<bool>,

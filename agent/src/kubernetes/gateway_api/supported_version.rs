@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use config::gateway_api::Condition;
 
 /// The minor number of the newest release whose fields are all known.
-const NEWEST_MINOR: u32 = 6;
+const NEWEST_MINOR: u32 = 7;
 
 /// `releases` are those that the CRDs name.
 pub(super) fn condition(releases: &BTreeSet<Option<String>>) -> Condition {
@@ -28,7 +28,7 @@ mod tests {
     #[test]
     fn every_crd_must_be_from_a_known_release() {
         let beside_a_known_one =
-            |other: Option<&str>| condition(&[Some("v1.6.3"), other].map(|it| it.map(str::to_owned)).into()).is_true;
+            |other: Option<&str>| condition(&[Some("v1.7.0"), other].map(|it| it.map(str::to_owned)).into()).is_true;
         let others = [Some("v1.0.0"), Some("v1.10.0"), Some("v0.8.1"), None];
         assert_eq!(others.map(beside_a_known_one), [true, false, false, false]);
     }

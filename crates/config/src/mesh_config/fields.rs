@@ -25,6 +25,7 @@ const SUPPORTED_FIELDS: &[&str] = &[
     "defaultVirtualServiceExportTo",
     "defaultDestinationRuleExportTo",
     "discoverySelectors",
+    "serviceEntryVisibility",
     "accessLogFile",
     "accessLogFormat",
     "accessLogEncoding",
@@ -36,6 +37,11 @@ const SUPPORTED_FIELDS: &[&str] = &[
 
 /// Fields about Istio's installation, proxies or telemetry, with what applies here instead.
 const IGNORED_FIELDS: &[(&[&str], &str)] = &[
+    (&["defaultTrafficPolicy"], "set connectionPool and outlierDetection in DestinationRules"),
+    (&["zoneAwareLbSetting"], "use localityLbSetting"),
+    (&["defaultInboundHttpRetryPolicy"], "configure the retries of clients in a VirtualService"),
+    (&["meshMTLS"], "mTLS between proxies always uses TLS 1.3"),
+    (&["tlsDefaults"], "set minProtocolVersion, cipherSuites and ecdhCurves in each server of a Gateway"),
     (&["enableEnvoyAccessLogService"], "use an envoyOtelAls provider to send access logs to a collector"),
     (
         &["disableEnvoyListenerLog", "statsTags", "defaultHttpRetryPolicyLog"],
@@ -60,8 +66,6 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
             "certificates",
             "ca",
             "verifyCertificateAtClient",
-            "meshMTLS",
-            "tlsDefaults",
             "thriftConfig",
             "mixerCheckServer",
             "inboundTrafficPolicy",
@@ -120,6 +124,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "discoverySelectors" => {
                 config.discovery_selectors = reader.typed::<Option<_>>(&path, value).flatten().unwrap_or_default();
             }
+            "serviceEntryVisibility" => config.entry_visibility = super::entry_visibility::read(value, &path, reader),
             "isthmus" => super::isthmus::read(config, value, &path, reader),
             // They are read below, after the providers.
             "accessLogFile" | "accessLogFormat" | "accessLogEncoding" | "defaultProviders" | "enableTracing" => {}
@@ -159,14 +164,30 @@ fn outbound(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut Fie
     match value.get("mode").and_then(Value::as_str) {
         Some("ALLOW_ANY") | None => config.unknown_hosts = UnknownHosts::Allow,
         Some("REGISTRY_ONLY") => config.unknown_hosts = UnknownHosts::Refuse,
+        Some("ALLOW_ANY_DYNAMIC_DNS") => config.unknown_hosts = dynamic_dns(&value["tls"], path, reader),
         Some(other) => {
             let message = format!("invalid mode {other:?}");
             reader.invalid(&format!("{path}.mode"), &message, "use ALLOW_ANY or REGISTRY_ONLY");
         }
     }
-    for name in value.as_object().into_iter().flat_map(Map::keys).filter(|name| *name != "mode") {
+    if !value["tls"].is_null() && value["mode"] != "ALLOW_ANY_DYNAMIC_DNS" {
+        reader.ineffective(&format!("{path}.tls"), "has no effect in this mode", "remove the field");
+    }
+    for name in value.as_object().into_iter().flat_map(Map::keys).filter(|name| *name != "mode" && *name != "tls") {
         reader.invalid(&format!("{path}.{name}"), "unknown field", "did you mean mode?");
     }
+}
+
+/// Unknown hosts must not get plain text if Istio would encrypt it.
+fn dynamic_dns(tls: &Value, path: &str, reader: &mut FieldReader<'_>) -> UnknownHosts {
+    if tls.is_null() || tls["mode"] == "DISABLE" {
+        let message = "ALLOW_ANY_DYNAMIC_DNS is not implemented, so ALLOW_ANY applies";
+        reader.ineffective(&format!("{path}.mode"), message, "use a ServiceEntry with resolution: DNS for each host");
+        return UnknownHosts::Allow;
+    }
+    let message = "TLS to unknown hosts is not implemented, so REGISTRY_ONLY applies";
+    reader.invalid(&format!("{path}.tls"), message, "use a ServiceEntry and a DestinationRule for each host");
+    UnknownHosts::Refuse
 }
 
 fn path_normalization(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {

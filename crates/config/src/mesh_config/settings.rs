@@ -7,6 +7,7 @@ use federation_crds::istio::destination_rule::LocalitySetting;
 use federation_crds::istio::virtual_service::HttpRetry;
 use mesh::model::{ExternalAuthorizer, PathNormalization, UnknownHosts};
 
+use super::entry_visibility::EntryVisibility;
 use super::federation::Federation;
 use super::scoping::{ExportDefaults, NamespaceSelector};
 use super::telemetry_settings::MeshTelemetry;
@@ -67,6 +68,8 @@ pub struct MeshConfig {
     pub export_defaults: ExportDefaults,
     /// `discoverySelectors`: a namespace must match one. Without any, every namespace is part of the mesh.
     pub discovery_selectors: Vec<NamespaceSelector>,
+    /// `serviceEntryVisibility`, if it applies to sidecars.
+    pub entry_visibility: Option<EntryVisibility>,
     /// Trust domains outside the mesh.
     pub federation: Federation,
 }
@@ -99,6 +102,7 @@ impl Default for MeshConfig {
             telemetry: MeshTelemetry::default(),
             export_defaults: ExportDefaults::default(),
             discovery_selectors: Vec::new(),
+            entry_visibility: None,
             federation: Federation::default(),
         }
     }

@@ -15,6 +15,26 @@ fn read(mesh: &str) -> (MeshConfig, Vec<(String, &'static str)>) {
 }
 
 #[test]
+fn settings_of_istio_1_32_without_effect_are_warnings() {
+    for field in
+        ["defaultTrafficPolicy", "zoneAwareLbSetting", "defaultInboundHttpRetryPolicy", "serviceEntryVisibility"]
+    {
+        assert_eq!(read(&format!("{field}: {{}}")).1, [(format!("data.mesh.{field}"), "ISM0001")]);
+    }
+}
+
+#[test]
+fn unknown_hosts_get_no_plain_text_where_istio_would_originate_tls() {
+    for (tls, expected, field, code) in
+        [("", UnknownHosts::Allow, "mode", "ISM0001"), ("tls: {mode: SIMPLE}", UnknownHosts::Refuse, "tls", "ISM0007")]
+    {
+        let (config, findings) = read(&format!("outboundTrafficPolicy: {{mode: ALLOW_ANY_DYNAMIC_DNS, {tls}}}"));
+        assert_eq!(config.unknown_hosts, expected);
+        assert_eq!(findings, [(format!("data.mesh.outboundTrafficPolicy.{field}"), code)]);
+    }
+}
+
+#[test]
 fn without_a_config_map_defaults_are_istios() {
     let mut findings = Vec::new();
     assert_eq!(MeshConfig::read(&[], &mut findings), MeshConfig::default());

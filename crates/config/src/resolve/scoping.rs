@@ -6,7 +6,7 @@ use federation_crds::{Kind, Manifest};
 use mesh::CollectTree as _;
 use mesh::model::{Labels, Namespace, SYSTEM_NAMESPACE, Visibility};
 
-use crate::mesh_config::{ExportDefaults, MeshConfig, NamespaceSelector, ROOT_NAMESPACE};
+use crate::mesh_config::{EntryVisibility, ExportDefaults, MeshConfig, NamespaceSelector, ROOT_NAMESPACE};
 
 /// The label that Kubernetes gives every namespace.
 pub(super) const NAME_LABEL: &str = "kubernetes.io/metadata.name";
@@ -36,18 +36,24 @@ pub(crate) struct Scoping {
     selectors: Vec<NamespaceSelector>,
     /// Whether each declared namespace is selected. The mesh's own namespaces always are.
     declared: BTreeMap<String, bool>,
+    /// `serviceEntryVisibility`, with the labels of the declared namespaces.
+    entries: Option<(EntryVisibility, BTreeMap<String, Labels>)>,
 }
 
 impl Scoping {
     pub(crate) fn new(manifests: &[Manifest], config: &MeshConfig) -> Self {
         let (defaults, selectors) = (config.export_defaults.clone(), config.discovery_selectors.clone());
-        let mut scoping = Self { defaults, selectors, declared: BTreeMap::new() };
+        let namespaces = || {
+            let all = manifests.iter().filter(|it| it.kind() == Kind::Namespace).map(Manifest::metadata);
+            all.map(|it| (it.name.clone().unwrap_or_default(), it.labels.clone().unwrap_or_default()))
+        };
+        let entries = config.entry_visibility.clone().map(|limits| (limits, namespaces().collect_tree()));
+        let mut scoping = Self { defaults, selectors, declared: BTreeMap::new(), entries };
         if scoping.selectors.is_empty() {
             return scoping;
         }
-        for metadata in manifests.iter().filter(|it| it.kind() == Kind::Namespace).map(Manifest::metadata) {
-            let name = metadata.name.clone().unwrap_or_default();
-            let is_selected = scoping.matches(&name, metadata.labels.clone().unwrap_or_default());
+        for (name, labels) in namespaces() {
+            let is_selected = scoping.matches(&name, labels);
             scoping.declared.insert(name, is_selected);
         }
         let own = [config.root_namespace.as_str(), ROOT_NAMESPACE, SYSTEM_NAMESPACE];
@@ -68,6 +74,14 @@ impl Scoping {
 
     /// The namespaces that see an object of `own` with this `exportTo`.
     pub(crate) fn visibility(&self, kind: Kind, export_to: &[String], own: &Namespace) -> Visibility {
+        let exported = self.exported(kind, export_to, own);
+        let (Kind::ServiceEntry, Some((limits, namespaces))) = (kind, &self.entries) else { return exported };
+        let mut labels = namespaces.get(own.as_str()).cloned().unwrap_or_default();
+        labels.insert(NAME_LABEL.to_owned(), own.to_string());
+        limits.limit(exported, own, &labels)
+    }
+
+    fn exported(&self, kind: Kind, export_to: &[String], own: &Namespace) -> Visibility {
         let export_to = match kind {
             _ if !self.includes(own.as_str()) => return Visibility::Namespaces(BTreeSet::new()),
             _ if !export_to.is_empty() => export_to,

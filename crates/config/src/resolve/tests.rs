@@ -4,6 +4,7 @@ mod calls;
 mod isolation;
 mod lost;
 mod scoping;
+mod separate_roots;
 
 use std::collections::BTreeMap;
 

@@ -47,7 +47,12 @@ pub(crate) fn destination(name: &str) -> Destination {
 }
 
 pub(crate) fn to(name: &str) -> WeightedDestination {
-    WeightedDestination { destination: destination(name), weight: 1, headers: HeaderOperations::default() }
+    WeightedDestination {
+        destination: destination(name),
+        weight: 1,
+        headers: HeaderOperations::default(),
+        rewrite: None,
+    }
 }
 
 fn edits(set: &[(&str, &str)]) -> HeaderEdits {

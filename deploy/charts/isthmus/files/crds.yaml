@@ -1158,6 +1158,8 @@ istio:
                                 tls:
                                   description: TLS settings for connections to the endpoints.
                                   properties:
+                                    caCertCredentialName:
+                                      type: string
                                     caCertificates:
                                       type: string
                                     caCrl:
@@ -1204,6 +1206,8 @@ istio:
                           tls:
                             description: TLS settings for connections to the endpoints.
                             properties:
+                              caCertCredentialName:
+                                type: string
                               caCertificates:
                                 type: string
                               caCrl:
@@ -1703,6 +1707,8 @@ istio:
                           tls:
                             description: TLS settings for connections to the endpoints.
                             properties:
+                              caCertCredentialName:
+                                type: string
                               caCertificates:
                                 type: string
                               caCrl:
@@ -1749,6 +1755,8 @@ istio:
                     tls:
                       description: TLS settings for connections to the endpoints.
                       properties:
+                        caCertCredentialName:
+                          type: string
                         caCertificates:
                           type: string
                         caCrl:

@@ -8,7 +8,8 @@ use super::*;
 async fn only_a_complete_response_is_followed_by_close_notify() {
     let ca = Ca::new();
     let app = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let route = WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default() };
+    let route =
+        WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default(), rewrite: None };
     let mut routing = server(&["a.example"], tls("simple", "ns/a"), "");
     routing["routes"][0]["routes"]["http"][0]["action"] = json!(HttpAction::Route(vec![route]));
     let view = view(&[listener(443, &[routing])], &[ca.secret("ns/a", "a.example")]);

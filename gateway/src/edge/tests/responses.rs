@@ -37,7 +37,12 @@ struct Site {
 impl Site {
     async fn start() -> Self {
         let app = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let route = WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default() };
+        let route = WeightedDestination {
+            destination: reviews(),
+            weight: 1,
+            headers: HeaderOperations::default(),
+            rewrite: None,
+        };
         let mut routing = server(&["*"], Value::Null, "");
         routing["routes"][0]["routes"]["http"][0]["action"] = json!(HttpAction::Route(vec![route]));
         let view = with_reviews(view(&[listener(80, &[routing])], &[]), app.local_addr().unwrap());
@@ -212,7 +217,8 @@ async fn head_of(stream: &mut (impl AsyncRead + AsyncWrite + Unpin), request: &s
 async fn the_gateways_own_responses_have_the_headers() {
     let mut servers = ["a.example", "old.example", "down.example"].map(|host| server(&[host], Value::Null, ""));
     servers[1]["https_redirect"] = json!(true);
-    let route = WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default() };
+    let route =
+        WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default(), rewrite: None };
     servers[2]["routes"][0]["routes"]["http"][0]["action"] = json!(HttpAction::Route(vec![route]));
     let open = with_rules(view(&[listener(80, &servers)], &[]));
     let world = World::new(&Ca::new(), open.clone());

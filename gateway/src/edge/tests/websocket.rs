@@ -8,7 +8,8 @@ use super::*;
 
 /// A gateway that routes everything to the server at `app`, which has no sidecar, and an HTTP/2 connection to it.
 async fn connect(app: SocketAddr) -> (World, SendRequest<Bytes>) {
-    let route = WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default() };
+    let route =
+        WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default(), rewrite: None };
     let mut routing = server(&["*"], Value::Null, "");
     routing["routes"][0]["routes"]["http"][0]["action"] = json!(HttpAction::Route(vec![route]));
     let world = World::new(&Ca::new(), with_reviews(view(&[listener(80, &[routing])], &[]), app));

@@ -203,7 +203,7 @@ fn action(rule: &HttpRule) -> String {
     let others = [
         (rule.external_auth.is_some(), "external auth"),
         (!rule.mirrors.is_empty(), "mirror"),
-        (rule.rewrite.is_some(), "rewrite"),
+        (rule.has_rewrite(), "rewrite"),
         (rule.cors.is_some(), "cors"),
         (!rule.headers.is_empty(), "headers"),
     ];

@@ -134,6 +134,13 @@ async fn a_persistent_session_keeps_its_pod_while_the_rule_leads_there() {
     assert_eq!(pods(&scenario, 1, &sessions).await, first);
     assert_eq!(get(&scenario, 1, &sessions[0]).await.header("set-cookie"), "");
 
+    step("the spelling of v1.7 keeps the sessions, and sets the cookie's path");
+    let newer = json!({"type": "Cookie", "cookie": {"name": "cart", "path": "/", "lifetimeType": "Session"}});
+    publish(&scenario, rule(&[near(1), far(1)], &newer)).await;
+    assert_eq!(pods(&scenario, 0, &sessions).await, first);
+    let outcome = get(&scenario, 0, "user: new").await;
+    assert_eq!(outcome.header("set-cookie").split_once("; ").unwrap().1, "Path=/; HttpOnly; SameSite=Lax");
+
     step("a backend without weight keeps its sessions and gets no others");
     publish(&scenario, rule(&[far(0), near(1)], &cookie)).await;
     assert_eq!(pods(&scenario, 0, &sessions).await, first);

@@ -158,7 +158,7 @@ fn client_settings(rule: &HttpRule) -> Vec<&'static str> {
     let edits_by_destination =
         matches!(&rule.action, HttpAction::Route(all) if all.iter().any(|it| !it.headers.is_empty()));
     let settings = [
-        ("rewrite", rule.rewrite.is_some()),
+        ("rewrite", rule.has_rewrite()),
         ("timeout", rule.timeout.is_some()),
         ("retries", rule.retry.as_ref().is_some_and(|retry| retry.configured)),
         ("faults", rule.fault.is_some()),

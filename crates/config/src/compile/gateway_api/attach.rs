@@ -13,7 +13,9 @@ use super::gateway::{Gateway, ListenerGroup};
 use super::listener::Listener;
 use super::problem::{Problem, overridden};
 use super::route::{CompiledRoute, Route};
-use crate::finding::Finding;
+use super::rules::{HostRank, Rules, for_connections};
+use crate::finding::{Finding, codes};
+use crate::object;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::parent_key;
 use crate::resolve::hosts::intersection;
@@ -130,21 +132,34 @@ impl<'a> Attachment<'a, '_> {
             let rules = secured.as_ref().filter(|_| listener.may_originate_tls()).unwrap_or(plain);
             listener.attached_routes += 1;
             for host in hosts {
-                listener.hosts.entry(host.clone()).or_default().push(rules.clone());
+                let rules = Rules { host_rank: self.host_rank(host), ..rules.clone() };
+                listener.hosts.entry(host.clone()).or_default().push(rules);
             }
         }
         Ok(())
     }
 
-    /// Of several routes for the same connections, all are accepted but only the oldest gets traffic.
+    /// The rank of the route's most specific host name that covers a host.
+    fn host_rank(&self, host: &HostPattern) -> HostRank {
+        let named = self.compiled.hosts.iter().filter(|own| own.as_str() != "*");
+        named.filter(|own| intersection(own, host) == Some(host)).map(HostPattern::specificity).max()
+    }
+
+    /// Of several routes for the same connections, all are accepted but only one gets traffic.
     fn shadowing(&self, group: &ListenerGroup<'_>, places: &Places) -> Option<Finding> {
         self.compiled.rules.connections.as_ref()?;
         let mut hosts =
             places.iter().flat_map(|(index, hosts)| hosts.iter().map(|host| (&group.listeners[*index], host)));
         hosts.find_map(|(listener, host)| {
-            let older = &listener.hosts.get(host)?.first()?.connections.as_ref()?.origin.object;
-            let message = format!("the older {older} gets the traffic of listener {} for {host}", listener.spec.name);
-            Some(overridden(self.manifest, self.path(), &message, "remove one of the routes"))
+            let rival = for_connections(listener.hosts.get(host)?.iter())?;
+            let older = &rival.connections.as_ref()?.origin.object;
+            let outcome = format!("gets the traffic of listener {} for {host}", listener.spec.name);
+            let hint = "remove one of the routes";
+            if rival.host_rank.is_some() && rival.host_rank < self.host_rank(host) {
+                let message = format!("the more specific {} {outcome}", self.manifest.key());
+                return Some(object::finding(older, "spec.hostnames", codes::ROUTE_OVERRIDDEN, message).hint(hint));
+            }
+            Some(overridden(self.manifest, self.path(), &format!("the older {older} {outcome}"), hint))
         })
     }
 

@@ -7,8 +7,8 @@ use federation_crds::gateway_api::{
     Cors, Filter, Header, HeaderModifier, PathModifier, RequestMirror, RequestRedirect, UrlRewrite,
 };
 use mesh::model::{
-    CorsPolicy, FractionalPercent, HeaderEdits, HeaderOperations, HttpAction, HttpRule, Mirror, Redirect, RedirectPort,
-    Rewrite, StringMatch,
+    CorsPolicy, FractionalPercent, HeaderEdits, HttpAction, HttpRule, Mirror, Redirect, RedirectPort, Rewrite,
+    StringMatch, WeightedDestination,
 };
 
 use super::backends::Backends;
@@ -16,7 +16,7 @@ use super::external_auth;
 use super::matches::{absolute_path, expression, header_name, hostname};
 use super::problem::{Problem, number};
 
-/// The first two also apply to a backend, and the first three to a GRPCRoute.
+/// The first three also apply to a GRPCRoute, and the first two to its backends.
 const TYPES: [&str; 7] = [
     "RequestHeaderModifier",
     "ResponseHeaderModifier",
@@ -27,12 +27,19 @@ const TYPES: [&str; 7] = [
     "ExternalAuth",
 ];
 
-/// Where filters are written.
+const HTTP_BACKEND_TYPES: [&str; 3] = ["RequestHeaderModifier", "ResponseHeaderModifier", "URLRewrite"];
+
+/// The kind of rule in which filters are written.
 #[derive(Clone, Copy)]
 pub(super) enum Place {
     HttpRule { has_only_prefixes: bool },
     GrpcRule,
-    Backend,
+}
+
+impl Place {
+    fn has_only_prefixes(self) -> bool {
+        matches!(self, Self::HttpRule { has_only_prefixes: true })
+    }
 }
 
 /// A filter of a type that its place allows, with the settings of that type.
@@ -47,12 +54,7 @@ enum Typed<'a> {
 }
 
 /// Each filter with the path of its settings.
-fn typed<'a>(filters: &'a [Filter], place: Place, path: &str) -> Result<Vec<(Typed<'a>, String)>, Problem> {
-    let allowed = match place {
-        Place::HttpRule { .. } => &TYPES[..],
-        Place::GrpcRule => &TYPES[..3],
-        Place::Backend => &TYPES[..2],
-    };
+fn typed<'a>(filters: &'a [Filter], allowed: &[&str], path: &str) -> Result<Vec<(Typed<'a>, String)>, Problem> {
     let mut seen = BTreeSet::new();
     let mut all = Vec::new();
     for (index, filter) in filters.iter().enumerate() {
@@ -66,7 +68,7 @@ fn typed<'a>(filters: &'a [Filter], place: Place, path: &str) -> Result<Vec<(Typ
                 "attach a policy to the Gateway instead",
             ));
         }
-        let Some(position) = allowed.iter().position(|it| *it == kind) else {
+        let Some(position) = TYPES.iter().position(|it| *it == kind && allowed.contains(it)) else {
             return Err(Problem::unknown_word(format!("{path}.type"), kind, allowed));
         };
         if kind != "RequestMirror" && !seen.insert(kind) {
@@ -106,22 +108,18 @@ pub(super) fn apply(
     rule: &mut HttpRule,
     backends: &mut Backends<'_>,
 ) -> Result<(), Problem> {
-    let has_only_prefixes = matches!(place, Place::HttpRule { has_only_prefixes: true });
-    for (filter, path) in typed(filters, place, path)? {
+    let has_only_prefixes = place.has_only_prefixes();
+    let allowed = match place {
+        Place::HttpRule { .. } => &TYPES[..],
+        Place::GrpcRule => &TYPES[..3],
+    };
+    for (filter, path) in typed(filters, allowed, path)? {
         match filter {
             Typed::RequestHeaders(spec) => rule.headers.request = header_edits(spec, &path)?,
             Typed::ResponseHeaders(spec) => rule.headers.response = header_edits(spec, &path)?,
             Typed::Mirror(spec) => rule.mirrors.extend(mirror(spec, &path, backends)?),
             Typed::Redirect(spec) => rule.action = HttpAction::Redirect(redirect(spec, has_only_prefixes, &path)?),
-            Typed::Rewrite(spec) => {
-                let [full_path, uri] = new_path(spec.path.as_ref(), absolute_path, has_only_prefixes, &path)?;
-                rule.rewrite = Some(Rewrite {
-                    uri,
-                    full_path,
-                    authority: exact_host(spec.hostname.as_ref(), &path)?,
-                    regex: None,
-                });
-            }
+            Typed::Rewrite(spec) => rule.rewrite = Some(rewrite(spec, place, &path)?),
             Typed::Cors(spec) => rule.cors = Some(cors(spec, &path)?),
             Typed::ExternalAuth(spec) => external_auth::apply(spec, &path, rule, backends)?,
         }
@@ -129,16 +127,31 @@ pub(super) fn apply(
     Ok(())
 }
 
-pub(super) fn of_backend(filters: &[Filter], path: &str) -> Result<HeaderOperations, Problem> {
-    let mut operations = HeaderOperations::default();
-    for (filter, path) in typed(filters, Place::Backend, path)? {
+/// Adds the filters of a backend to it.
+pub(super) fn apply_to_backend(
+    filters: &[Filter],
+    place: Place,
+    path: &str,
+    backend: &mut WeightedDestination,
+) -> Result<(), Problem> {
+    let allowed = match place {
+        Place::HttpRule { .. } => &HTTP_BACKEND_TYPES[..],
+        Place::GrpcRule => &TYPES[..2],
+    };
+    for (filter, path) in typed(filters, allowed, path)? {
         match filter {
-            Typed::RequestHeaders(spec) => operations.request = header_edits(spec, &path)?,
-            Typed::ResponseHeaders(spec) => operations.response = header_edits(spec, &path)?,
-            Typed::Mirror(_) | Typed::Redirect(_) | Typed::Rewrite(_) | Typed::Cors(_) | Typed::ExternalAuth(_) => {}
+            Typed::RequestHeaders(spec) => backend.headers.request = header_edits(spec, &path)?,
+            Typed::ResponseHeaders(spec) => backend.headers.response = header_edits(spec, &path)?,
+            Typed::Rewrite(spec) => backend.rewrite = Some(Box::new(rewrite(spec, place, &path)?)),
+            Typed::Mirror(_) | Typed::Redirect(_) | Typed::Cors(_) | Typed::ExternalAuth(_) => {}
         }
     }
-    Ok(operations)
+    Ok(())
+}
+
+fn rewrite(spec: &UrlRewrite, place: Place, path: &str) -> Result<Rewrite, Problem> {
+    let [full_path, uri] = new_path(spec.path.as_ref(), absolute_path, place.has_only_prefixes(), path)?;
+    Ok(Rewrite { uri, full_path, authority: exact_host(spec.hostname.as_ref(), path)?, regex: None })
 }
 
 fn header_edits(spec: &HeaderModifier, path: &str) -> Result<HeaderEdits, Problem> {

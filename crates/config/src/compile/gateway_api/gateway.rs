@@ -17,7 +17,7 @@ use crate::finding::{Finding, Severity, codes};
 use crate::gateway_status::{Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, Proxies, Status};
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::{ServedGateway, ServedListenerSet};
+use crate::resolve::gateway_api::{SERVICE_TYPE_ANNOTATION, ServedGateway, ServedListenerSet};
 
 /// What a listener takes in the proxy's configuration besides its routes and what its owner wrote, in bytes.
 const LISTENER_BYTES: usize = 512;
@@ -225,6 +225,14 @@ fn resolved_refs(own: Option<&Problem>, listeners: &[ListenerStatus]) -> Conditi
 
 fn rejection(spec: &GatewaySpec) -> Option<Problem> {
     for (index, address) in spec.addresses.iter().enumerate() {
+        // Without the field, a Gateway that is meant for the cluster could get a public address.
+        if address.routability.as_ref().is_some_and(|scope| !scope.is_empty()) {
+            let path = format!("spec.addresses[{index}].routability");
+            let hint = format!(
+                "remove the field; for an internal address, annotate the Gateway with {SERVICE_TYPE_ANNOTATION}: ClusterIP"
+            );
+            return Some(Problem::new("UnsupportedAddress", path, "routability is not implemented", hint));
+        }
         let message = match (address.kind.as_deref().unwrap_or("IPAddress"), address.value.as_deref()) {
             ("IPAddress", Some(value)) if !value.is_empty() && value.parse::<std::net::IpAddr>().is_err() => {
                 format!("{value:?} is not an IP address")

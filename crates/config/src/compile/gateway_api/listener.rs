@@ -6,6 +6,7 @@ use std::sync::Arc;
 use federation_crds::gateway_api::{GROUP, GatewayListener, ListenerTls};
 use federation_crds::{Kind, Manifest};
 use mesh::model::{HostPattern, ServerTlsMode};
+use serde_json::Value;
 
 use super::certificates::ListenerCertificates;
 use super::client_validation::{ClientValidation, ClientValidations};
@@ -151,7 +152,21 @@ impl<'a> Listener<'a> {
             }
             (_, Some(_)) => return invalid("this protocol has no TLS", "use the protocol HTTPS or TLS"),
         }
-        Ok(())
+        self.reject_filters()
+    }
+
+    /// A filter may be a login, so the listener must not serve without it.
+    fn reject_filters(&self) -> Result<(), Problem> {
+        let is_empty = |filters: &Value| filters.as_array().is_some_and(Vec::is_empty);
+        match &self.spec.filters {
+            None => Ok(()),
+            Some(Value::Object(phases)) if phases.values().all(is_empty) => Ok(()),
+            Some(_) => Err(Problem::unsupported(
+                format!("{}.filters", self.path),
+                "filters of listeners are not implemented",
+                "use an ExternalAuth filter in the routes, or an AuthorizationPolicy with action CUSTOM",
+            )),
+        }
     }
 
     /// If the Gateway validates clients too, its roots and the stricter mode apply.

@@ -20,7 +20,7 @@ pub(super) fn comparable(routes: &[Rules]) -> Cow<'_, [Rules]> {
     }
     let has_login = routes.iter().flat_map(|it| it.requests.iter()).any(is_login_for_any_path);
     let rule = |it: &RankedRule| if is_grpc(it) { for_calls_only(it, has_login) } else { it.clone() };
-    routes.iter().map(|it| Rules { requests: it.requests.iter().map(rule).collect(), connections: None }).collect()
+    routes.iter().map(|it| Rules { requests: it.requests.iter().map(rule).collect(), ..it.clone() }).collect()
 }
 
 /// Whether a rule has a login, and would come after the GRPCRoutes.

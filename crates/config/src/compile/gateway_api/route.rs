@@ -288,6 +288,6 @@ fn read<R: Rule>(
             rules.push(RankedRule { rank, rule, has_login });
         }
     }
-    route.rules = Rules { requests: rules.into(), connections: None };
+    route.rules = Rules { requests: rules.into(), ..Rules::default() };
     Ok(())
 }

@@ -63,6 +63,10 @@ pub(super) fn compile(
     let path = origin.path.clone();
     let mut rule = failing(origin, NO_BACKEND);
     let mut destinations = destinations(spec.backends, &path, backends)?;
+    let place = if spec.is_grpc { Place::GrpcRule } else { Place::HttpRule { has_only_prefixes } };
+    for (index, (written, backend)) in spec.backends.iter().zip(&mut destinations).enumerate() {
+        filters::apply_to_backend(&written.filters, place, &format!("{path}.backendRefs[{index}]"), backend)?;
+    }
     if let Some(written) = spec.sessions {
         rule.sessions = Some(Arc::new(sessions::compile(written, &rule.origin, backends.route)?));
     }
@@ -73,7 +77,6 @@ pub(super) fn compile(
     if !destinations.is_empty() {
         rule.action = HttpAction::Route(destinations);
     }
-    let place = if spec.is_grpc { Place::GrpcRule } else { Place::HttpRule { has_only_prefixes } };
     filters::apply(spec.filters, place, &path, &mut rule, backends)?;
     if matches!(rule.action, HttpAction::Redirect(_)) && (rule.rewrite.is_some() || !spec.backends.is_empty()) {
         let message = "RequestRedirect cannot be combined with URLRewrite or backendRefs";
@@ -110,7 +113,12 @@ pub(super) fn of_connections(
 }
 
 fn nowhere(why: &str) -> Vec<WeightedDestination> {
-    vec![WeightedDestination { destination: invalid(why), weight: 1, headers: HeaderOperations::default() }]
+    vec![WeightedDestination {
+        destination: invalid(why),
+        weight: 1,
+        headers: HeaderOperations::default(),
+        rewrite: None,
+    }]
 }
 
 fn destinations(
@@ -123,8 +131,12 @@ fn destinations(
         let path = format!("{path}.backendRefs[{index}]");
         let destination = backends.destination(backend, &path);
         let weight = number(backend.weight.unwrap_or(1), 0..=WEIGHT_MAX, &format!("{path}.weight"))?;
-        let headers = filters::of_backend(&backend.filters, &path)?;
-        destinations.push(WeightedDestination { destination, weight, headers });
+        destinations.push(WeightedDestination {
+            destination,
+            weight,
+            headers: HeaderOperations::default(),
+            rewrite: None,
+        });
     }
     Ok(destinations)
 }

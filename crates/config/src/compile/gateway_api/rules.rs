@@ -1,5 +1,6 @@
 //! The compiled rules of a route, and how those of several routes are merged.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use mesh::model::{
@@ -25,7 +26,12 @@ pub(super) struct Rules {
     pub(super) requests: Arc<[RankedRule]>,
     /// That of a TLSRoute, a TCPRoute or a UDPRoute.
     pub(super) connections: Option<Arc<TcpRule>>,
+    /// Set where the route attaches to a listener.
+    pub(super) host_rank: HostRank,
 }
+
+/// The specificity of a host name as a route has written it, before a listener narrowed it. `None` without a host name.
+pub(super) type HostRank = Option<(bool, usize)>;
 
 impl Rules {
     /// Everything that gets traffic, including mirrors and authorizers.
@@ -55,7 +61,7 @@ impl Rules {
         }
         let weighted = connections.iter_mut().flat_map(|rule| &mut Arc::make_mut(rule).destinations);
         weighted.for_each(|it| change(&mut it.destination));
-        Self { requests: requests.into(), connections }
+        Self { requests: requests.into(), connections, host_rank: self.host_rank }
     }
 }
 
@@ -64,8 +70,12 @@ pub(super) fn close_without_authorizer(rule: &mut HttpRule) {
     let Some(auth) = rule.external_auth.take_if(|auth| matches!(auth.backend.host, Host::Unresolved(_))) else {
         return;
     };
-    let nowhere =
-        WeightedDestination { destination: auth.backend.clone(), weight: 1, headers: HeaderOperations::default() };
+    let nowhere = WeightedDestination {
+        destination: auth.backend.clone(),
+        weight: 1,
+        headers: HeaderOperations::default(),
+        rewrite: None,
+    };
     rule.action = HttpAction::Route(vec![nowhere]);
     rule.mirrors.clear();
     rule.fault = None;
@@ -77,15 +87,29 @@ pub(super) fn merge<'a>(
     gateway: &str,
     routes: impl Iterator<Item = &'a Rules> + Clone,
 ) -> HostRoutes {
-    let mut ranked: Vec<&RankedRule> = routes.clone().flat_map(|rules| rules.requests.iter()).collect();
+    let mut ranked: Vec<(HostRank, &RankedRule)> = with_host_ranks(routes.clone())
+        .flat_map(|(host_rank, rules)| rules.requests.iter().map(move |rule| (host_rank, rule)))
+        .collect();
     // The sort is stable, so the older route and its earlier rule win a tie.
-    ranked.sort_by_key(|it| std::cmp::Reverse(it.rank));
+    ranked.sort_by_key(|(host_rank, it)| Reverse((*host_rank, it.rank)));
     HostRoutes {
         origin,
         visible_to: Visibility::Everywhere,
         gateways: [gateway.to_owned()].into(),
-        http: ranked.into_iter().map(|it| Arc::clone(&it.rule)).collect(),
+        http: ranked.into_iter().map(|(_, it)| Arc::clone(&it.rule)).collect(),
         tls: Vec::new(),
-        tcp: routes.take(1).filter_map(|rules| rules.connections.clone()).collect(),
+        tcp: for_connections(routes).and_then(|rules| rules.connections.clone()).into_iter().collect(),
     }
+}
+
+/// The route that gets the connections of a host: the oldest of those with the most specific host name.
+pub(super) fn for_connections<'a>(routes: impl Iterator<Item = &'a Rules> + Clone) -> Option<&'a Rules> {
+    with_host_ranks(routes).min_by_key(|(host_rank, _)| Reverse(*host_rank)).map(|(_, rules)| rules)
+}
+
+/// A route without host names ties with the most specific route. Otherwise a route for `/` that repeats its listener's
+/// host name would take all requests from it.
+fn with_host_ranks<'a>(routes: impl Iterator<Item = &'a Rules> + Clone) -> impl Iterator<Item = (HostRank, &'a Rules)> {
+    let best = routes.clone().filter_map(|rules| rules.host_rank).max();
+    routes.map(move |rules| (rules.host_rank.or(best), rules))
 }

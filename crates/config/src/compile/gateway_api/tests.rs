@@ -1,8 +1,11 @@
 //! Compiles objects, and routes requests with the result as a gateway would.
 
+mod backend_rewrites;
 mod certificates;
 mod connections;
+mod experimental;
 mod external_auth;
+mod host_precedence;
 mod listener_certificates;
 mod listener_sets;
 mod route_limits;

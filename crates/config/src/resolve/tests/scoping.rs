@@ -41,6 +41,27 @@ fn seen(found: &Compiled, namespace: &str) -> [String; 4] {
 }
 
 #[test]
+fn service_entry_visibility_limits_export_to() {
+    let policies = "policies: [\
+        {visibility: PUBLIC, matchingRules: [{namespaceSelector: {matchLabels: {trusted: always}}}]}, \
+        {visibility: NONE, matchingRules: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: lab}}}]}]";
+    let trusted = "---\n{apiVersion: v1, kind: Namespace, metadata: {name: bank, labels: {trusted: always}}}\n";
+    for (settings, export_to, expected) in [
+        ("applyToSidecars: true, defaultVisibility: NAMESPACE", "'*'", ["*", "", "shop"]),
+        ("applyToSidecars: true, defaultVisibility: NAMESPACE", "edge", ["edge", "", ""]),
+        ("applyToSidecars: true", "'*'", ["*", "", "*"]),
+        ("applyToSidecars: true, defaultVisibility: MISSPELT", "'*'", ["", "", ""]),
+        ("defaultVisibility: NAMESPACE", "'*'", ["*", "*", "*"]),
+    ] {
+        let names = ["bank", "lab", "shop"];
+        let teams = names.map(|name| team(name, &format!("exportTo: [{export_to}]"))).concat();
+        let mesh = mesh_config(&format!("serviceEntryVisibility: {{{settings}, {policies}}}"));
+        let found = compiled(&inventory(&[mesh, trusted.to_owned(), teams], &[]));
+        assert_eq!(names.map(|name| seen(&found, name)[3].clone()), expected, "{settings}");
+    }
+}
+
+#[test]
 fn the_defaults_of_export_to_apply_to_objects_without_their_own() {
     let defaults = r#"{defaultServiceExportTo: [".", edge], defaultVirtualServiceExportTo: ["."], defaultDestinationRuleExportTo: [edge]}"#;
     let found = compiled(&inventory(&[mesh_config(defaults), team("shop", ""), team("bank", "exportTo: ['*']")], &[]));

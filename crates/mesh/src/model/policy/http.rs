@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Destination, HeaderEdits, HeaderOperations, HttpMatch, ObjectRef, Origin, Pattern, RouteLimits, SessionPersistence,
+    Destination, HeaderEdits, HeaderOperations, HttpMatch, ObjectRef, Origin, Rewrite, RouteLimits, SessionPersistence,
     StringMatch, TcpRule, TlsRule, Visibility, WeightedDestination,
 };
 use crate::model::{Namespace, RetryPolicy};
@@ -106,6 +106,12 @@ pub struct HttpRule {
 }
 
 impl HttpRule {
+    /// Whether the rule or one of its destinations rewrites requests.
+    pub fn has_rewrite(&self) -> bool {
+        self.rewrite.is_some()
+            || matches!(&self.action, HttpAction::Route(all) if all.iter().any(|it| it.rewrite.is_some()))
+    }
+
     /// Puts the rule behind an authorizer. The rule also gets a fault that answers every request with 500, which only a
     /// gateway that understands the authorizer skips. Older proxies would otherwise forward the requests unchecked, or leave
     /// them to another rule.
@@ -157,32 +163,6 @@ pub enum HttpAction {
     Redirect(Redirect),
     /// A response of the proxy itself.
     Direct(DirectResponse),
-}
-
-/// Changes of path and authority.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct Rewrite {
-    /// Replaces the matched prefix; without a match on the path the prefix is `/`, as in the route that Istio makes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub uri: Option<String>,
-    /// Replaces the whole path, whatever matched.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub full_path: Option<String>,
-    /// Replaces the authority.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub authority: Option<String>,
-    /// Replaces what the expression matches in the path; the replacement has RE2's `\1`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub regex: Option<RegexRewrite>,
-}
-
-/// `uriRegexRewrite`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RegexRewrite {
-    /// The expression to search for (not anchored); a [`Pattern`] because it is validated like one.
-    pub pattern: Pattern,
-    /// Text that replaces the match.
-    pub substitution: String,
 }
 
 /// `redirect`.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{HeaderOperations, OriginateTls};
+use super::{HeaderOperations, OriginateTls, Rewrite};
 use crate::model::{BackendScope, Host, ServiceName};
 
 /// A destination and its weight.
@@ -17,6 +17,9 @@ pub struct WeightedDestination {
     /// Header operations of this destination.
     #[serde(default, skip_serializing_if = "HeaderOperations::is_empty")]
     pub headers: HeaderOperations,
+    /// Changes of path and authority for this destination. Each takes the place of the same change of the rule.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rewrite: Option<Box<Rewrite>>,
 }
 
 /// A service, or a subset of one.

@@ -13,6 +13,9 @@ pub struct SessionPersistence {
     pub name: String,
     /// Where the client keeps the session's token.
     pub carrier: SessionCarrier,
+    /// The `Path` of the cookie; `None` = the path or prefix that matched.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cookie_path: Option<String>,
     /// How long a session lasts after its first request.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "optional_millis")]
     pub absolute_timeout: Option<Duration>,

@@ -6,7 +6,9 @@ use std::sync::OnceLock;
 use http::{HeaderMap, HeaderName, HeaderValue};
 
 use super::RouteDecision;
-use crate::model::{HeaderEdits, HeaderOperations, HttpAction, HttpRule, PATTERN_STEPS_MAX, RegexRewrite, StringMatch};
+use crate::model::{
+    HeaderEdits, HeaderOperations, HttpAction, HttpRule, PATTERN_STEPS_MAX, RegexRewrite, Rewrite, StringMatch,
+};
 use crate::request::HttpRequest;
 
 /// Changes of path and authority; `None` leaves them as they are.
@@ -21,12 +23,21 @@ pub struct RequestEdits {
 /// What a decision's rule changes of the request that it was made for.
 pub fn rewrite(decision: &RouteDecision, request: &HttpRequest<'_>) -> RequestEdits {
     let Some(rule) = decision.rule.as_deref() else { return RequestEdits::default() };
-    let path_and_query = new_path(rule, decision.matched, request);
-    RequestEdits { path_and_query, authority: new_authority(rule, decision.destination) }
+    let destination = match &rule.action {
+        HttpAction::Route(destinations) => decision.destination.and_then(|index| destinations.get(index)),
+        _ => None,
+    };
+    let rewrites = || destination.and_then(|it| it.rewrite.as_deref()).into_iter().chain(&rule.rewrite);
+    let path_and_query = rewrites().find_map(|rewrite| new_path(rewrite, rule, decision.matched, request));
+    // A rewrite wins over a header operation of the rule, which wins over one of the destination (as in Istio).
+    let authority = rewrites()
+        .find_map(|rewrite| rewrite.authority.clone())
+        .or_else(|| authority_of(&rule.headers.request))
+        .or_else(|| authority_of(&destination?.headers.request));
+    RequestEdits { path_and_query, authority }
 }
 
-fn new_path(rule: &HttpRule, matched: Option<usize>, request: &HttpRequest<'_>) -> Option<String> {
-    let rewrite = rule.rewrite.as_ref()?;
+fn new_path(rewrite: &Rewrite, rule: &HttpRule, matched: Option<usize>, request: &HttpRequest<'_>) -> Option<String> {
     let (path, rest) = split_path(request.path_and_query);
     let new = match (&rewrite.regex, &rewrite.uri) {
         (Some(regex), _) => substitute(regex, path)?,
@@ -127,18 +138,6 @@ fn substitute(rewrite: &RegexRewrite, path: &str) -> Option<String> {
         }
     }
     Some(text + &path[copied..])
-}
-
-/// A rewrite wins over a header operation of the rule, which wins over one of the destination (as in Istio).
-fn new_authority(rule: &HttpRule, destination: Option<usize>) -> Option<String> {
-    let rewritten = rule.rewrite.as_ref().and_then(|rewrite| rewrite.authority.clone());
-    let of_destination = || match &rule.action {
-        HttpAction::Route(destinations) => {
-            destinations.get(destination?).and_then(|chosen| authority_of(&chosen.headers.request))
-        }
-        _ => None,
-    };
-    rewritten.or_else(|| authority_of(&rule.headers.request)).or_else(of_destination)
 }
 
 fn authority_of(edits: &HeaderEdits) -> Option<String> {

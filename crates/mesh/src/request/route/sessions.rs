@@ -78,8 +78,9 @@ pub fn session_cookie(
     is_https: bool,
 ) -> String {
     let name = &persistence.name;
+    let path = persistence.cookie_path.as_deref().or_else(|| matched_path(decision));
     // Browsers accept a cookie with this prefix only for the whole host.
-    let path = matched_path(decision).filter(|_| !name.starts_with("__Host-")).unwrap_or("/");
+    let path = path.filter(|_| !name.starts_with("__Host-")).unwrap_or("/");
     // With `Strict`, a visitor who returns from a login page would lose the session.
     let mut cookie = format!("{name}={token}; Path={path}; HttpOnly; SameSite=Lax");
     if let (SessionCarrier::PermanentCookie, Some(lifetime)) = (persistence.carrier, persistence.absolute_timeout) {

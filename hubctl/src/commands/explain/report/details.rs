@@ -3,7 +3,7 @@
 use admin_api::proxy::{Decision, InjectedFault, Outcome, Retry};
 use mesh::model::{
     AbortStatus, Balancer, ClientTls, Destination, FaultInjection, FractionalPercent, HashKey, HeaderEdits, Host,
-    HttpAction, HttpMatch, HttpRule, ObjectRef, StringMatch, TrafficPolicy, WeightedDestination,
+    HttpAction, HttpMatch, HttpRule, ObjectRef, Rewrite, StringMatch, TrafficPolicy, WeightedDestination,
 };
 
 /// One line for each detail that is present.
@@ -145,18 +145,12 @@ pub(in crate::commands) fn faults(fault: &FaultInjection) -> Option<String> {
 
 fn changes(rule: &HttpRule) -> String {
     let mut parts = Vec::new();
-    if let Some(rewrite) = &rule.rewrite {
-        let is_prefix = |it: &HttpMatch| matches!(it.uri, Some(StringMatch::Prefix(_) | StringMatch::Segments(_)));
-        let replaced = if rule.matches.iter().any(is_prefix) { "a matched prefix of the path" } else { "path" };
-        parts.extend(rewrite.uri.iter().map(|uri| format!("{replaced} becomes {uri}")));
-        parts.extend(rewrite.full_path.iter().map(|path| format!("path becomes {path}")));
-        parts.extend(
-            rewrite
-                .regex
-                .iter()
-                .map(|regex| format!("path: {} becomes {}", regex.pattern.as_str(), regex.substitution)),
-        );
-        parts.extend(rewrite.authority.iter().map(|authority| format!("host becomes {authority}")));
+    parts.extend(rule.rewrite.iter().flat_map(|rewrite| rewrites(rewrite, rule)));
+    if let HttpAction::Route(backends) = &rule.action {
+        for backend in backends {
+            let own = backend.rewrite.iter().flat_map(|rewrite| rewrites(rewrite, rule));
+            parts.extend(own.map(|change| format!("for {}, {change}", destination(&backend.destination))));
+        }
     }
     parts.extend(edits("request", &rule.headers.request));
     parts.extend(edits("response", &rule.headers.response));
@@ -164,6 +158,19 @@ fn changes(rule: &HttpRule) -> String {
         parts.push("cross-origin rules apply".to_owned());
     }
     parts.join("; ")
+}
+
+fn rewrites(rewrite: &Rewrite, rule: &HttpRule) -> Vec<String> {
+    let mut parts = Vec::new();
+    let is_prefix = |it: &HttpMatch| matches!(it.uri, Some(StringMatch::Prefix(_) | StringMatch::Segments(_)));
+    let replaced = if rule.matches.iter().any(is_prefix) { "a matched prefix of the path" } else { "path" };
+    parts.extend(rewrite.uri.iter().map(|uri| format!("{replaced} becomes {uri}")));
+    parts.extend(rewrite.full_path.iter().map(|path| format!("path becomes {path}")));
+    parts.extend(
+        rewrite.regex.iter().map(|regex| format!("path: {} becomes {}", regex.pattern.as_str(), regex.substitution)),
+    );
+    parts.extend(rewrite.authority.iter().map(|authority| format!("host becomes {authority}")));
+    parts
 }
 
 fn edits(which: &str, edits: &HeaderEdits) -> Option<String> {

@@ -258,6 +258,15 @@ fn a_mistake_in_session_persistence_closes_the_rule_and_names_the_field() {
         ("type: Header, sessionName: Content-Length", "sessionName"),
         ("type: Header, cookieConfig: {}", "cookieConfig"),
         ("cookieConfig: {lifetimeType: Permanent}", "cookieConfig"),
+        ("cookie: {name: 'a; Domain=b'}", "cookie.name"),
+        ("cookie: {path: '/;Domain=b'}", "cookie.path"),
+        ("cookie: {path: cart}", "cookie.path"),
+        ("cookie: {name: __Host-a, path: /cart}", "cookie.path"),
+        ("cookie: {lifetimeType: Permanent}", "cookie"),
+        ("cookie: {}, sessionName: a", "sessionName"),
+        ("header: {name: a}", "header"),
+        ("type: Header, cookie: {}", "cookie"),
+        ("type: Header, header: {name: Cookie}", "header.name"),
         ("absoluteTimeout: soon", "absoluteTimeout"),
     ] {
         let rule = format!("backendRefs: [{{name: a, port: 80}}], sessionPersistence: {{{settings}}}");
@@ -265,5 +274,21 @@ fn a_mistake_in_session_persistence_closes_the_rule_and_names_the_field() {
         assert_eq!(cluster.answer("http://x/"), "500", "{settings}");
         let paths: Vec<_> = cluster.compiled.findings.iter().map(|finding| finding.path.as_str()).collect();
         assert_eq!(paths, [format!("spec.rules[0].sessionPersistence.{field}")]);
+    }
+}
+
+#[test]
+fn session_persistence_is_read_in_the_spellings_of_v1_6_and_v1_7() {
+    use mesh::model::SessionCarrier::{Header, PermanentCookie, SessionCookie};
+    for (settings, carrier, path) in [
+        ("sessionName: a", SessionCookie, None),
+        ("cookie: {name: a}", SessionCookie, Some("/")),
+        ("absoluteTimeout: 1h, cookie: {name: a, path: /b, lifetimeType: Permanent}", PermanentCookie, Some("/b")),
+        ("type: Header, sessionName: A", Header, None),
+        ("type: Header, header: {name: A}", Header, None),
+    ] {
+        let rule = only_rule(&format!("{{sessionPersistence: {{{settings}}}}}"));
+        let sessions = rule.sessions.as_ref().expect(settings);
+        assert_eq!((sessions.name.as_str(), sessions.carrier, sessions.cookie_path.as_deref()), ("a", carrier, path));
     }
 }

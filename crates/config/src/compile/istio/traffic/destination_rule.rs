@@ -14,7 +14,7 @@ use super::objects::{Notes, Object, in_order};
 use super::pool::UpstreamKind;
 use super::traffic_policy::{PolicyLevel, SecretResolver, nearest_first, policies};
 use crate::compile::compiled::Compiled;
-use crate::compile::secrets::share_secret;
+use crate::compile::secrets::share_material;
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
@@ -154,8 +154,8 @@ impl<'a> RuleGroup<'a> {
         }
         let nearest_policy = nearest(&policy, &outer);
         for named in &secrets.named {
-            for reader in resolved.readers_for_rule(&named.key, self.object.namespace.as_str(), &self.selector) {
-                share_secret(named, reader, compiled);
+            for reader in resolved.readers_for_rule(&named.name, self.object.namespace.as_str(), &self.selector) {
+                share_material(named, reader, compiled);
             }
         }
         let rules = DestinationRules {

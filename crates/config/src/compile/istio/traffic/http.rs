@@ -82,6 +82,7 @@ fn action(route: &crd::HttpRoute, path: &str, scope: &mut RuleContext<'_, '_>) -
         };
         let weight = u32::try_from(found.weight).unwrap_or(0);
         destinations.push(WeightedDestination {
+            rewrite: None,
             destination,
             weight,
             headers: headers(&found.headers, &path, scope.notes),

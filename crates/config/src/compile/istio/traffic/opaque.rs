@@ -156,7 +156,7 @@ fn destinations(
         let Some(target) = route.destination.as_ref() else { continue };
         let Some(destination) = destination(target, &path, &mut inner) else { continue };
         let weight = u32::try_from(route.weight).unwrap_or(0);
-        found.push(WeightedDestination { destination, weight, headers: HeaderOperations::default() });
+        found.push(WeightedDestination { destination, weight, headers: HeaderOperations::default(), rewrite: None });
     }
     found
 }

@@ -281,7 +281,12 @@ fn to(action: &str) -> Vec<WeightedDestination> {
             Some((name, Ok(weight))) => (name, weight),
             _ => (text, 0),
         };
-        WeightedDestination { destination: destination(name), weight, headers: HeaderOperations::default() }
+        WeightedDestination {
+            destination: destination(name),
+            weight,
+            headers: HeaderOperations::default(),
+            rewrite: None,
+        }
     };
     action.split(',').map(one).collect()
 }

@@ -1,12 +1,16 @@
 //! `tls` of a destination: the TLS mode and the source of certificates.
 
+use std::sync::Arc;
+
 use federation_crds::istio::destination_rule as crd;
-use mesh::model::{ClientTls, Namespace, OriginateTls, TlsMaterial};
+use mesh::model::{ClientTls, Namespace, OriginateTls, Secret, TlsMaterial};
 
 use crate::compile::istio::traffic::objects::Notes;
 use crate::compile::istio::traffic::pool::UpstreamKind;
+use crate::compile::secrets::{self, CredentialKind, check_secret};
 use crate::finding::codes;
 use crate::mesh_config::MeshConfig;
+use crate::object::namespace_of_key;
 use crate::resolve::secrets::{ResolvedSecret, Secrets};
 
 /// Resolves the Secrets that rules of one object name.
@@ -17,8 +21,8 @@ pub(in crate::compile::istio::traffic) struct SecretResolver<'a> {
     pub(in crate::compile::istio::traffic) mesh_config: &'a MeshConfig,
     /// The kind of upstream.
     pub(in crate::compile::istio::traffic) upstream: UpstreamKind,
-    /// The Secrets that were named so far.
-    pub(in crate::compile::istio::traffic) named: Vec<ResolvedSecret<'a>>,
+    /// The material of the Secrets that were named so far.
+    pub(in crate::compile::istio::traffic) named: Vec<Arc<Secret>>,
 }
 
 pub(super) fn client_tls(
@@ -27,6 +31,7 @@ pub(super) fn client_tls(
     secrets: &mut SecretResolver<'_>,
     notes: &mut Notes<'_>,
 ) -> ClientTls {
+    note_unused_with_roots(spec, path, notes);
     match spec.mode {
         crd::ClientTlsMode::Disable => ClientTls::Disable,
         crd::ClientTlsMode::IstioMutual => {
@@ -48,7 +53,8 @@ pub(super) fn client_tls(
                 material: material(spec, path, secrets, notes),
                 sni: text(&spec.sni),
                 subject_alt_names: spec.subject_alt_names.clone(),
-                insecure_skip_verify: spec.insecure_skip_verify.unwrap_or(false),
+                insecure_skip_verify: spec.insecure_skip_verify == Some(true)
+                    && spec.ca_cert_credential_name.is_empty(),
             }))
         }
     }
@@ -59,13 +65,35 @@ pub(super) fn mesh_sni(spec: &crd::ClientTls) -> Option<String> {
     (spec.mode == crd::ClientTlsMode::IstioMutual && !spec.sni.is_empty()).then(|| spec.sni.clone())
 }
 
+fn note_unused_with_roots(spec: &crd::ClientTls, path: &str, notes: &mut Notes<'_>) {
+    let (field, message) = match spec.mode {
+        _ if spec.ca_cert_credential_name.is_empty() => return,
+        crd::ClientTlsMode::Disable | crd::ClientTlsMode::IstioMutual => {
+            ("caCertCredentialName", "has an effect only with SIMPLE and MUTUAL")
+        }
+        _ if spec.insecure_skip_verify == Some(true) => {
+            ("insecureSkipVerify", "has no effect with caCertCredentialName")
+        }
+        _ => return,
+    };
+    notes.add(codes::WITHOUT_EFFECT, format!("{path}.{field}"), message, "remove the field");
+}
+
+fn has_files(spec: &crd::ClientTls) -> bool {
+    [&spec.client_certificate, &spec.private_key, &spec.ca_certificates, &spec.ca_crl]
+        .iter()
+        .any(|file| !file.is_empty())
+}
+
 fn material(spec: &crd::ClientTls, path: &str, secrets: &mut SecretResolver<'_>, notes: &mut Notes<'_>) -> TlsMaterial {
+    if !spec.ca_cert_credential_name.is_empty() {
+        return secrets.with_separate_roots(spec, path, notes);
+    }
     if !spec.credential_name.is_empty() {
         return secrets.named(&spec.credential_name, path, notes);
     }
     let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
-    let files = [&spec.client_certificate, &spec.private_key, &spec.ca_certificates, &spec.ca_crl];
-    if files.iter().all(|file| file.is_empty()) {
+    if !has_files(spec) {
         return TlsMaterial::System;
     }
     TlsMaterial::Files {
@@ -80,15 +108,54 @@ impl SecretResolver<'_> {
     /// Resolves a Secret in the clients' namespace: that of the rule, or that of the gateways.
     fn named(&mut self, name: &str, path: &str, notes: &mut Notes<'_>) -> TlsMaterial {
         let found = self.secrets.of_rule(self.namespace.as_str(), name);
+        self.named.extend(self.read(&found, &format!("{path}.credentialName"), notes).map(Arc::new));
+        TlsMaterial::Secret(found.key)
+    }
+
+    /// A proxy takes roots and key from one source, so the two Secrets are combined. After any mistake the proxy gets no
+    /// material and fails its connections: without roots it would trust those of the system.
+    fn with_separate_roots(&mut self, spec: &crd::ClientTls, path: &str, notes: &mut Notes<'_>) -> TlsMaterial {
+        let field = format!("{path}.caCertCredentialName");
+        let namespace = self.namespace.as_str();
+        if has_files(spec) {
+            let message = "cannot be combined with certificate files, so connections fail";
+            notes.add(codes::INVALID_CREDENTIAL, field, message, "use either Secrets or file paths");
+            return TlsMaterial::Secret(format!("{namespace}/:invalid"));
+        }
+        let is_mutual = spec.mode == crd::ClientTlsMode::Mutual;
+        let pair = is_mutual.then(|| self.secrets.of_rule(namespace, &spec.credential_name));
+        let roots = match &pair {
+            // Only the proxies of a Secret's namespace may read it.
+            Some(pair) => self.secrets.get(namespace_of_key(&pair.key), &spec.ca_cert_credential_name),
+            None => self.secrets.of_rule(namespace, &spec.ca_cert_credential_name),
+        };
+        let (name, pair) = match pair {
+            Some(pair) => (
+                format!("{}:roots-for:{}", roots.key, pair.key),
+                self.read(&pair, &format!("{path}.credentialName"), notes),
+            ),
+            None => (format!("{}:roots", roots.key), Some(Secret::default())),
+        };
+        let Some(roots) = self.read(&roots, &field, notes) else { return TlsMaterial::Secret(name) };
+        if let Some(wrong) = check_secret(&roots, CredentialKind::Roots) {
+            let hint = "put certificates in PEM format under the key ca.crt";
+            notes.add(codes::INVALID_CREDENTIAL, field, format!("Secret {} {wrong}", roots.name), hint);
+        } else if let Some(pair) = pair {
+            self.named.push(Arc::new(Secret { name: name.clone(), ca: roots.ca, crl: roots.crl, ..pair }));
+        }
+        TlsMaterial::Secret(name)
+    }
+
+    /// The content of a Secret. A missing Secret is a finding.
+    fn read(&self, found: &ResolvedSecret<'_>, field: &str, notes: &mut Notes<'_>) -> Option<Secret> {
         if found.secret.is_none() {
-            let message = format!("Secret {:?} not found", federation_crds::secret_name(name));
+            let (_, name) = found.key.split_once('/').unwrap_or_default();
+            let message = format!("Secret {name:?} not found");
             let root = &self.mesh_config.root_namespace;
             let hint = format!("create it in namespace {}, or in {root} for gateways", self.namespace);
             let (message, hint) = found.unread.map_or((message, hint), |it| (it.message(), it.hint()));
-            notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, format!("{path}.credentialName"), message, hint);
+            notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, field, message, hint);
         }
-        let material = TlsMaterial::Secret(found.key.clone());
-        self.named.push(found);
-        material
+        Some(secrets::material(&found.key, found.secret?))
     }
 }
