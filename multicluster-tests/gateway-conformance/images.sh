@@ -5,11 +5,14 @@
 set -euo pipefail
 base=${1:?"usage: images.sh BASE"}
 cd "$(dirname "$0")"
+# shellcheck source=multicluster-tests/gateway-conformance/toolchain.sh
+. ./toolchain.sh
 suite=sigs.k8s.io/gateway-api/conformance
 
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
-CGO_ENABLED=0 go build -trimpath -o "$context/" $suite/echo-basic ./mesh-echo ./dns-echo
+CGO_ENABLED=0 go build -trimpath -o "$context/" sigs.k8s.io/gateway-api-conformance-images/echo-basic ./mesh-echo
+go mod download $suite
 manifests=$(go list -m -f '{{.Dir}}' $suite)
 
 build() { # NAME IN THE MANIFESTS, THE REST OF THE DOCKERFILE
@@ -22,4 +25,3 @@ build() { # NAME IN THE MANIFESTS, THE REST OF THE DOCKERFILE
 
 build echo-basic $'COPY echo-basic /usr/local/bin/\nENTRYPOINT ["echo-basic"]'
 build echo-advanced $'COPY mesh-echo /usr/local/bin/\nRUN ln -s mesh-echo /usr/local/bin/client\nENTRYPOINT ["mesh-echo"]'
-build coredns $'COPY dns-echo /usr/local/bin/\nENTRYPOINT ["dns-echo"]'
