@@ -19,7 +19,7 @@ use crate::resolve::{local, secrets};
 
 /// Kinds and their fields that block if they have no effect: traffic would lose a protection or its destination.
 const ESSENTIAL_FIELDS: [(&str, &[&str]); 3] = [
-    ("ConfigMap", &["ca", "caCertificates", "configSources", "inboundTrafficPolicy", "tlsDefaults"]),
+    ("ConfigMap", &["ca", "caCertificates", "configSources", "inboundTrafficPolicy", "tlsDefaults", "trustDomain"]),
     ("Sidecar", &["tls", "defaultEndpoint", "captureMode"]),
     ("DestinationRule", &["tunnel", "proxyProtocol"]),
 ];
@@ -31,7 +31,7 @@ pub(super) fn of_revision(objects: &Objects<'_>, revision: &Revision, mesh: &Mes
         if finding.path.starts_with("data.mesh") {
             finding.object = revision.origin.clone();
         }
-        if finding.code == codes::WITHOUT_EFFECT && is_essential(finding, revision) {
+        if finding.code == codes::WITHOUT_EFFECT && is_essential(finding) {
             finding.severity = Severity::Error;
         }
     }
@@ -51,11 +51,7 @@ fn own_trusted_hops(pod: &Value, revision: &Revision) -> Option<Finding> {
     (hops != revision.config.trusted_hops).then(|| found.hint("set it in defaultConfig.gatewayTopology of MeshConfig"))
 }
 
-fn is_essential(finding: &Finding, revision: &Revision) -> bool {
-    // A DENY rule for principals of that trust domain would match nobody.
-    if finding.path == "data.mesh.trustDomain" {
-        return !revision.keeps_trust_domain;
-    }
+fn is_essential(finding: &Finding) -> bool {
     let has_any = |fields: &[&str]| finding.path.split(['.', '[']).any(|field| fields.contains(&field));
     ESSENTIAL_FIELDS.iter().any(|(kind, fields)| *kind == finding.object.kind && has_any(fields))
 }

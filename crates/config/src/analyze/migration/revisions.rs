@@ -24,8 +24,6 @@ pub(super) struct Revision {
     /// Its MeshConfig in the place where Isthmus reads it.
     pub(super) manifest: Manifest,
     pub(super) config: MeshConfig,
-    /// Whether principals with its `trustDomain` keep their meaning.
-    pub(super) keeps_trust_domain: bool,
     /// Whether Isthmus would read other settings.
     is_elsewhere: bool,
 }
@@ -71,16 +69,13 @@ fn is_known(name: &str, all: &[Revision]) -> bool {
 impl Revision {
     fn new(name: Option<String>, origin: ObjectRef, text: &str) -> Self {
         let fields = serde_saphyr::from_str::<Option<Map<String, Value>>>(text).ok().map(Option::unwrap_or_default);
-        let trust_domain = fields.as_ref().and_then(|it| it.get("trustDomain")?.as_str()).map(str::to_owned);
         let text = fields.map_or_else(|| text.to_owned(), serving_istios_class);
         let metadata =
             ObjectMeta { name: Some("istio".into()), namespace: Some(ROOT_NAMESPACE.into()), ..ObjectMeta::default() };
         let map = ConfigMap { metadata, data: Some([("mesh".to_owned(), text)].into()), ..ConfigMap::default() };
         let manifest = Manifest::ConfigMap(map.into());
         let config = MeshConfig::read(std::slice::from_ref(&manifest), &mut Vec::new());
-        let keeps_trust_domain =
-            trust_domain.is_none_or(|it| it.is_empty() || config.trust_domain_aliases.contains(&it));
-        Self { name, origin, manifest, config, keeps_trust_domain, is_elsewhere: false }
+        Self { name, origin, manifest, config, is_elsewhere: false }
     }
 
     /// Whether a namespace uses this revision. If the namespace names none, or only a tag, any revision may serve it.
