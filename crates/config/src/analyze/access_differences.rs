@@ -104,8 +104,8 @@ fn service_port(rule: &PolicyRule, gateway: &GatewayConfig) -> Option<Note> {
     let operations = rule.to.iter().flat_map(|to| &to.operation);
     let ports = operations.flat_map(|it| it.ports.iter().chain(&it.not_ports));
     let ports = ports.chain(condition_values(rule, "destination.port"));
-    let listener =
-        ports.filter_map(|port| gateway.listener(port.parse().ok()?)).find(|it| it.port != it.target_port)?;
+    let of_service = |port: u16| gateway.listeners.iter().find(|it| it.port == port && it.target_port != port);
+    let listener = ports.filter_map(|port| port.parse().ok()).find_map(of_service)?;
     let message =
         format!("port {} matches at the gateway, where Istio matches only {}", listener.port, listener.target_port);
     Some((codes::DIFFERS_FROM_ISTIO, message, "use the port of the gateway's pod"))

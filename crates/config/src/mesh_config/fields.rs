@@ -113,7 +113,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "localityLbSetting" => config.locality = reader.typed(&path, value),
             "defaultConfig" => default_config(config, value, &path, reader),
             "pathNormalization" => path_normalization(config, value, &path, reader),
-            "defaultHttpRetryPolicy" => config.default_retry = reader.member(members, name),
+            "defaultHttpRetryPolicy" => default_retry(config, value, &path, reader),
             "defaultServiceExportTo" => config.export_defaults.services = export_to(value, &path, reader),
             "defaultVirtualServiceExportTo" => {
                 config.export_defaults.virtual_services = export_to(value, &path, reader)
@@ -157,6 +157,18 @@ fn check_trust_domain(config: &MeshConfig, reader: &mut FieldReader<'_>) {
             "does not rename the trust domain, so rules with this name can deny local callers but not allow them",
             "a cluster gets its trust domain when it joins the mesh; add this name to trustDomainAliases too",
         );
+    }
+}
+
+/// A misspelled `attempts` would turn all retries off, so an unknown field keeps the default.
+fn default_retry(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+    const FIELDS: [&str; 6] =
+        ["attempts", "perTryTimeout", "retryOn", "retryRemoteLocalities", "retryIgnorePreviousHosts", "backoff"];
+    match value.as_object().into_iter().flat_map(Map::keys).find(|name| !FIELDS.contains(&name.as_str())) {
+        Some(name) => {
+            reader.invalid(&format!("{path}.{name}"), "unknown field", &format!("valid fields: {}", FIELDS.join(", ")))
+        }
+        None => config.default_retry = reader.typed::<Option<_>>(path, value).flatten(),
     }
 }
 
