@@ -504,7 +504,7 @@ balance-cookie:
 
 outlier-0:
   objects:
-  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "2s", interval: "1s", consecutive5xxErrors: 2, maxEjectionPercent: 100}}}}
+  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "60s", interval: "1s", consecutive5xxErrors: 2, maxEjectionPercent: 100}}}}
   requests:
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 500}, linger: 0.05, istio: {status: 500, backends: "v2:8080", mtls: true}}
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 500}, linger: 0.05, istio: {status: 500, backends: "v2:8080", mtls: true}}
@@ -516,7 +516,7 @@ outlier-0:
 
 outlier-1:
   objects:
-  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "2s", interval: "1s", consecutive5xxErrors: 2}}}}
+  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "60s", interval: "1s", consecutive5xxErrors: 2}}}}
   requests:
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 500}, linger: 0.05, istio: {status: 500, backends: "v2:8080", mtls: true}}
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 500}, linger: 0.05, istio: {status: 500, backends: "v2:8080", mtls: true}}
@@ -528,7 +528,7 @@ outlier-1:
 
 outlier-2:
   objects:
-  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "2s", interval: "1s", consecutiveGatewayErrors: 2, maxEjectionPercent: 100}}}}
+  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "60s", interval: "1s", consecutiveGatewayErrors: 2, maxEjectionPercent: 100}}}}
   requests:
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 500}, linger: 0.05, istio: {status: 500, backends: "v2:8080", mtls: true}}
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 500}, linger: 0.05, istio: {status: 500, backends: "v2:8080", mtls: true}}
@@ -540,7 +540,7 @@ outlier-2:
 
 outlier-3:
   objects:
-  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "2s", interval: "1s", consecutiveErrors: 2, maxEjectionPercent: 100}}}}
+  - {kind: DestinationRule, name: a, namespace: shop, spec: {host: two, trafficPolicy: {outlierDetection: {baseEjectionTime: "60s", interval: "1s", consecutiveErrors: 2, maxEjectionPercent: 100}}}}
   requests:
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 503}, linger: 0.05, istio: {status: 503, backends: "v2:8080", mtls: true}}
   - {by: web, url: "http://two/", to: "10.250.1.103:80", server: {status: 503}, linger: 0.05, istio: {status: 503, backends: "v2:8080", mtls: true}}

@@ -321,13 +321,13 @@ entry-origination-by-route:
   requests:
   - {by: web, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:443", tls: x.test}}
   - {by: web, url: "http://y.ext.test/", to: "NET.25:80", istio: {status: 502}}
-  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: timeout}}
+  - {by: web, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: closed}}
   - {by: web, url: "https://y.ext.test/", to: "NET.25:443", istio: {status: closed}}
   - {by: web, url: "https://x.ext.test/", to: "NET.25:443", sni: "", istio: {status: closed}}
   - {by: web, url: "tcp://x.ext.test:5432/", to: "NET.25:5432", istio: {status: closed}}
   - {by: web, url: "http://x.ext.test:8080/", to: "NET.25:8080", istio: {status: 502}}
   - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:443", tls: x.test}}
-  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: timeout}}
+  - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: closed}}
 
 entry-wildcard-origination:
   objects:
