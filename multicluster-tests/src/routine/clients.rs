@@ -133,6 +133,8 @@ async fn send(call: &Call) -> Result<(), String> {
 /// Keeps one socket, as a syslog client does. A call lasts until a datagram is echoed.
 async fn send_datagrams(proxy: SocketAddr, (host, port): (String, u16), report: impl Fn(Instant, Result<(), String>)) {
     let association = Association::new(proxy).await;
+    // The first echo does not resume anything: it waits for the handshakes of all clients.
+    let mut limit = PATIENCE;
     loop {
         let began = Instant::now();
         let echoed = async {
@@ -141,7 +143,8 @@ async fn send_datagrams(proxy: SocketAddr, (host, port): (String, u16), report: 
                 association.send(&host, port, b"line").await;
             }
         };
-        let result = timeout(UDP_RESUMES_WITHIN, echoed).await;
+        let result = timeout(limit, echoed).await;
+        limit = UDP_RESUMES_WITHIN;
         report(began, result.map_err(|_| "no datagram was echoed in time".to_owned()));
         sleep(PAUSE).await;
     }
