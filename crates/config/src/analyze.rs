@@ -20,6 +20,7 @@ mod gateways;
 mod hidden_hosts;
 mod hosts;
 mod http_only_rules;
+mod istio_differences;
 pub mod migration;
 mod mtls;
 mod objects;

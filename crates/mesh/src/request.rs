@@ -20,7 +20,6 @@ mod head;
 mod header_values;
 mod http1_scanner;
 mod http2_bounds;
-mod inspection;
 mod mirror;
 mod multiplexing;
 mod outlier;
@@ -71,7 +70,6 @@ pub use head::{
 pub use header_values::{cookie_values, list_contains, list_elements, parse_value};
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};
 pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PrematureResets, RESET_BURST_MAX};
-pub use inspection::{needs_host_header, needs_sni};
 pub use mirror::{mirror_authority, mirror_version};
 pub use multiplexing::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,
@@ -93,10 +91,10 @@ pub use response_policy::{
 pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
-    LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession, RouteDecision, RouteOutcome,
-    RouteRequest, ServiceScope, SetCookie, Target, Tier, abandoned_session, apply_cors, apply_headers, cors,
-    has_address, header_operations, must_reroute, retarget, rewrite, route, route_call, route_check, route_to,
-    session_after, session_cookie,
+    Inspection, LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession, RouteDecision,
+    RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier, abandoned_session, apply_cors, apply_headers,
+    cors, has_address, header_operations, inspection, must_reroute, retarget, rewrite, route, route_call, route_check,
+    route_to, session_after, session_cookie,
 };
 pub use session::{Session, default_session_name};
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};

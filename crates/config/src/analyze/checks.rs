@@ -4,8 +4,8 @@ use super::excerpt::Gaps;
 use super::exported_routing::{self, Hashing};
 use super::findings::Findings;
 use super::{
-    aliases, calls, captures, entries, gateways, hidden_hosts, hosts, http_only_rules, mtls, objects, references,
-    rules, selectors,
+    aliases, calls, captures, entries, gateways, hidden_hosts, hosts, http_only_rules, istio_differences, mtls,
+    objects, references, rules, selectors,
 };
 use crate::compile::compile_resolved;
 use crate::finding::Finding;
@@ -36,6 +36,7 @@ pub(super) fn run_in_mesh(input: &Input<'_>, gaps: &Gaps) -> (Vec<Finding>, Hash
     gateways::check(resolved, gaps, &compiled, &mut found);
     hidden_hosts::check(&compiled, &mut found);
     http_only_rules::check(resolved, &compiled, &mut found);
+    istio_differences::check(resolved, &routes, &compiled, &mut found);
     mtls::check(resolved, &compiled, &mut found);
     let hashing = exported_routing::check(input, &compiled, &mut found);
     found.0.extend(compiled.findings);

@@ -1,6 +1,7 @@
 //! Each test analyzes manifests and compares the findings, one per line.
 
 mod files;
+mod istio_differences;
 
 use std::collections::{BTreeMap, BTreeSet};
 

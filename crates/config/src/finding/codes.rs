@@ -66,6 +66,8 @@ codes! {
         "A VirtualService or route is bound to a Gateway that serves none of its hosts.";
     SCHEMA_WARNING = "IST0133", "SchemaWarning", Warning:
         "A field is valid, but probably does not do what was intended.";
+    ENTRY_WITHOUT_ADDRESSES = "IST0134", "ServiceEntryAddressesRequired", Warning:
+        "A ServiceEntry without addresses and resolution has a TCP port, so it allows that port for every server.";
     DUPLICATE_CERTIFICATE = "IST0138", "GatewayDuplicateCertificate", Warning:
         "Servers of different Gateways on one workload share a certificate. HTTP/2 clients may reuse a \
          connection for the wrong server.";

@@ -1,5 +1,6 @@
 //! The fields of MeshConfig: supported, without effect, and unknown (typos).
 
+use federation_crds::istio::destination_rule::UpgradePolicy;
 use mesh::model::{PathNormalization, UnknownHosts};
 use serde_json::{Map, Value};
 
@@ -18,6 +19,7 @@ const SUPPORTED_FIELDS: &[&str] = &[
     "extensionProviders",
     "enableAutoMtls",
     "localityLbSetting",
+    "h2UpgradePolicy",
     "defaultConfig",
     "pathNormalization",
     "defaultHttpRetryPolicy",
@@ -48,7 +50,7 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
         "every process serves its metrics at /metrics on its admin address",
     ),
     (
-        &["protocolDetectionTimeout", "connectTimeout", "tcpKeepalive", "h2UpgradePolicy", "h2Upgrade"],
+        &["protocolDetectionTimeout", "connectTimeout", "tcpKeepalive", "h2Upgrade"],
         "set it in the connectionPool of a DestinationRule",
     ),
     (
@@ -111,6 +113,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "enableAutoMtls" => config.auto_mtls = reader.typed(&path, value).unwrap_or(true),
             "enablePrometheusMerge" => config.merge_metrics = reader.typed(&path, value).unwrap_or(true),
             "localityLbSetting" => config.locality = reader.typed(&path, value),
+            "h2UpgradePolicy" => config.upgrade_to_http2 = reader.typed(&path, value) == Some(UpgradePolicy::Upgrade),
             "defaultConfig" => default_config(config, value, &path, reader),
             "pathNormalization" => path_normalization(config, value, &path, reader),
             "defaultHttpRetryPolicy" => default_retry(config, value, &path, reader),

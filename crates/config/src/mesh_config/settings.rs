@@ -30,6 +30,8 @@ pub struct MeshConfig {
     pub authorizers: BTreeMap<String, Arc<ExternalAuthorizer>>,
     /// `enableAutoMtls`: clients use mTLS to endpoints with a sidecar unless a DestinationRule configures TLS.
     pub auto_mtls: bool,
+    /// `h2UpgradePolicy: UPGRADE`: the default of the same field in DestinationRules.
+    pub upgrade_to_http2: bool,
     /// `localityLbSetting`, for destinations whose rules have none; `None` = locality failover without exceptions.
     pub locality: Option<LocalitySetting>,
     /// `defaultConfig.gatewayTopology.numTrustedProxies`: trusted hops in front of gateways.
@@ -83,6 +85,7 @@ impl Default for MeshConfig {
             unknown_hosts: UnknownHosts::Allow,
             authorizers: BTreeMap::new(),
             auto_mtls: true,
+            upgrade_to_http2: false,
             locality: None,
             trusted_hops: 0,
             proxy_protocol: false,

@@ -73,7 +73,7 @@ pub use response::*;
 pub use retry::*;
 pub use rewrite::{RegexRewrite, Rewrite};
 pub use route_destination::{Destination, WeightedDestination};
-pub use service_config::{HostnameEndpoint, Resolution, ServiceConfig, ServiceEntryConfig};
+pub use service_config::{ConnectionMatch, HostnameEndpoint, Resolution, ServiceConfig, ServiceEntryConfig};
 pub use session::{SessionCarrier, SessionPersistence};
 pub use telemetry::*;
 pub use template::Template;

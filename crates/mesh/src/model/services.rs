@@ -33,8 +33,17 @@ impl Protocol {
     /// Follows Istio's protocol selection: `appProtocol` wins, then the port name's prefix up to the first `-`;
     /// neither known means [`Protocol::Auto`].
     pub fn declared(port_name: Option<&str>, app_protocol: Option<&str>) -> Self {
-        let from_name = || port_name.map(|name| name.split_once('-').map_or(name, |(prefix, _)| prefix));
-        app_protocol.or_else(from_name).map_or(Self::Auto, Self::parse)
+        Self::declaration(port_name, app_protocol).map_or(Self::Auto, Self::parse)
+    }
+
+    /// Whether a port declares TLS, which [`Self::declared`] reports as [`Protocol::Tcp`].
+    pub fn is_declared_tls(port_name: Option<&str>, app_protocol: Option<&str>) -> bool {
+        let declared = Self::declaration(port_name, app_protocol).unwrap_or_default();
+        declared.eq_ignore_ascii_case("tls") || declared.eq_ignore_ascii_case("https")
+    }
+
+    fn declaration<'a>(port_name: Option<&'a str>, app_protocol: Option<&'a str>) -> Option<&'a str> {
+        app_protocol.or_else(|| port_name.map(|name| name.split_once('-').map_or(name, |(prefix, _)| prefix)))
     }
 
     fn parse(value: &str) -> Self {

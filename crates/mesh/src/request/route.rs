@@ -1,7 +1,7 @@
 //! `route()`: where a request or a connection may go, in which order, and which identities to expect.
 //!
-//! The steps, each in a file of its own: find the service of the host ([`lookup`]) and whether the client may reach it
-//! ([`scope`]); at a gateway the server and its routes ([`gateway`]); find the rule ([`rules`], [`matching`],
+//! The steps, each in a file of its own: find the service of the host ([`lookup`], [`entries`]) and whether the client may
+//! reach it ([`scope`]); at a gateway the server and its routes ([`gateway`]); find the rule ([`rules`], [`matching`],
 //! [`opaque`]) and choose one of its destinations ([`weighted`], [`draw`]); find its traffic policy and its targets
 //! ([`destination`], [`targets`], [`remote`], [`splits`], [`clusters`], [`locality`], [`affinity`], [`sessions`]). The
 //! rule's changes are applied when the request is forwarded ([`rewrite`], [`apply_headers`], [`cors`]).
@@ -15,19 +15,25 @@ mod decision;
 mod destination;
 mod draw;
 mod edits;
+mod entries;
 mod gateway;
+mod host_routes;
 mod index;
+mod inspection;
 mod locality;
 mod lookup;
 mod matching;
 mod newer_view;
 mod opaque;
+mod opaque_match;
+mod passthrough;
 mod redirect;
 mod remote;
 mod request;
 mod request_overrides;
 mod rules;
 mod scope;
+mod server_identity;
 mod sessions;
 mod splits;
 mod targets;
@@ -38,7 +44,8 @@ mod withdrawn;
 
 use crate::model::{Destination, Host, Reason, View};
 use context::Context;
-use lookup::LookupResult;
+use entries::NamedBy;
+use lookup::{LookupResult, ResolvedService};
 
 pub use call::{CallPurpose, OwnCall, route_call, route_check};
 pub use cors::{CorsDecision, apply_cors, cors};
@@ -48,6 +55,7 @@ pub use decision::{
 };
 pub use edits::{RequestEdits, apply_headers, header_operations, rewrite};
 pub use index::has_address;
+pub use inspection::{Inspection, inspection};
 pub use newer_view::{must_reroute, retarget};
 pub use request::{EntryPoint, RouteRequest};
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
@@ -84,12 +92,18 @@ fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
     if let Some((service, cluster)) = host.probed() {
         return destination::of_probe(context, service, cluster, decision);
     }
-    let found = lookup::by_dialled_address(context, lookup::find(context, host));
+    let found = lookup::by_dialled_address(context, lookup::find(context, host, NamedBy::Client));
     if !matches!(&found, LookupResult::Service(resolved) if !resolved.wildcard) {
         decision.note_missing_service(context.view, host.service());
     }
+    if let Host::Address(address) = host
+        && !matches!(&found, LookupResult::Service(resolved) if resolved.entry().is_none())
+    {
+        let services = context.view.addresses.get(address).into_iter().flat_map(|entry| &entry.services);
+        services.for_each(|service| decision.note_missing_service(context.view, Some(service)));
+    }
     match found {
-        LookupResult::Service(resolved) if scope::reaches(context, &resolved) => {
+        LookupResult::Service(resolved) if scope::reaches(context, resolved.service, resolved.clusterset) => {
             decision.service = Some(resolved.service.name.clone());
             // A client that dials a pod gets this pod; rules apply to clients that dial the service. Clients of a
             // headless one dial pods. VirtualServices support HTTP, TLS and TCP only.
@@ -105,9 +119,9 @@ fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
             decision.reasons.push(Reason::Note { text: scope::not_listed_message(context) });
             decision.refuse(Reason::UnknownService);
         }
-        LookupResult::Service(_) => {
+        LookupResult::Service(resolved) => {
             decision.reasons.push(Reason::Note { text: scope::not_listed_message(context) });
-            destination::route_unknown_host(context, decision);
+            to_hidden_host(context, &resolved, decision);
         }
         LookupResult::Missing(service) => {
             decision.note_missing_service(context.view, Some(&service));
@@ -115,14 +129,19 @@ fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
             decision.refuse(Reason::UnknownService);
         }
         LookupResult::Unknown => decision.refuse(Reason::UnknownService),
-        LookupResult::NotInMesh => {
-            if let Host::Address(address) = host {
-                let known = context.view.addresses.get(address);
-                let services = known.iter().flat_map(|entry| &entry.services);
-                services.for_each(|service| decision.note_missing_service(context.view, Some(service)));
-            }
-            destination::route_unknown_host(context, decision);
-        }
+        LookupResult::NotInMesh => match host.service().and_then(|name| context.view.services.get(name)) {
+            Some(hidden) => to_hidden_host(context, &ResolvedService::of(hidden), decision),
+            None => destination::route_unknown_host(context, decision),
+        },
+    }
+}
+
+/// A VirtualService that the client sees can route a host that a Sidecar or `exportTo` hides.
+fn to_hidden_host(context: &Context<'_>, hidden: &ResolvedService<'_>, decision: &mut RouteDecision) {
+    decision.service = Some(hidden.service.name.clone());
+    let has_routes = !context.request.connection.udp && host_routes::apply_by_name(context, hidden.service);
+    if !(has_routes && rules::by_virtual_services(context, hidden, decision)) {
+        destination::route_unknown_host(context, decision);
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use http::request::Parts;
 use http::uri::Authority;
-use mesh::model::{Host, Reason, ServiceName, View};
+use mesh::model::{Host, ServiceName, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision, RouteRequest};
 
 use super::context::{ExplainRequest, IngressKind, RequestContext};
@@ -134,7 +134,7 @@ impl Engine {
             for_proxy && head.method != http::Method::CONNECT && authority.port_u16().unwrap_or(80) == port;
         let decision = self.decide(view, &query).await;
         let IngressKind::CapturedByHost(original_dst) = ingress else { return decision };
-        if is_known(&decision) {
+        if decision.is_for_known_host() {
             return decision;
         }
         drop(decision);
@@ -152,7 +152,7 @@ impl Engine {
     /// For the host of the query if the mesh knows it, else for the one that was dialled.
     async fn decide_by_host(&self, view: &mut Arc<View>, query: RouteQuery<'_>, dialled: &str) -> RouteDecision {
         let decision = self.decide(view, &query).await;
-        if is_known(&decision) {
+        if decision.is_for_known_host() {
             return decision;
         }
         let host = self.host(view, dialled);
@@ -229,12 +229,6 @@ impl Engine {
         }
         is_there
     }
-}
-
-/// Whether the mesh knows what the decision is about, and serves it on this port.
-fn is_known(decision: &RouteDecision) -> bool {
-    let unknown = |reason: &Reason| matches!(reason, Reason::NotInMesh | Reason::UnknownPort { .. });
-    decision.service.is_some() && !decision.reasons.iter().any(unknown)
 }
 
 /// A request as route decisions see it.

@@ -214,12 +214,12 @@ impl Destination {
         self.turn.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// Whether an endpoint is ejected: only while the policy still has outlier detection. Endpoints without requests have no
-    /// outcomes by which [`Self::observe`] would notice that it was removed.
+    /// Whether an endpoint is ejected: only while the policy has the settings that ejected it. Endpoints without requests
+    /// have no outcomes by which [`Self::observe`] would notice a change.
     pub(super) fn is_ejected(&self, decision: &RouteDecision, key: &TargetKey) -> bool {
         decision.policy.outlier.is_some() && {
             let health = lock(&self.health);
-            health.rules.is_some() && health.outliers.is_ejected(key, Instant::now().into_std())
+            health.rules == decision.policy.outlier && health.outliers.is_ejected(key, Instant::now().into_std())
         }
     }
 
@@ -235,9 +235,7 @@ impl Destination {
         let Health { outliers, rules } = &mut *health;
         if *rules != policy.rules.outlier {
             rules.clone_from(&policy.rules.outlier);
-            if rules.is_none() {
-                *outliers = Outliers::default();
-            }
+            *outliers = Outliers::default();
         }
         let Some(rules) = rules else { return };
         let now = Instant::now().into_std();

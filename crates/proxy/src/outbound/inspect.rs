@@ -1,15 +1,18 @@
 //! What becomes of a captured stream, by its port's protocol and its first bytes: HTTP requests, or an opaque flow.
 //!
-//! It is decided on one view, which a connection does not keep: it may be open for days. Only a client that stays silent
-//! after the server was connected to is looked at again, on the view of then.
+//! It is decided on one view, which a connection does not keep: it may be open for days. Only a client that is silent at
+//! first is looked at again, on the view of then.
 
 use std::io;
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
-use mesh::model::{Protocol, Reason, View};
-use mesh::request::{RouteDecision, RouteOutcome, needs_host_header, needs_sni};
+use mesh::model::{Protocol, View};
+use mesh::request::{Inspection, RouteDecision, RouteRequest, inspection};
 use tokio::io::AsyncReadExt;
+use tokio::time::timeout;
 
 use super::connect::EarlyData;
 use super::context::{IngressKind, OriginalDestination};
@@ -21,6 +24,10 @@ use crate::overload::Source;
 use crate::policy::open_flow::never_denied;
 use crate::tls::read_client_hello;
 
+/// How long no server is dialled for a silent client at a port for HTTP or TLS. It is not unlimited, because any namespace
+/// can declare a port, and another server at that port may speak first.
+const LATE_CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// How a stream is proxied.
 enum Handling {
     Http(IngressKind),
@@ -30,8 +37,7 @@ enum Handling {
 /// A captured stream and the decision for its original destination.
 struct Captured {
     original_dst: Arc<OriginalDestination>,
-    /// How requests on it enter.
-    of_requests: IngressKind,
+    inspection: Inspection,
     decision: RouteDecision,
 }
 
@@ -57,101 +63,118 @@ impl Engine {
         io: &mut Rewind<BoxedStream>,
         original_dst: Arc<OriginalDestination>,
     ) -> io::Result<Handling> {
-        let (mut view, ingress) = (self.view(), IngressKind::Captured(original_dst.clone()));
-        let decision = self.decide_connection(&mut view, &original_dst.host, original_dst.port, &ingress).await;
-        let in_mesh = !matches!(decision.outcome, RouteOutcome::Passthrough);
-        let by_host = needs_host_header(&view, &decision, &original_dst.host, original_dst.port);
-        let of_requests = if by_host || original_dst.transparent {
-            IngressKind::CapturedByHost(original_dst.clone())
-        } else {
-            ingress
-        };
-        let captured = Captured { original_dst, of_requests, decision };
-        let is_http = match captured.decision.protocol {
-            // A CONNECT is for a proxy of the application's own choice.
-            protocol if protocol.is_http() && captured.original_dst.transparent => {
-                !captured.is_connect_request(&peek(io, self.limits.header_timeout).await?)
+        let (view, captured) = self.decide_captured(original_dst).await;
+        let Inspection { protocol, needs_sni, .. } = captured.inspection;
+        let depends_on_client = protocol == Protocol::Auto || (needs_sni && !protocol.is_http());
+        if depends_on_client {
+            match timeout(PROTOCOL_DETECTION_TIMEOUT, first_bytes(io)).await {
+                Ok(read) => read?,
+                Err(_) => return Box::pin(self.inspect_silent(io, view, captured)).await,
             }
-            protocol if protocol.is_http() => true,
-            Protocol::Auto if in_mesh || by_host => {
-                let sniffed = peek(io, PROTOCOL_DETECTION_TIMEOUT).await?;
-                if sniffed.first.is_empty() && !sniffed.closed {
-                    return self.wait_for_first_byte(io, view, captured).await;
-                }
-                captured.is_http(&sniffed)
-            }
-            _ => false,
-        };
-        if is_http { Ok(Handling::Http(captured.of_requests)) } else { self.open_by_sni(io, view, captured).await }
+        }
+        self.by_first_bytes(io, view, captured).await
     }
 
-    /// For a port without a declared protocol: connects to the destination, and the first byte from either side decides.
-    async fn wait_for_first_byte(
+    async fn decide_captured(&self, original_dst: Arc<OriginalDestination>) -> (Arc<View>, Captured) {
+        let mut view = self.view();
+        let ingress = IngressKind::Captured(original_dst.clone());
+        let decision = self.decide_connection(&mut view, &original_dst.host, original_dst.port, &ingress).await;
+        let host = self.host(&view, &original_dst.host);
+        let request = RouteRequest { connection: ingress.facts(), ..RouteRequest::to(&host, original_dst.port) };
+        let inspection = inspection(&view, &request, &decision);
+        (view, Captured { original_dst, inspection, decision })
+    }
+
+    /// The client may be late, or wait for the server. However late its first bytes are, they decide where it goes.
+    async fn inspect_silent(
         &self,
         io: &mut Rewind<BoxedStream>,
         view: Arc<View>,
         captured: Captured,
     ) -> io::Result<Handling> {
-        let ingress = IngressKind::Captured(captured.original_dst.clone());
-        let mut flow =
-            self.open_flow(view, captured.decision.clone(), (&ingress, Source::Own), EarlyData::default()).await;
-        let Ok(established) = &mut flow.established else { return Ok(Handling::Opaque(flow)) };
-        let (mut of_client, mut of_server) = (BytesMut::with_capacity(1024), BytesMut::with_capacity(1024));
-        let first_byte = async {
-            tokio::select! {
-                read = io.read_buf(&mut of_client) => read,
-                read = established.connected.upstream.read_buf(&mut of_server) => read,
-            }
-        };
-        let idle = idle_timeout(&captured.decision).unwrap_or(std::time::Duration::MAX);
-        if let Err(error) = tokio::time::timeout(idle, first_byte).await.unwrap_or_else(|late| Err(late.into())) {
-            established.connected.upstream.abort();
-            io.abort();
-            return Err(error);
-        }
-        // The server spoke first, or one of the two ended.
-        if of_client.is_empty() {
-            flow.of_server = of_server.freeze();
+        if captured.inspection.is_client_first
+            && let Ok(read) = timeout(LATE_CLIENT_TIMEOUT, first_bytes(io)).await
+        {
+            read?;
+        } else if let Some(flow) = self.connect_silent(io, view, &captured).await? {
             return Ok(Handling::Opaque(flow));
         }
-        io.unread(of_client.freeze());
-        if captured.is_http(&peek(io, PROTOCOL_DETECTION_TIMEOUT).await?) {
-            // Requests use pooled connections; the one that was opened here is not needed.
-            return Ok(Handling::Http(captured.of_requests));
-        }
-        // The client may have been silent for long.
-        let (mut view, to) = (self.view(), &captured.original_dst);
-        if !needs_sni(&view, &captured.decision, &to.host) {
-            return Ok(Handling::Opaque(flow));
-        }
-        drop(flow);
-        let decision = self.decide_connection(&mut view, &to.host, to.port, &ingress).await;
-        self.open_by_sni(io, view, Captured { decision, ..captured }).await
+        let (view, captured) = self.decide_captured(captured.original_dst).await;
+        self.by_first_bytes(io, view, captured).await
     }
 
-    /// Connects a stream that is not HTTP. If rules match the SNI, the ClientHello is read first.
-    async fn open_by_sni(
+    /// Connects to the destination, and waits for either side. `None` if the client's first bytes need a new decision.
+    async fn connect_silent(
+        &self,
+        io: &mut Rewind<BoxedStream>,
+        view: Arc<View>,
+        captured: &Captured,
+    ) -> io::Result<Option<Box<OpaqueFlow>>> {
+        let ingress = IngressKind::Captured(captured.original_dst.clone());
+        let decision = captured.decision.clone();
+        let mut opening = pin!(self.open_flow(view, decision, (&ingress, Source::Own), EarlyData::default()));
+        // A firewall may drop the direct connection to a host that is routed through an egress gateway.
+        let mut flow = tokio::select! {
+            flow = &mut opening => flow,
+            read = first_bytes(io) => {
+                read?;
+                return Ok(if captured.needs_decision(io).await? { None } else { Some(opening.await) });
+            }
+        };
+        let idle = idle_timeout(&captured.decision).unwrap_or(Duration::MAX);
+        let Ok(established) = &mut flow.established else {
+            let has_spoken = captured.inspection.is_client_first && timeout(idle, first_bytes(io)).await.is_ok();
+            return Ok(if has_spoken && captured.needs_decision(io).await? { None } else { Some(flow) });
+        };
+        let mut of_server = BytesMut::with_capacity(1024);
+        let is_server_first = async {
+            tokio::select! {
+                read = first_bytes(io) => read.map(|()| false),
+                read = established.connected.upstream.read_buf(&mut of_server) => read.map(|_| true),
+            }
+        };
+        match timeout(idle, is_server_first).await.unwrap_or_else(|late| Err(late.into())) {
+            Ok(true) => flow.of_server = of_server.freeze(),
+            Ok(false) if captured.needs_decision(io).await? => return Ok(None),
+            Ok(false) => {}
+            Err(error) => {
+                established.connected.upstream.abort();
+                io.abort();
+                return Err(error);
+            }
+        }
+        Ok(Some(flow))
+    }
+
+    async fn by_first_bytes(
         &self,
         io: &mut Rewind<BoxedStream>,
         mut view: Arc<View>,
-        Captured { original_dst, mut decision, .. }: Captured,
+        captured: Captured,
     ) -> io::Result<Handling> {
-        let mut ingress = IngressKind::Captured(original_dst.clone());
-        let (hello, first) = match needs_sni(&view, &decision, &original_dst.host) {
-            true => read_client_hello(io, PROTOCOL_DETECTION_TIMEOUT).await?,
-            false => (None, Bytes::new()),
-        };
-        io.unread(first);
-        if let Some(name) = hello.and_then(|hello| hello.sni) {
-            // For an unknown address the SNI names the server.
-            let host = if decision.reasons.contains(&Reason::NotInMesh) { &name } else { &original_dst.host };
-            ingress = IngressKind::CapturedWithSni(original_dst.clone(), name.as_str().into());
-            let by_name = self.decide_connection(&mut view, host, original_dst.port, &ingress).await;
-            // The address is known to be outside the mesh, whatever the name is.
-            if !by_name.is_host_unanswered() {
-                decision = by_name;
+        let is_http = match captured.inspection.protocol {
+            // A CONNECT is for a proxy of the application's own choice.
+            protocol if protocol.is_http() && captured.original_dst.transparent => {
+                !captured.is_connect_request(&peek(io, self.limits.header_timeout).await?)
             }
+            protocol => protocol.is_http() || captured.detects_http(io).await?,
+        };
+        let to = captured.original_dst.clone();
+        if is_http {
+            let by_host = captured.inspection.needs_host_header || to.transparent;
+            return Ok(Handling::Http(if by_host {
+                IngressKind::CapturedByHost(to)
+            } else {
+                IngressKind::Captured(to)
+            }));
         }
+        let (decision, ingress) = match captured.sni(io).await? {
+            Some(name) => {
+                let ingress = IngressKind::CapturedWithSni(to.clone(), name);
+                (self.decide_connection(&mut view, &to.host, to.port, &ingress).await, ingress)
+            }
+            None => (captured.decision, IngressKind::Captured(to)),
+        };
         Ok(Handling::Opaque(
             self.open_flow(view, decision, (&ingress, Source::Own), EarlyData::of(&mut || io.peek_now())).await,
         ))
@@ -159,8 +182,27 @@ impl Engine {
 }
 
 impl Captured {
-    fn is_http(&self, sniffed: &SniffResult) -> bool {
-        sniffed.protocol != DetectedProtocol::Opaque && !self.is_connect_request(sniffed)
+    /// Whether the client has sent a request or a server name, which the decision did not know.
+    async fn needs_decision(&self, io: &mut Rewind<BoxedStream>) -> io::Result<bool> {
+        Ok(self.detects_http(io).await? || self.sni(io).await?.is_some())
+    }
+
+    async fn detects_http(&self, io: &mut Rewind<BoxedStream>) -> io::Result<bool> {
+        if self.inspection.protocol != Protocol::Auto {
+            return Ok(false);
+        }
+        let sniffed = peek(io, PROTOCOL_DETECTION_TIMEOUT).await?;
+        Ok(sniffed.protocol != DetectedProtocol::Opaque && !self.is_connect_request(&sniffed))
+    }
+
+    /// The name in the ClientHello, if it can change the decision.
+    async fn sni(&self, io: &mut Rewind<BoxedStream>) -> io::Result<Option<Arc<str>>> {
+        if !self.inspection.needs_sni {
+            return Ok(None);
+        }
+        let (hello, first) = read_client_hello(io, PROTOCOL_DETECTION_TIMEOUT).await?;
+        io.unread(first);
+        Ok(hello.and_then(|hello| hello.sni).map(|name| name.as_str().into()))
     }
 
     /// Whether a client that does not know this proxy sends CONNECT to another one, which must receive it.
@@ -169,6 +211,14 @@ impl Captured {
     }
 }
 
-async fn peek(io: &mut Rewind<BoxedStream>, timeout: std::time::Duration) -> io::Result<SniffResult> {
+/// Waits until the client has sent something or closed, and consumes nothing. It can be cancelled.
+async fn first_bytes(io: &mut Rewind<BoxedStream>) -> io::Result<()> {
+    let mut first = BytesMut::with_capacity(1024);
+    io.read_buf(&mut first).await?;
+    io.unread(first.freeze());
+    Ok(())
+}
+
+async fn peek(io: &mut Rewind<BoxedStream>, timeout: Duration) -> io::Result<SniffResult> {
     sniff(io, timeout).await.inspect(|sniffed| io.unread(sniffed.first.clone()))
 }

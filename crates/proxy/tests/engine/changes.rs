@@ -3,8 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use mesh::model::{Denial, MTLS_PORT, Protocol};
+use mesh::model::{Denial, MTLS_PORT, OutlierDetection, Protocol, TrafficPolicy};
+use proxy::http::body;
 
+use crate::policy::with_policy;
 use crate::remote::west;
 use crate::world::*;
 
@@ -67,4 +69,20 @@ async fn a_request_waits_for_a_sidecar_that_has_not_learnt_its_port_yet() {
         server.view.send_replace(joined);
     };
     assert_eq!(post_during(&client, change).await, "new");
+}
+
+#[tokio::test]
+async fn new_outlier_settings_end_the_ejections_of_the_old_ones() {
+    let app = app_with(|_| async { http::Response::builder().status(500).body(body::empty()).unwrap() }).await;
+    let view = |max_ejection_percent| {
+        let view = ViewBuilder::cluster("east").endpoints("reviews", Protocol::Http, &[app.ip()], app.port(), None);
+        let outlier =
+            OutlierDetection { consecutive_5xx: Some(1), max_ejection_percent, ..OutlierDetection::default() };
+        with_policy(view, TrafficPolicy { outlier: Some(outlier), ..TrafficPolicy::default() })
+    };
+    let client = Client::start(&World::new(), view(100));
+    let status = async || client.http1("reviews", get("/")).await.status().as_u16();
+    assert_eq!([status().await, status().await], [500, 503]);
+    client.view.send_replace(Arc::new(view(10).0));
+    assert_eq!([status().await, status().await], [500, 500]);
 }

@@ -32,6 +32,7 @@ fn edge(view: ViewBuilder, rule: HttpRule) -> ViewBuilder {
         http: vec![Arc::new(rule)],
         tls: Vec::new(),
         tcp: Vec::new(),
+        wildcard: None,
     };
     let server = json!({
         "origin": {"object": object("Gateway"), "path": "spec.servers[0]"},

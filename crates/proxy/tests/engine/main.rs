@@ -39,6 +39,8 @@ mod ingress;
 #[cfg(test)]
 mod interim;
 #[cfg(test)]
+mod late_clients;
+#[cfg(test)]
 mod odd_responses;
 #[cfg(test)]
 mod origin;

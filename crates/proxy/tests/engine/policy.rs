@@ -75,6 +75,7 @@ pub(crate) fn routed(view: ViewBuilder, rule: HttpRule) -> ViewBuilder {
             http: vec![Arc::new(rule)],
             tls: Vec::new(),
             tcp: Vec::new(),
+            wildcard: None,
         }));
     })
 }

@@ -140,7 +140,7 @@ fn protocols_of_ports_are_checked_where_users_write_them() {
     check(&["Service kube-system/dns spec: {ports: [{name: metrics, port: 9153}]}"], &[]);
     let http =
         "ServiceEntry a/e spec: {hosts: [a.example], exportTo: [.], ports: [{name: p, number: 1, protocol: HTTP}]}";
-    let tcp = http.replace("a/e", "b/e").replace("HTTP", "TCP");
+    let tcp = http.replace("a/e", "b/e").replace("HTTP", "TLS");
     check(&[http, &tcp], &[]);
     check(&[http, &tcp.replace("[.]", "[a]")], &["IST0177", "IST0177"]);
 }

@@ -99,6 +99,7 @@ pub(super) fn merge<'a>(
         http: ranked.into_iter().map(|(_, it)| Arc::clone(&it.rule)).collect(),
         tls: Vec::new(),
         tcp: for_connections(routes).and_then(|rules| rules.connections.clone()).into_iter().collect(),
+        wildcard: None,
     }
 }
 

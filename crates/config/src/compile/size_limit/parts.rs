@@ -86,8 +86,8 @@ impl<'a> Usage<'a> {
     fn visit(&self, sizes: &mut RuleSizes, mut add: impl FnMut(Option<&ObjectRef>, &ObjectRef, usize)) {
         self.objects.iter().for_each(|(object, bytes)| add(None, object, *bytes));
         for Copies { routes, count, outer_bytes } in self.routes.values() {
-            let HostRoutes { origin, visible_to, gateways, http, tls, tcp } = routes;
-            let fields = FIELDS_BYTES + json_size(&(origin, visible_to, gateways));
+            let HostRoutes { origin, visible_to, gateways, http, tls, tcp, wildcard } = routes;
+            let fields = FIELDS_BYTES + json_size(&(origin, visible_to, gateways, wildcard));
             add(Some(origin), holder_of(routes), outer_bytes + count * fields);
             let rules = http
                 .iter()

@@ -65,7 +65,7 @@ fn service_entry_visibility_limits_export_to() {
 fn the_defaults_of_export_to_apply_to_objects_without_their_own() {
     let defaults = r#"{defaultServiceExportTo: [".", edge], defaultVirtualServiceExportTo: ["."], defaultDestinationRuleExportTo: [edge]}"#;
     let found = compiled(&inventory(&[mesh_config(defaults), team("shop", ""), team("bank", "exportTo: ['*']")], &[]));
-    assert_eq!(seen(&found, "shop"), ["edge,shop", "shop", "edge", "edge,shop"]);
+    assert_eq!(seen(&found, "shop"), ["edge,shop", "shop", "edge,shop", "edge,shop"]);
     assert_eq!(seen(&found, "bank"), ["bank,edge", "*", "*", "*"]);
     assert_eq!(found.findings, []);
 }

@@ -37,13 +37,18 @@ impl DestinationRules {
         self.origin.kind != "DestinationRule"
     }
 
-    /// Whether the rules apply to a client. Of several, one of the client's own namespace wins over one of the
-    /// service's, which wins over one of the root namespace; the compiler has sorted the latter two.
+    /// Whether the rules apply to a client.
     pub fn applies_to(&self, namespace: &Namespace, labels: &Labels) -> bool {
         let own = self.origin.namespace == namespace.as_str();
-        let selected = self.workload_selector.is_empty()
-            || (own && self.workload_selector.iter().all(|(key, value)| labels.get(key) == Some(value)));
-        (own || (self.of_service && self.visible_to.includes(namespace))) && selected
+        if self.workload_selector.is_empty() {
+            return (own || self.of_service) && self.visible_to.includes(namespace);
+        }
+        own && self.workload_selector.iter().all(|(key, value)| labels.get(key) == Some(value))
+    }
+
+    /// Whether the rules are only for clients in their own namespace.
+    pub fn is_private(&self) -> bool {
+        !self.workload_selector.is_empty() || self.visible_to.is_only(&self.origin.namespace)
     }
 }
 
@@ -106,6 +111,10 @@ pub struct TrafficPolicy {
     /// `tunnel`: connections go through an HTTP proxy, which connects to this target.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tunnel: Option<TunnelSettings>,
+    /// `subjectAltNames` with [`ClientTls::Mutual`]: only servers with one of these SPIFFE IDs are used; empty = all. The
+    /// trust domain `cluster.local` stands for that of any cluster that has the service.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub server_identities: Vec<String>,
 }
 
 /// `tunnel`: each connection is a CONNECT (or POST) to the destination, which connects to this target.

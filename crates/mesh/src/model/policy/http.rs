@@ -34,6 +34,9 @@ pub struct HostRoutes {
     /// TCP rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tcp: Vec<Arc<TcpRule>>,
+    /// For sidecars: the wildcard by which the object has the host, unless it names the host itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wildcard: Option<super::HostPattern>,
 }
 
 impl HostRoutes {

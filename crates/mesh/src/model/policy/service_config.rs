@@ -75,6 +75,49 @@ pub struct ServiceEntryConfig {
     /// The server's certificate must have one of these names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subject_alt_names: Vec<String>,
+    /// Which connections belong to the host, for each port that is not HTTP. An older agent does not say: an address or
+    /// the SNI is then enough.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub connections: BTreeMap<u16, ConnectionMatch>,
+    /// Unix seconds of the ServiceEntry's creation. Set only if another namespace defines the same host.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub created: Option<i64>,
+    /// It only carries the routes of a host to the clients that see none of the host's ServiceEntries.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hidden: bool,
+}
+
+impl ServiceEntryConfig {
+    /// A host outside the mesh that every namespace sees, without addresses or endpoints.
+    pub fn new(origin: ObjectRef, resolution: Resolution) -> Self {
+        Self {
+            origin,
+            visible_to: Visibility::Everywhere,
+            resolution,
+            external: true,
+            networks: Vec::new(),
+            hosts: Vec::new(),
+            target_ports: BTreeMap::new(),
+            subject_alt_names: Vec::new(),
+            connections: BTreeMap::new(),
+            created: None,
+            hidden: false,
+        }
+    }
+}
+
+/// How a sidecar recognizes a connection to a port of a ServiceEntry. A single address of the entry is always enough.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ConnectionMatch {
+    /// TCP without `addresses`: only the port is known.
+    Port,
+    /// TCP with `addresses`.
+    Network,
+    /// TLS without `addresses`.
+    Sni,
+    /// TLS with `addresses`. Unrelated servers can share a network, so the name must match too.
+    NetworkAndSni,
 }
 
 /// `ServiceEntry.spec.resolution`.

@@ -23,6 +23,11 @@ impl Visibility {
         *self == Self::Everywhere
     }
 
+    /// Whether this namespace sees the object, and no other.
+    pub fn is_only(&self, namespace: &str) -> bool {
+        matches!(self, Self::Namespaces(some) if some.iter().map(Namespace::as_str).eq([namespace]))
+    }
+
     /// Whether a client of this namespace sees the object.
     pub fn includes(&self, namespace: &Namespace) -> bool {
         match self {

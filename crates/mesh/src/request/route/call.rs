@@ -7,9 +7,11 @@ use std::sync::Arc;
 
 use super::context::{CallScope, Context};
 use super::decision::{RouteDecision, RouteOutcome};
+use super::entries::NamedBy;
 use super::lookup::{self, LookupResult};
+use super::passthrough::passthrough;
 use super::tier::{Target, Tier};
-use super::{RouteRequest, destination, index, scope};
+use super::{RouteRequest, destination, index};
 use crate::model::{
     CallTarget, ClientTls, Destination, Host, OriginateTls, Reason, Service, TrafficPolicy, View, may_mean_service,
 };
@@ -149,7 +151,8 @@ fn discovered_target(
 fn decide(context: &Context<'_>, scope: CallScope<'_>, decision: &mut RouteDecision) {
     let host = context.request.host;
     // Any namespace can list an address in its EndpointSlices, so an address selects no service.
-    let found = if let Host::Address(_) = host { LookupResult::NotInMesh } else { lookup::find(context, host) };
+    let found =
+        if let Host::Address(_) = host { LookupResult::NotInMesh } else { lookup::find(context, host, NamedBy::Rule) };
     match found {
         // TLS to a Service goes to its address in DNS, because the certificate identifies the server.
         LookupResult::Service(resolved) if !scope.https || resolved.service.name.is_service_entry() => {
@@ -169,7 +172,7 @@ fn decide(context: &Context<'_>, scope: CallScope<'_>, decision: &mut RouteDecis
         _ => false,
     };
     match scope.owner {
-        Some(owner) if !scope.https && is_pod_of(owner) => decision.outcome = scope::passthrough(context, decision),
+        Some(owner) if !scope.https && is_pod_of(owner) => decision.outcome = passthrough(context, decision),
         Some(_) => decision.outcome = RouteOutcome::Passthrough,
         None => {
             decision.reasons.push(Reason::Note { text: format!("the destination {} is not known", scope.name) });

@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 use super::{EntryPoint, RouteRequest};
 use crate::model::{
     BackendScope, Destination, DestinationRules, Labels, Namespace, OutboundPolicy, Server, Service, TopologyLabels,
-    View, Visibility, Workload,
+    UnknownHosts, View, Visibility, Workload,
 };
 
 /// The arguments of a decision.
@@ -107,6 +107,16 @@ impl<'a> Context<'a> {
             Some(workload) => visibility.includes(&workload.namespace),
             None => *visibility == Visibility::Everywhere,
         }
+    }
+
+    pub(super) fn sees_service(&self, service: &Service) -> bool {
+        self.sees(&service.config.visible_to)
+            && service.config.entry.as_ref().is_none_or(|entry| self.sees(&entry.visible_to))
+    }
+
+    /// Whether the client may not dial hosts that the mesh does not know.
+    pub(super) fn is_restricted(&self) -> bool {
+        self.outbound().is_some_and(|outbound| outbound.unknown != UnknownHosts::Allow)
     }
 
     pub(super) fn applies(&self, rules: &DestinationRules) -> bool {

@@ -200,6 +200,14 @@ impl RouteDecision {
         Self { retry: Arc::clone(&RETRY), ..Self::undecided(view, request) }
     }
 
+    /// Whether the mesh knows the host at this port. If not, a captured request is routed by its address instead.
+    pub fn is_for_known_host(&self) -> bool {
+        let unknown = |reason: &Reason| matches!(reason, Reason::NotInMesh | Reason::UnknownPort { .. });
+        // A rule whose destination is missing has still decided, and must not be bypassed.
+        let is_rule = |reason: &Reason| matches!(reason, Reason::Rule { .. });
+        (self.service.is_some() && !self.reasons.iter().any(unknown)) || self.reasons.iter().any(is_rule)
+    }
+
     /// Whether later requests of the client should reach the same pod.
     pub fn is_sticky(&self) -> bool {
         self.affinity.is_some() || self.resumed.is_some()

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use super::affinity;
 use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome, ServiceScope};
+use super::entries::NamedBy;
 use super::lookup::{self, LookupResult, ResolvedService};
+use super::passthrough::passthrough;
 use super::tier::Tier;
 use super::{scope, targets};
 use crate::model::{
@@ -31,7 +33,7 @@ pub(super) fn decide(
     decision.backend_scope = context.scope_of(destination).cloned();
     let found = match &decision.backend_scope {
         Some(scope) => lookup::find_backend(context, &destination.host, scope),
-        None => lookup::find(context, &destination.host),
+        None => lookup::find(context, &destination.host, NamedBy::Rule),
     };
     let LookupResult::Service(mut resolved) = found else {
         let wanted = if let LookupResult::Missing(service) = &found { Some(service) } else { named };
@@ -73,7 +75,7 @@ pub(super) fn route_unknown_host(context: &Context<'_>, decision: &mut RouteDeci
     decision.service = None;
     decision.reasons.push(Reason::NotInMesh);
     match context.outbound().map(|outbound| &outbound.unknown) {
-        None | Some(UnknownHosts::Allow) => decision.outcome = scope::passthrough(context, decision),
+        None | Some(UnknownHosts::Allow) => decision.outcome = passthrough(context, decision),
         Some(UnknownHosts::Refuse) => {
             let text = format!("{} allows only hosts that are registered in the mesh", scope::policy_source(context));
             decision.reasons.push(Reason::Note { text });
@@ -92,14 +94,14 @@ pub(super) fn of_probe(
     decision: &mut RouteDecision,
 ) {
     let view = context.view;
-    let resolved = match lookup::find(context, &Host::Clusterset(service.clone())) {
+    let resolved = match lookup::find(context, &Host::Clusterset(service.clone()), NamedBy::Client) {
         LookupResult::Service(resolved) if resolved.service.imports.contains_key(cluster) => resolved,
         _ => {
             decision.note_missing_service(view, Some(service));
             return decision.refuse(Reason::UnknownService);
         }
     };
-    if !scope::reaches(context, &resolved) {
+    if !scope::reaches(context, resolved.service, resolved.clusterset) {
         decision.reasons.push(Reason::Note { text: scope::not_listed_message(context) });
         return decision.refuse(Reason::Denied { denial: Denial::UnknownHost });
     }
@@ -144,7 +146,7 @@ fn port_of(service: &Service, requested: u16) -> u16 {
 
 /// The protocol of a port, if the service has it. The ports of a Service of type ExternalName are a hint: the alias
 /// accepts every TCP port.
-fn protocol(service: &Service, port: u16, udp: bool) -> Option<Protocol> {
+pub(super) fn protocol(service: &Service, port: u16, udp: bool) -> Option<Protocol> {
     let any = || (service.config.alias.is_some() && !udp).then_some(Protocol::Auto);
     service.port_over(port, udp).map(|port| port.protocol).or_else(any)
 }
@@ -195,19 +197,17 @@ pub(super) fn route_to_service(
     select_endpoints(context, resolved, (labels, configured.map(Arc::as_ref)), decision);
 }
 
-/// Selects the rules for a client. Rules in the client's namespace win, and among them the rules that select its
-/// workload.
+/// Selects the rules for a client: those of its own namespace, or else the first in the compiler's order.
+///
+/// A rule that the root namespace exports is a default for the mesh, also for the gateways in that namespace.
 fn select_destination_rules<'a>(context: &Context<'_>, service: &'a Service) -> Option<&'a DestinationRules> {
+    let is_override = |rules: &DestinationRules| {
+        let namespace = rules.origin.namespace.as_str();
+        (!rules.of_service || (rules.is_private() && namespace != service.name.namespace().as_str()))
+            && context.workload().is_some_and(|workload| workload.namespace.as_str() == namespace)
+    };
     let rules = service.config.destinations.iter().map(Arc::as_ref).filter(|rules| context.applies(rules));
-    rules.min_by_key(|rules| {
-        let own = context.workload().is_some_and(|workload| workload.namespace.as_str() == rules.origin.namespace);
-        let own = own && !rules.is_default();
-        match (own, rules.workload_selector.is_empty()) {
-            (true, false) => 0,
-            (true, true) => 1,
-            _ => 2,
-        }
-    })
+    rules.min_by_key(|rules| !is_override(rules))
 }
 
 /// The names that a ServiceEntry requires of a server's certificate apply where the policy has none.
@@ -236,6 +236,15 @@ fn dialled_pod(context: &Context<'_>, resolved: &ResolvedService<'_>) -> Option<
     resolved.pod.map(|pod| pod.address).or_else(of_headless)
 }
 
+/// The identity of such a server is not known, and plain text instead of mTLS would be a silent downgrade.
+fn to_original_destination(context: &Context<'_>, decision: &mut RouteDecision) {
+    if targets::allows_unknown_identity(context, decision) {
+        decision.outcome = RouteOutcome::Passthrough;
+    } else {
+        decision.refuse(Reason::NoEndpoint);
+    }
+}
+
 /// Selects the endpoints with these labels.
 fn select_endpoints(
     context: &Context<'_>,
@@ -248,8 +257,7 @@ fn select_endpoints(
         if let Some(port) = decision.target_port {
             decision.reasons.push(Reason::Note { text: format!("{} sets targetPort {port}", entry.origin) });
         }
-        decision.outcome = RouteOutcome::Passthrough;
-        return;
+        return to_original_destination(context, decision);
     }
     let mut only = dialled_pod(context, resolved);
     let scope = decision.backend_scope.clone();
@@ -262,8 +270,7 @@ fn select_endpoints(
         only = dialled.filter(|_| !of_service);
         if only.is_some_and(|address| !resolved.service.endpoints.iter().any(|endpoint| endpoint.has_address(address)))
         {
-            decision.outcome = RouteOutcome::Passthrough;
-            return;
+            return to_original_destination(context, decision);
         }
     }
     let filter = targets::EndpointFilter { labels, address: only, scope: scope.as_ref(), configured };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome};
 use super::matching::{self, SelectedRule, is_met_by_all};
-use super::{destination, opaque, rules};
+use super::{destination, opaque, opaque_match, rules};
 use crate::model::{
     Destination, Host, HostPattern, HostRoutes, Listener, Namespace, Reason, Server, ServerProtocol, ServerTlsMode,
     VirtualHost,
@@ -186,7 +186,7 @@ fn connection(context: &Context<'_>, listener: &Listener, decision: &mut RouteDe
     }
     let (passed, ended): (Vec<&Server>, Vec<&Server>) =
         encrypted.into_iter().partition(|server| has_mode(server, ServerTlsMode::Passthrough));
-    if let Some(rule) = opaque::tls_rule(context, all_bound(context, &passed).flat_map(tls_of))
+    if let Some(rule) = opaque_match::tls_rule(context, all_bound(context, &passed).flat_map(tls_of))
         && let Some(server) = passed.first()
     {
         return opaque::apply_tls(&context.at(server), rule, None, decision);
@@ -195,7 +195,8 @@ fn connection(context: &Context<'_>, listener: &Listener, decision: &mut RouteDe
         let mesh = sni.is_none() && has_mode(server, ServerTlsMode::IstioMutual);
         server.protocol == ServerProtocol::Tcp && (server.tls.is_none() || mesh)
     });
-    let with_rule = |server| Some((server, opaque::tcp_rule(context, all_bound(context, &[server]).flat_map(tcp_of))?));
+    let with_rule =
+        |server| Some((server, opaque_match::tcp_rule(context, all_bound(context, &[server]).flat_map(tcp_of))?));
     match ended.into_iter().chain(plain).find_map(with_rule) {
         Some((server, rule)) => opaque::apply_tcp(&context.at(server), rule, None, decision),
         None => decision.no_route(None),

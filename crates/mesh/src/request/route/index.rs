@@ -64,15 +64,23 @@ fn by_address(view: &View) -> Vec<(IpAddr, Arc<Service>)> {
 
 /// The ServiceEntries for exactly this host, then those with any wildcard.
 pub(super) fn entries_for<'a>(view: &'a View, host: &str) -> impl Iterator<Item = &'a Service> {
+    entries_by_host(view, host).flatten().map(Arc::as_ref)
+}
+
+/// The same, with those for one host or wildcard in one group.
+pub(super) fn entries_by_host<'a>(view: &'a View, host: &str) -> impl Iterator<Item = &'a [Arc<Service>]> {
     let sorted = || {
         let mut all: Vec<_> = view.service_entries.values().cloned().collect();
         all.sort_by(|one, other| one.name.name().cmp(other.name.name()));
         all
     };
     let all = view.derived.get::<ViewIndex>().map_or(&[][..], |index| index.by_host.get_or_init(sorted));
-    let from = |host: &str| all[all.partition_point(|entry| entry.name.name() < host)..].iter();
-    let exact = from(host).take_while(move |entry| entry.name.name() == host);
-    exact.chain(from("*").take_while(|entry| entry.name.name().starts_with('*'))).map(Arc::as_ref)
+    let from = |host: &str| {
+        let rest = &all[all.partition_point(|entry| entry.name.name() < host)..];
+        rest.chunk_by(|one, other| one.name.name() == other.name.name())
+    };
+    let exact = from(host).next().filter(|same| same[0].name.name() == host);
+    exact.into_iter().chain(from("*").take_while(|same| same[0].name.name().starts_with('*')))
 }
 
 /// What determines the targets of a service.

@@ -4,9 +4,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use super::context::Context;
+use super::entries::{self, NamedBy};
 use super::index;
 use crate::model::{
-    BackendScope, CLUSTER_ZONE, ClusterName, Host, HostRoutes, Import, ImportPod, OriginateTls, Resolution, Service,
+    BackendScope, ClusterName, Host, HostRoutes, Import, ImportPod, OriginateTls, Protocol, Resolution, Service,
     ServiceEntryConfig, ServiceName, SpiffeId,
 };
 use crate::request::ip_to_label;
@@ -46,7 +47,7 @@ pub(super) struct DialledPod {
 }
 
 impl<'a> ResolvedService<'a> {
-    fn of(service: &'a Service) -> Self {
+    pub(super) fn of(service: &'a Service) -> Self {
         let wildcard = service.name.name().starts_with('*');
         Self { service, clusterset: false, wildcard, pod: None, alias: None, tls: None }
     }
@@ -69,13 +70,13 @@ impl<'a> ResolvedService<'a> {
 
 /// Looks a host up. A Service of type ExternalName is an alias, as in DNS: the routes and policies of its target apply
 /// (Istio's `ENABLE_EXTERNAL_NAME_ALIAS`). A target outside of the mesh is reached by the Service's own entry.
-pub(super) fn find<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {
-    let mut found = find_host(context, host);
+pub(super) fn find<'a>(context: &Context<'a>, host: &Host, by: NamedBy) -> LookupResult<'a> {
+    let mut found = find_host(context, host, by);
     for _ in 0..crate::request::ALIASES_MAX {
         let LookupResult::Service(resolved) = &found else { break };
         let Some(target) = &resolved.service.config.alias else { break };
         let alias = Some(&resolved.service.name);
-        found = match (find_host(context, target), target.service()) {
+        found = match (find_host(context, target, by), target.service()) {
             (LookupResult::Service(behind), _) => LookupResult::Service(ResolvedService { alias, ..behind }),
             (_, Some(missing)) => return LookupResult::Missing(missing.clone()),
             (_, None) => break,
@@ -99,7 +100,8 @@ pub(super) fn find_backend<'a>(context: &Context<'a>, host: &Host, scope: &Backe
 }
 
 /// The Gateway API attaches routes to a service's address, while Istio goes by the `Host` header. If the two lead to
-/// different places and one of them has such routes, the address wins.
+/// different places and one of them has such routes, the address wins. As in Istio, it also wins at a port of a Service
+/// that declares no protocol.
 pub(super) fn by_dialled_address<'a>(context: &Context<'a>, named: LookupResult<'a>) -> LookupResult<'a> {
     let (LookupResult::Service(by_name), Some(address)) = (&named, context.request.connection.destination_ip) else {
         return named;
@@ -109,9 +111,14 @@ pub(super) fn by_dialled_address<'a>(context: &Context<'a>, named: LookupResult<
     if own.contains(&address) || matches!(context.request.host, Host::Address(dialled) if *dialled == address) {
         return named;
     }
-    match find(context, &Host::Address(address)) {
+    let is_undeclared = |dialled: &ResolvedService<'_>| {
+        let port = dialled.service.port(context.request.port);
+        dialled.pod.is_none() && dialled.entry().is_none() && port.is_some_and(|port| port.protocol == Protocol::Auto)
+    };
+    match find(context, &Host::Address(address), NamedBy::Client) {
         LookupResult::Service(dialled)
-            if [by_name, &dialled].iter().any(|it| it.attached_routes(context).is_some()) =>
+            if is_undeclared(&dialled)
+                || [by_name, &dialled].iter().any(|it| it.attached_routes(context).is_some()) =>
         {
             LookupResult::Service(dialled)
         }
@@ -119,7 +126,7 @@ pub(super) fn by_dialled_address<'a>(context: &Context<'a>, named: LookupResult<
     }
 }
 
-fn find_host<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {
+fn find_host<'a>(context: &Context<'a>, host: &Host, by: NamedBy) -> LookupResult<'a> {
     let resolved = match host {
         Host::Clusterset(name) => return clusterset(context, name),
         Host::Invalid(_) | Host::Unresolved(_) => return LookupResult::Unknown,
@@ -127,14 +134,12 @@ fn find_host<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {
             let resolved = pod_named(context, service, Some(cluster), pod);
             return resolved.map_or(LookupResult::Unknown, LookupResult::Service);
         }
-        Host::Pod { service, cluster: None, pod } => {
-            pod_named(context, service, None, pod).or_else(|| entry_in_zone(context, &host.text()))
+        Host::Pod { service, cluster: None, pod } => pod_named(context, service, None, pod)
+            .or_else(|| entries::in_zone(context, &host.text(), by).map(ResolvedService::of)),
+        Host::Cluster(name) => {
+            service(context, name).or_else(|| entries::like_service(context, name, by)).map(ResolvedService::of)
         }
-        Host::Cluster(name) => match service(context, name) {
-            Some(service) => Some(ResolvedService::of(service)),
-            None => entry_named(context, name),
-        },
-        Host::External(host) => entry(context, host),
+        Host::External(host) => entries::by_name(context, host, by).map(ResolvedService::of),
         Host::Address(address) => by_address(context, *address),
     };
     resolved.map_or(LookupResult::NotInMesh, LookupResult::Service)
@@ -198,58 +203,14 @@ fn remote_service_port(context: &Context<'_>, import: &Import) -> u16 {
     import.service_port(context.request.port, context.request.connection.udp)
 }
 
-/// A ServiceEntry with a name of the cluster's zone, which it may write with the cluster's own domain.
-fn entry_in_zone<'a>(context: &Context<'a>, host: &str) -> Option<ResolvedService<'a>> {
-    entry(context, host).or_else(|| {
-        let domain = context.workload()?.config.cluster_domain.as_deref()?;
-        entry(context, &format!("{}{domain}", host.strip_suffix(CLUSTER_ZONE)?))
-    })
-}
-
-/// A ServiceEntry whose host also reads as a service's name: `httpbin.org` is service `httpbin` of namespace `org` too.
-fn entry_named<'a>(context: &Context<'a>, name: &ServiceName) -> Option<ResolvedService<'a>> {
-    if context.view.service_entries.is_empty() {
-        return None;
-    }
-    let (short, namespace) = (name.name(), name.namespace());
-    let full = || entry_in_zone(context, &format!("{short}.{namespace}.svc.cluster.local"));
-    let own = || context.is_in(namespace).then(|| entry(context, short)).flatten();
-    entry(context, &format!("{short}.{namespace}")).or_else(full).or_else(own)
-}
-
-/// The ServiceEntry that the client sees: the exact host before the longest wildcard, then the client's own namespace first.
-fn entry<'a>(context: &Context<'a>, host: &str) -> Option<ResolvedService<'a>> {
-    let mut best: Option<((bool, usize, bool), &Service)> = None;
-    for service in index::entries_for(context.view, host) {
-        let name = service.name.name();
-        let matches = match name.strip_prefix('*') {
-            Some(suffix) => host.len() > suffix.len() && host.ends_with(suffix),
-            None => name == host,
-        };
-        if !matches || !is_visible(context, service) || !context.may_use_entry(service) {
-            continue;
-        }
-        let rank = (!name.starts_with('*'), name.len(), context.is_in(service.name.namespace()));
-        if best.is_none_or(|(before, _)| rank > before) {
-            best = Some((rank, service));
-        }
-    }
-    best.map(|(_, service)| ResolvedService::of(service))
-}
-
 /// The service of a name, if the client sees it.
 fn service<'a>(context: &Context<'a>, name: &ServiceName) -> Option<&'a Service> {
-    context.view.services.get(name).map(Arc::as_ref).filter(|service| is_visible(context, service))
+    context.view.services.get(name).map(Arc::as_ref).filter(|service| context.sees_service(service))
 }
 
 /// The services with this address, their own or a pod's, that the client sees.
 fn services_at<'a>(context: &Context<'a>, address: IpAddr) -> impl Iterator<Item = &'a Service> {
-    index::services_at(context.view, address).filter(|service| is_visible(context, service))
-}
-
-fn is_visible(context: &Context<'_>, service: &Service) -> bool {
-    context.sees(&service.config.visible_to)
-        && service.config.entry.as_ref().is_none_or(|entry| context.sees(&entry.visible_to))
+    index::services_at(context.view, address).filter(|service| context.sees_service(service))
 }
 
 fn by_address<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<'a>> {
@@ -259,15 +220,11 @@ fn by_address<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedServ
         found.then(|| ResolvedService { clusterset, ..ResolvedService::of(service) })
     });
     let pod = || of_pod(context, address).or_else(|| of_remote_pod(context, address));
-    let entry = || entry_at(context, address).or_else(|| by_sni(context));
-    of_service.or_else(pod).or_else(|| entry().filter(|entry| may_claim(context, entry.service, address)))
-}
-
-/// Whether a ServiceEntry may take connections to an address. A third namespace must not redirect the connections between
-/// a client and a meshed pod, or remove their mTLS.
-fn may_claim(context: &Context<'_>, entry: &Service, address: IpAddr) -> bool {
-    let namespace = entry.name.namespace();
-    context.is_in(namespace) || meshed_pod(context, address).is_none_or(|(_, pod, _)| pod.namespace() == namespace)
+    let entry = || {
+        let owner = meshed_pod(context, address).map(|(_, identity, _)| identity.namespace());
+        entries::by_address(context, address, owner).map(ResolvedService::of)
+    };
+    of_service.or_else(pod).or_else(entry)
 }
 
 /// Name and identity of the meshed pod that has an address, and whether mTLS is disabled at the dialled port. If the agent
@@ -304,29 +261,4 @@ fn of_pod<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<
     } else {
         services_at_address.find(|resolved| resolved.service.headless).unwrap_or(first)
     })
-}
-
-/// ServiceEntries may share addresses and differ in ports; single addresses win over networks, small ones over large ones.
-fn entry_at<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<'a>> {
-    let mut best: Option<((bool, u16, bool), &Service)> = None;
-    for service in context.view.service_entries.values() {
-        let prefix = || {
-            let networks = service.config.entry.iter().flat_map(|entry| &entry.networks);
-            networks.filter(|network| network.contains(&address)).map(|network| u16::from(network.prefix_len())).max()
-        };
-        let exact = service.cluster_addresses.contains(&address).then_some(u16::MAX);
-        let Some(closeness) = exact.or_else(prefix).filter(|_| is_visible(context, service)) else { continue };
-        let offered = service.port(context.request.port).is_some();
-        let rank = (offered, closeness, context.is_in(service.name.namespace()));
-        if best.is_none_or(|(before, _)| rank > before) {
-            best = Some((rank, service));
-        }
-    }
-    best.map(|(_, service)| ResolvedService::of(service))
-}
-
-/// A TLS connection to an unknown address: the SNI selects the ServiceEntry.
-fn by_sni<'a>(context: &Context<'a>) -> Option<ResolvedService<'a>> {
-    let opaque = context.request.http.is_none();
-    context.request.connection.sni.filter(|_| opaque).and_then(|sni| entry(context, &sni.to_ascii_lowercase()))
 }

@@ -6,9 +6,9 @@ use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome};
 use super::draw::{self, DrawPurpose};
 use super::lookup::ResolvedService;
-use super::matching::{SelectedRule, is_for_client, select};
+use super::matching::{SelectedRule, select};
 use super::weighted::route_to_weighted_destination;
-use super::{EntryPoint, destination, opaque, redirect, scope, sessions};
+use super::{EntryPoint, destination, host_routes, opaque, redirect, sessions};
 use crate::model::{Destination, FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason};
 use crate::request::HttpRequest;
 
@@ -17,19 +17,31 @@ pub(super) fn decide(context: &Context<'_>, resolved: &ResolvedService<'_>, deci
     if let Some(routes) = resolved.attached_routes(context) {
         return by_attached_routes(context, routes, decision);
     }
-    let config = &resolved.service.config;
-    let of_clusterset = config.clusterset_routes.as_ref().filter(|_| resolved.clusterset);
-    let routes = of_clusterset.unwrap_or(&config.routes).iter().map(Arc::as_ref).filter(|routes| {
-        routes.gateways.contains(MESH_GATEWAY)
-            && context.sees(&routes.visible_to)
-            && scope::imports(context, routes, resolved)
-    });
-    let decided = match context.request.http {
+    let applies = !is_named_by_accident(context, resolved) || host_routes::apply_by_name(context, resolved.service);
+    if !(applies && by_virtual_services(context, resolved, decision)) {
+        destination::by_default(context, resolved, decision);
+    }
+}
+
+/// Whether the client dialled another server, at a port that the host in its request does not have.
+fn is_named_by_accident(context: &Context<'_>, resolved: &ResolvedService<'_>) -> bool {
+    let service = resolved.service;
+    let mut own = service.cluster_addresses.iter().chain(&service.clusterset_addresses);
+    resolved.pod.is_none()
+        && destination::protocol(service, context.request.port, false).is_none()
+        && context.request.connection.destination_ip.is_some_and(|dialled| !own.any(|it| *it == dialled))
+}
+
+/// `false` if no rule is for the request.
+pub(super) fn by_virtual_services(
+    context: &Context<'_>,
+    resolved: &ResolvedService<'_>,
+    decision: &mut RouteDecision,
+) -> bool {
+    let routes = host_routes::of_client(context, resolved.service, resolved.clusterset);
+    match context.request.http {
         Some(http) => by_http_rules(context, resolved, http, routes, decision),
         None => opaque::by_rules(context, resolved, routes, decision),
-    };
-    if !decided {
-        destination::by_default(context, resolved, decision);
     }
 }
 
@@ -43,7 +55,8 @@ fn by_attached_routes(context: &Context<'_>, routes: &HostRoutes, decision: &mut
     }
 }
 
-/// Only the first object applies, unless all of its rules are for other clients or ports.
+/// Only the first object applies, unless all of its rules are for other clients or ports. Even then, it hides the
+/// objects for less specific hosts.
 fn by_http_rules<'a>(
     context: &Context<'_>,
     resolved: &ResolvedService<'_>,
@@ -51,21 +64,19 @@ fn by_http_rules<'a>(
     routes: impl Iterator<Item = &'a HostRoutes>,
     decision: &mut RouteDecision,
 ) -> bool {
-    for routes in routes {
+    let mut routes = routes.peekable();
+    let most_specific = routes.peek().copied().and_then(|first| first.wildcard.as_ref());
+    for routes in routes.take_while(|routes| routes.wildcard.as_ref() == most_specific) {
         if let Some(selected) = select(context, MESH_GATEWAY, http, &routes.http) {
             apply(context, &selected, Some(resolved), decision);
             return true;
         }
-        if routes.http.iter().any(|rule| concerns(context, rule)) {
+        if host_routes::has_http_rule(context, routes) {
             decision.no_route(Some(&routes.origin));
             return true;
         }
     }
     false
-}
-
-fn concerns(context: &Context<'_>, rule: &HttpRule) -> bool {
-    rule.matches.is_empty() || rule.matches.iter().any(|matched| is_for_client(context, MESH_GATEWAY, matched))
 }
 
 /// Applies a rule. `requested_service` is the service that the client requested, which a gateway does not know.

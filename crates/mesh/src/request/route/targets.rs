@@ -10,6 +10,7 @@ use super::index::{self, KeptTargets, Variant};
 use super::locality::TargetCandidate;
 use super::lookup::ResolvedService;
 use super::remote::{remote_groups, remote_pod};
+use super::server_identity::keep_accepted;
 use super::splits::SplitDraw;
 use super::tier::{Target, Tier};
 use crate::model::{
@@ -55,10 +56,10 @@ pub(super) fn tiers(
         clusters: ClusterDraw::new(context.view, service, entropy),
     };
     let drawn = (&variant.clusters, splits);
-    // A wildcard's host, the dialled address and the policy of a call with TLS depend on the request.
+    // A wildcard's host, the dialled address and the policy of a call with TLS or to an entry depend on the request.
     let is_fixed = !resolved.wildcard
         && filter.address.is_none()
-        && !context.call.is_some_and(|call| call.https)
+        && !context.call.is_some_and(|call| call.https || resolved.entry().is_some())
         && variant.clusters.is_worth_keeping();
     let Some(kept) = is_fixed.then(|| index::targets(context.view, service, &variant)).flatten() else {
         return compute_tiers(context, resolved, filter, drawn, decision).into();
@@ -101,7 +102,12 @@ fn compute_tiers(
     };
     let endpoints = endpoints.iter().filter(is_near).filter(is_in_scope);
     let mut local = local_candidates(endpoints.clone(), filter, own, decision);
-    local.extend(dns_candidates(context, resolved, filter, decision.port));
+    let by_dns = dns_candidates(context, resolved, filter, decision.port);
+    // The usual rule for `*.local` also covers Services of type ExternalName, to which Istio applies no rule.
+    if !by_dns.is_empty() && (service.config.alias.is_some() || allows_unknown_identity(context, decision)) {
+        local.extend(by_dns);
+    }
+    keep_accepted(&mut local, decision);
     decision.reasons.push(match local.len() {
         0 => Reason::NoLocalEndpoint,
         endpoints => Reason::LocalFirst { endpoints },
@@ -120,6 +126,8 @@ fn compute_tiers(
             decision.reasons.push(Reason::ExportedElsewhere { host: service.name.clusterset_host() });
         }
     }
+    keep_accepted(&mut remote.preferred, decision);
+    keep_accepted(&mut remote.fallback, decision);
     let local_endpoints = local.len().max(count_local_endpoints(endpoints, filter, own, decision.port));
     clusters::tiers(context, service, ServiceCandidates { local, remote, local_endpoints }, order, decision)
 }
@@ -194,6 +202,16 @@ fn expected_of(endpoint: &Endpoint, port: u16, tls: &ClientTls) -> Result<Option
         ClientTls::Disable | ClientTls::Originate(_) => Ok(None),
         ClientTls::Mutual => endpoint.identity.clone().map(Some).ok_or(()),
     }
+}
+
+/// Whether a server that is not an endpoint of the mesh may be used. If not, adds the reason.
+pub(super) fn allows_unknown_identity(context: &Context<'_>, decision: &mut RouteDecision) -> bool {
+    let is_allowed = decision.policy.tls != ClientTls::Mutual || context.call.is_some();
+    if !is_allowed {
+        let text = "the policy requires mTLS, but the server is not a known endpoint with a sidecar".to_owned();
+        decision.reasons.push(Reason::Note { text });
+    }
+    is_allowed
 }
 
 /// The hosts of a ServiceEntry that DNS resolves: its endpoints' names, or its own.

@@ -27,12 +27,6 @@ impl RouteDecision {
         }
     }
 
-    /// Whether the request was rejected because it is not known whether its host is in the mesh. Another attribute, such
-    /// as the dialled address, may still decide.
-    pub fn is_host_unanswered(&self) -> bool {
-        self.service.is_none() && self.denial() == Some(Denial::ConfigUnavailable)
-    }
-
     fn reject_unanswered(&mut self, subject: &str) {
         let text = format!(
             "the proxy has no configuration for {subject}, and the agent is not responding; hint: check the \

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use mesh::CollectTree as _;
 use mesh::model::{
-    HostPattern, HostRoutes, MESH_GATEWAY, Resolution, Service, ServiceConfig, ServiceEntryConfig, ServiceName,
-    Visibility,
+    HostPattern, HostRoutes, MESH_GATEWAY, Resolution, SYSTEM_NAMESPACE, Service, ServiceConfig, ServiceEntryConfig,
+    ServiceName, Visibility,
 };
 
 use super::objects::{Notes, overlap};
@@ -32,21 +32,24 @@ pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: 
         config.routes = own;
         config.clusterset_routes = Some(clusterset).filter(|routes| !routes.is_empty());
     }
-    let mut covered: BTreeSet<String> = compiled.entries.keys().map(|name| name.name().to_owned()).collect_tree();
+    let mut registered: BTreeMap<String, Visibility> = BTreeMap::new();
     for (name, entry) in &mut compiled.entries {
         Arc::make_mut(&mut entry.config).routes = mesh.of_host(name.name());
+        if let Some(config) = entry.config.entry.as_ref().filter(|_| mesh.by_host.contains_key(name.name())) {
+            let seen_by = registered.entry(name.name().to_owned()).or_insert_with(nowhere);
+            *seen_by = union(seen_by.clone(), &config.visible_to);
+        }
     }
-    covered.retain(|host| mesh.by_host.contains_key(host.as_str()));
     for (host, bound) in &mesh.by_host {
         let known = |service: ServiceName| {
             resolved.local.services.contains_key(&service) || resolved.imported.contains_key(&service)
         };
         let service = cluster_service(host).or_else(|| clusterset_service(host));
-        if covered.contains(*host) || service.is_some_and(known) {
+        if service.is_some_and(known) {
             continue;
         }
-        if let Some((name, entry)) = entry_of(host, bound, &mesh) {
-            compiled.entries.insert(name, entry);
+        if let Some(entry) = entry_of(host, bound, registered.get(*host), &mesh) {
+            compiled.entries.entry(entry.name.clone()).or_insert(entry);
         }
     }
 }
@@ -54,8 +57,8 @@ pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: 
 /// The routes of sidecars by host.
 struct MeshRoutes<'a> {
     by_host: BTreeMap<&'a str, Vec<&'a BoundRoutes>>,
-    /// Longest first.
-    wildcards: Vec<&'a HostPattern>,
+    /// Longest first, each with its routes for the hosts that it covers.
+    wildcards: Vec<(&'a HostPattern, Vec<Arc<HostRoutes>>)>,
 }
 
 impl<'a> MeshRoutes<'a> {
@@ -70,16 +73,19 @@ impl<'a> MeshRoutes<'a> {
                 }
             }
         }
-        let mut wildcards: Vec<_> = wildcards.into_iter().collect();
-        wildcards.sort_by_key(|host| std::cmp::Reverse(host.specificity()));
+        let with_routes = |host: &'a HostPattern| {
+            let routes = by_host[host.as_str()].iter().map(|bound| HostRoutes::clone(&bound.routes));
+            (host, routes.map(|routes| Arc::new(HostRoutes { wildcard: Some(host.clone()), ..routes })).collect())
+        };
+        let mut wildcards: Vec<_> = wildcards.into_iter().map(with_routes).collect();
+        wildcards.sort_by_key(|(host, _)| std::cmp::Reverse(host.specificity()));
         Self { by_host, wildcards }
     }
 
     fn of_host(&self, host: &str) -> Vec<Arc<HostRoutes>> {
-        let exact = self.by_host.get(host).into_iter().flatten();
-        let wild = self.wildcards.iter().filter(|pattern| pattern.as_str() != host && covers(pattern, host));
-        let wild = wild.filter_map(|pattern| self.by_host.get(pattern.as_str())).flatten();
-        exact.chain(wild).map(|bound| Arc::clone(&bound.routes)).collect()
+        let exact = self.by_host.get(host).into_iter().flatten().map(|bound| &bound.routes);
+        let wild = self.wildcards.iter().filter(|(pattern, _)| pattern.as_str() != host && covers(pattern, host));
+        exact.chain(wild.flat_map(|(_, routes)| routes)).cloned().collect()
     }
 
     /// Reports conflicts: of several objects for one host only the first that a client sees counts, separately for HTTP rules
@@ -110,25 +116,30 @@ fn have_same_protocol(one: &HostRoutes, other: &HostRoutes) -> bool {
     requests || (of_connections(one) && of_connections(other))
 }
 
-/// A host that only routes define: requests that match no rule go to the original destination. Its namespace is that of the
-/// first object.
-fn entry_of(host: &str, bound: &[&BoundRoutes], mesh: &MeshRoutes<'_>) -> Option<(ServiceName, Service)> {
+/// A host that only routes define, for all clients or for those that are not among the `registered`, who see a ServiceEntry.
+/// Requests that match no rule go to the original destination.
+fn entry_of(
+    host: &str,
+    bound: &[&BoundRoutes],
+    registered: Option<&Visibility>,
+    mesh: &MeshRoutes<'_>,
+) -> Option<Service> {
     let first = bound.first()?;
-    let name = ServiceName::of_service_entry(first.namespace.clone(), &host.parse().ok()?);
-    let entry = ServiceEntryConfig {
-        origin: first.routes.origin.clone(),
-        visible_to: bound
-            .iter()
-            .fold(Visibility::Namespaces(BTreeSet::new()), |all, bound| union(all, &bound.routes.visible_to)),
-        resolution: Resolution::None,
-        external: true,
-        networks: Vec::new(),
-        hosts: Vec::new(),
-        target_ports: Default::default(),
-        subject_alt_names: Vec::new(),
+    let visible_to = bound.iter().fold(nowhere(), |all, bound| union(all, &bound.routes.visible_to));
+    let namespace = match registered {
+        None => first.namespace.clone(),
+        Some(registered) if union(visible_to.clone(), registered) == *registered => return None,
+        // The ServiceEntry may have the same name in the namespace of the routes.
+        Some(_) => SYSTEM_NAMESPACE.parse().ok()?,
     };
-    let config = ServiceConfig { routes: mesh.of_host(host), entry: Some(entry), ..ServiceConfig::default() };
-    Some((name.clone(), super::service_entry::service(name, config)))
+    let entry = ServiceEntryConfig::new(first.routes.origin.clone(), Resolution::None);
+    let entry = Some(ServiceEntryConfig { visible_to, hidden: registered.is_some(), ..entry });
+    let config = ServiceConfig { routes: mesh.of_host(host), entry, ..ServiceConfig::default() };
+    Some(super::service_entry::service(ServiceName::of_service_entry(namespace, &host.parse().ok()?), config))
+}
+
+fn nowhere() -> Visibility {
+    Visibility::Namespaces(BTreeSet::new())
 }
 
 fn union(a: Visibility, b: &Visibility) -> Visibility {

@@ -2,15 +2,16 @@
 
 mod precedence;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::istio::DestinationRule;
 use federation_crds::istio::destination_rule as crd;
 use federation_crds::{Kind, Manifest};
+use mesh::CollectTree as _;
 use mesh::model::{DestinationRules, HostPattern, Labels, PortPolicies, ServiceName, Subset, Visibility};
 
-use super::objects::{Notes, Object, in_order};
+use super::objects::{Notes, Object, in_order, overlap};
 use super::pool::UpstreamKind;
 use super::traffic_policy::{PolicyLevel, SecretResolver, nearest_first, policies};
 use crate::compile::compiled::Compiled;
@@ -22,11 +23,14 @@ use precedence::BoundRule;
 
 /// The rules of one host and namespace before compilation: levels are merged uncompiled, so that a subset inherits the
 /// effective policy.
+#[derive(Clone)]
 struct RuleGroup<'a> {
     /// The oldest DestinationRule in the group.
     object: Object,
     host: HostPattern,
     visible_to: Visibility,
+    /// As written. Istio does not merge a rule that has `*` with one that has the default.
+    export_to: BTreeSet<String>,
     selector: Labels,
     policy: Option<(Object, PolicyLevel<'a>)>,
     subsets: Vec<(Object, String, &'a crd::Subset)>,
@@ -48,8 +52,18 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
                 continue;
             }
         };
-        let visible_to = resolved.scoping.visibility(Kind::DestinationRule, &rule.spec.export_to, &object.namespace);
-        let group = RuleGroup::of(object, host, visible_to, rule);
+        let mut visible_to =
+            resolved.scoping.visibility(Kind::DestinationRule, &rule.spec.export_to, &object.namespace);
+        // Only the rule itself can exclude its own namespace. MeshConfig's default cannot.
+        if let (Visibility::Namespaces(some), []) = (&mut visible_to, &rule.spec.export_to[..]) {
+            some.insert(object.namespace.clone());
+        }
+        let mut group = RuleGroup::of(object, host, visible_to, rule);
+        let first_key = (group.object.namespace.to_string(), group.host.clone(), BTreeSet::new(), Labels::new());
+        for (_, older) in index.range(&first_key..).take_while(|(key, _)| key.0 == first_key.0 && key.1 == first_key.1)
+        {
+            groups[*older].merge_wider(&mut group, &mut notes);
+        }
         match index.get(&group.key()).and_then(|index| groups.get_mut(*index)) {
             Some(first) => first.merge(group, &mut notes),
             None => {
@@ -58,6 +72,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             }
         }
     }
+    note_replaced(&groups, &index, compiled);
     let needs_nearest = resolved.local.services.values().any(|service| service.traffic_distribution.is_some())
         || resolved.imported.values().any(|service| service.nearest_first);
     let bound: Vec<BoundRule> =
@@ -65,16 +80,38 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     precedence::bind(resolved, bound, compiled);
 }
 
+/// Reports the rules that a newer rule with another `exportTo` replaces for some clients.
+fn note_replaced(groups: &[RuleGroup<'_>], index: &BTreeMap<MergeKey, usize>, compiled: &mut Compiled) {
+    let unselective: Vec<_> = index.values().map(|at| &groups[*at]).filter(|it| it.selector.is_empty()).collect();
+    for same_host in unselective.chunk_by(|a, b| a.object.namespace == b.object.namespace && a.host == b.host) {
+        for older in same_host {
+            let mut newer = same_host.iter().filter(|it| it.object.age() > older.object.age());
+            let Some(newer) = newer.find(|it| overlap(&it.visible_to, &older.visible_to)) else { continue };
+            let mut notes = Notes { object: Arc::clone(&older.object.reference), findings: &mut compiled.findings };
+            let message =
+                format!("{} is newer, and replaces this rule for clients that see both", newer.object.reference);
+            notes.add(
+                codes::OBJECT_WITHOUT_EFFECT,
+                "spec.exportTo",
+                message,
+                "use the same exportTo to merge the rules",
+            );
+        }
+    }
+}
+
 /// Namespace, host, `exportTo` and selector: rules are merged when all of these are equal.
-type MergeKey = (String, HostPattern, Option<Vec<String>>, Labels);
+type MergeKey = (String, HostPattern, BTreeSet<String>, Labels);
 
 impl<'a> RuleGroup<'a> {
     fn of(object: Object, host: HostPattern, visible_to: Visibility, rule: &'a DestinationRule) -> Self {
         let spec = &rule.spec;
         let level = spec.traffic_policy.as_ref().map(|it| (it, "spec.trafficPolicy".to_owned()));
         let subset = |(index, it)| (object.clone(), format!("spec.subsets[{index}]"), it);
+        let namespace = |name: &String| if name == "." { object.namespace.to_string() } else { name.clone() };
         Self {
             host,
+            export_to: spec.export_to.iter().filter(|_| spec.workload_selector.is_none()).map(namespace).collect_tree(),
             visible_to,
             selector: spec.workload_selector.as_ref().map(|it| it.match_labels.clone()).unwrap_or_default(),
             policy: level.map(|level| (object.clone(), level)),
@@ -84,11 +121,19 @@ impl<'a> RuleGroup<'a> {
     }
 
     fn key(&self) -> MergeKey {
-        let visible_to = match &self.visible_to {
-            Visibility::Everywhere => None,
-            Visibility::Namespaces(some) => Some(some.iter().map(ToString::to_string).collect()),
-        };
-        (self.object.namespace.to_string(), self.host.clone(), visible_to, self.selector.clone())
+        (self.object.namespace.to_string(), self.host.clone(), self.export_to.clone(), self.selector.clone())
+    }
+
+    /// A newer rule that lists more namespaces is merged for the namespaces of this one, and stands alone for the others.
+    fn merge_wider(&mut self, newer: &mut Self, notes: &mut Notes<'_>) {
+        let is_wider = newer.export_to.len() > self.export_to.len() && newer.export_to.is_superset(&self.export_to);
+        if self.export_to.is_empty() || !is_wider {
+            return;
+        }
+        self.merge(newer.clone(), notes);
+        if let Visibility::Namespaces(others) = &mut newer.visible_to {
+            others.retain(|namespace| !self.visible_to.includes(namespace));
+        }
     }
 
     /// A newer rule adds subsets that the older ones do not have, and its policy if they have none.

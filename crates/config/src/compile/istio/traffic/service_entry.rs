@@ -12,8 +12,8 @@ use federation_crds::{Kind, Manifest};
 use ipnet::IpNet;
 use mesh::CollectTree as _;
 use mesh::model::{
-    HostEntry, HostPattern, Protocol, Resolution, Service, ServiceConfig, ServiceEntryConfig, ServiceName, ServicePort,
-    Visibility,
+    ConnectionMatch, HostEntry, HostPattern, Protocol, Resolution, Service, ServiceConfig, ServiceEntryConfig,
+    ServiceName, ServicePort, Visibility,
 };
 
 use super::objects::{Notes, Object, in_order};
@@ -57,6 +57,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             }
         }
     }
+    drop_needless_ages(&mut compiled.entries);
     for (name, service) in &compiled.entries {
         if service.cluster_addresses.is_empty() || name.name().starts_with('*') {
             continue;
@@ -137,10 +138,41 @@ fn entry_service(
         hosts: found.hosts,
         target_ports: if resolution == Resolution::None { target_ports(entry) } else { BTreeMap::new() },
         subject_alt_names: spec.subject_alt_names.clone(),
+        hidden: false,
+        connections: connections(entry, ports),
+        created: entry.metadata.creation_timestamp.as_ref().map(|time| time.0.as_second()),
     };
     let name = ServiceName::of_service_entry(object.namespace.clone(), host);
     let service = service(name, ServiceConfig { entry: Some(config), ..ServiceConfig::default() });
     Service { ports: ports.to_vec(), endpoints: found.endpoints, cluster_addresses: addresses, ..service }
+}
+
+/// How sidecars recognize the connections to each port that is not HTTP.
+fn connections(entry: &ServiceEntry, ports: &[ServicePort]) -> BTreeMap<u16, ConnectionMatch> {
+    let is_tls = |port: &&crd::EntryPort| {
+        Protocol::is_declared_tls(Some(&port.name), Some(port.protocol.as_str()).filter(|it| !it.is_empty()))
+    };
+    let tls: BTreeSet<i64> = entry.spec.ports.iter().filter(is_tls).map(|port| port.number).collect_tree();
+    let by = |port: u16| match (entry.spec.addresses.is_empty(), tls.contains(&port.into())) {
+        (true, false) => ConnectionMatch::Port,
+        (true, true) => ConnectionMatch::Sni,
+        (false, false) => ConnectionMatch::Network,
+        (false, true) => ConnectionMatch::NetworkAndSni,
+    };
+    ports.iter().filter(|port| !port.protocol.is_http()).map(|port| (port.number, by(port.number))).collect_tree()
+}
+
+/// Age matters only between entries for one host, and an older proxy reports a field that it does not know.
+fn drop_needless_ages(entries: &mut BTreeMap<ServiceName, Service>) {
+    let mut namespaces: BTreeMap<String, usize> = BTreeMap::new();
+    for name in entries.keys() {
+        *namespaces.entry(name.name().to_owned()).or_default() += 1;
+    }
+    for service in entries.values_mut().filter(|it| namespaces[it.name.name()] == 1) {
+        if let Some(entry) = &mut Arc::make_mut(&mut service.config).entry {
+            entry.created = None;
+        }
+    }
 }
 
 /// The ports whose `targetPort` is another number.
@@ -178,6 +210,7 @@ fn merge(first: &mut Service, other: Service, notes: &mut Notes<'_>) {
     }
     let known: BTreeSet<u16> = first.ports.iter().map(|port| port.number).collect_tree();
     own.target_ports.extend(new.target_ports.iter().filter(|(number, _)| !known.contains(number)));
+    own.connections.extend(new.connections.iter().filter(|(number, _)| !known.contains(number)));
     first.ports.extend(other.ports.into_iter().filter(|port| !known.contains(&port.number)));
     first.ports.sort_by_key(|port| port.number);
     for endpoint in other.endpoints {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use federation_crds::Kind;
-use mesh::model::{Host, HostnameEndpoint, Labels, ObjectRef, Resolution, ServiceEntryConfig, ServiceName, Visibility};
+use mesh::model::{Host, HostnameEndpoint, Labels, ObjectRef, Resolution, ServiceEntryConfig, ServiceName};
 
 use crate::compile::compiled::Compiled;
 use crate::resolve::Resolved;
@@ -34,18 +34,10 @@ fn entry(name: &ServiceName, host: &str) -> ServiceEntryConfig {
         locality: String::new(),
         weight: 1,
     };
-    ServiceEntryConfig {
-        origin: ObjectRef {
-            kind: Kind::Service.as_str().to_owned(),
-            namespace: name.namespace().to_string(),
-            name: name.name().to_owned(),
-        },
-        visible_to: Visibility::Everywhere,
-        resolution: Resolution::Dns,
-        external: true,
-        networks: Vec::new(),
-        hosts: vec![host],
-        target_ports: Default::default(),
-        subject_alt_names: Vec::new(),
-    }
+    let origin = ObjectRef {
+        kind: Kind::Service.as_str().to_owned(),
+        namespace: name.namespace().to_string(),
+        name: name.name().to_owned(),
+    };
+    ServiceEntryConfig { hosts: vec![host], ..ServiceEntryConfig::new(origin, Resolution::Dns) }
 }

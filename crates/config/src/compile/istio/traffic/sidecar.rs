@@ -1,5 +1,7 @@
 //! Sidecar: the hosts that each workload may reach, and circuit breaking towards its application.
 
+mod egress;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -8,9 +10,7 @@ use federation_crds::Manifest;
 use federation_crds::istio::Sidecar;
 use federation_crds::istio::sidecar as crd;
 use mesh::CollectTree as _;
-use mesh::model::{
-    AppEndpoint, EgressHost, HostPattern, InboundListener, Namespace, OutboundPolicy, Protocol, UnknownHosts, Workload,
-};
+use mesh::model::{AppEndpoint, InboundListener, Namespace, OutboundPolicy, Protocol, UnknownHosts, Workload};
 
 use super::destination::{RuleContext, destination};
 use super::objects::{Notes, Object};
@@ -21,14 +21,28 @@ use crate::mesh_config::MeshConfig;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::Hosts;
 use crate::resolve::policies::{Level, Selection};
+use egress::egress_hosts;
 
 /// One compiled Sidecar.
 struct CompiledSidecar<'a> {
     object: Object,
     selection: &'a Selection,
+    egress: &'a [crd::EgressListener],
+    /// For the workloads in the Sidecar's own namespace.
     outbound: OutboundPolicy,
     pool: Option<mesh::model::ConnectionPool>,
     listeners: BTreeMap<u16, InboundListener>,
+}
+
+impl CompiledSidecar<'_> {
+    fn outbound_in(&self, namespace: &Namespace, known: &Hosts<'_>) -> OutboundPolicy {
+        if *namespace == self.object.namespace || self.egress.is_empty() {
+            return self.outbound.clone();
+        }
+        // The findings are the same in every namespace, and have been reported.
+        let mut notes = Notes { object: Arc::clone(&self.object.reference), findings: &mut Vec::new() };
+        OutboundPolicy { hosts: Some(egress_hosts(self.egress, namespace, known, &mut notes)), ..self.outbound.clone() }
+    }
 }
 
 pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
@@ -49,8 +63,9 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             selected.entry(index).or_default().push(workload);
         }
         let unknown = mesh_config.unknown_hosts.clone();
-        let outbound =
-            found.map_or(OutboundPolicy { unknown, ..Default::default() }, |index| sidecars[index].outbound.clone());
+        let outbound = found.map_or(OutboundPolicy { unknown, ..Default::default() }, |index| {
+            sidecars[index].outbound_in(&workload.namespace, hosts)
+        });
         let inbound = found.map(|index| (sidecars[index].pool.clone(), sidecars[index].listeners.clone()));
         let (pool, listeners) = inbound.unwrap_or_default();
         if outbound == OutboundPolicy::default() && pool.is_none() && listeners.is_empty() {
@@ -96,7 +111,7 @@ fn note_unselective(sidecars: &[CompiledSidecar<'_>], compiled: &mut Compiled) {
 
 fn compile_one<'a>(
     (object, selection): (Object, &'a Selection),
-    sidecar: &Sidecar,
+    sidecar: &'a Sidecar,
     mesh_config: &MeshConfig,
     hosts: &Hosts<'_>,
     notes: &mut Notes<'_>,
@@ -113,7 +128,7 @@ fn compile_one<'a>(
         .inbound_connection_pool
         .as_ref()
         .map(|it| pool(it, "spec.inboundConnectionPool", UpstreamKind::Application, notes));
-    CompiledSidecar { object, selection, outbound, pool, listeners }
+    CompiledSidecar { object, selection, egress: &spec.egress, outbound, pool, listeners }
 }
 
 /// `ingress`: the application's address for a port, its protocol, and the port's circuit breaking.
@@ -177,61 +192,6 @@ fn note_unknown_ports(sidecar: &CompiledSidecar<'_>, workloads: &[&Workload], co
         let hint = "set the targetPort of a Service to this port";
         notes.add(codes::WITHOUT_EFFECT, "spec.ingress", message, hint);
     }
-}
-
-fn egress_hosts(
-    listeners: &[crd::EgressListener],
-    namespace: &Namespace,
-    known: &Hosts<'_>,
-    notes: &mut Notes<'_>,
-) -> Vec<EgressHost> {
-    let mut hosts = Vec::new();
-    for (index, listener) in listeners.iter().enumerate() {
-        let path = format!("spec.egress[{index}]");
-        if !listener.bind.is_empty() {
-            let hint = "remove the field: outgoing traffic is captured regardless of its address";
-            notes.add(codes::WITHOUT_EFFECT, format!("{path}.bind"), "has no effect in Isthmus", hint);
-        }
-        if listener.capture_mode == crd::CaptureMode::None {
-            let hint = "remove the field: outgoing traffic is always captured";
-            notes.add(codes::WITHOUT_EFFECT, format!("{path}.captureMode"), "NONE has no effect in Isthmus", hint);
-        }
-        if listener.port.as_ref().is_some_and(|port| !port.protocol.is_empty()) {
-            let hint = "remove the field: the protocol comes from each host's own port";
-            notes.add(codes::WITHOUT_EFFECT, format!("{path}.port.protocol"), "has no effect in Isthmus", hint);
-        }
-        let number = listener.port.as_ref().and_then(|port| u16::try_from(port.number).ok());
-        let mut listed = Vec::new();
-        let mut except = Vec::new();
-        // `~/*` is how a Sidecar lists nothing. It takes nothing away from the hosts beside it.
-        for (inner, text) in listener.hosts.iter().enumerate().filter(|(_, text)| *text != "~/*") {
-            let list = if text.starts_with('~') { &mut except } else { &mut listed };
-            // Services are known by their canonical name, and ServiceEntries by the name that they have.
-            let written = text.trim_start_matches('~');
-            let canonical = known.canonical(written);
-            match egress_host(written, namespace) {
-                Ok(host) => list.push(host),
-                Err(why) => notes.not_compiled(format!("{path}.hosts[{inner}]"), why),
-            }
-            list.extend((canonical != written).then(|| egress_host(&canonical, namespace).ok()).flatten());
-        }
-        let port = number.filter(|port| *port > 0);
-        hosts.extend(listed.into_iter().map(|host| EgressHost { port, except: except.clone(), ..host }));
-    }
-    hosts
-}
-
-/// `<namespace>/<host>`, at every port.
-fn egress_host(text: &str, own: &Namespace) -> Result<EgressHost, String> {
-    let (namespace, host) =
-        text.split_once('/').ok_or_else(|| format!("invalid value {text:?}: expected <namespace>/<host>"))?;
-    let namespace = match namespace {
-        "" | "*" => None,
-        "." => Some(own.clone()),
-        other => Some(Namespace::new(other).map_err(|error| error.to_string())?),
-    };
-    let host: HostPattern = host.parse().map_err(|error: mesh::model::HostPatternError| error.to_string())?;
-    Ok(EgressHost { namespace, host, port: None, except: Vec::new() })
 }
 
 fn unknown_hosts(

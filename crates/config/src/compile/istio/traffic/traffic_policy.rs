@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use federation_crds::istio::destination_rule as crd;
 use mesh::CollectTree as _;
-use mesh::model::{ClientTls, OutlierDetection, PortPolicies, RetryBudget, TrafficPolicy, TunnelSettings};
+use mesh::model::{
+    ClientTls, ConnectionPool, OutlierDetection, PortPolicies, RetryBudget, TrafficPolicy, TunnelSettings,
+};
 
 use super::balancer;
 use super::objects::Notes;
@@ -110,7 +112,14 @@ impl<'a> EffectivePolicy<'a> {
         let of_mesh = default_tls(secrets.mesh_config);
         let upstream = secrets.upstream;
         self.note_ineffective(upstream, notes);
+        let mut pool =
+            self.connection_pool.map(|WithPath(it, path)| pool(it, &path, upstream, notes)).unwrap_or_default();
+        if !pool.use_client_protocol {
+            pool.upgrade_to_http2 = pool.upgrade_to_http2.or(default_pool(secrets.mesh_config).upgrade_to_http2);
+        }
+        let server_identities = self.tls.as_ref().map(|it| client_tls::server_identities(it.0, secrets.mesh_config));
         TrafficPolicy {
+            server_identities: server_identities.unwrap_or_default(),
             balancer: balancing.map(|WithPath(it, path)| balancer::balancer(it, path, notes)).unwrap_or_default(),
             locality: balancer::locality(
                 balancing.map(|WithPath(it, _)| *it),
@@ -120,7 +129,7 @@ impl<'a> EffectivePolicy<'a> {
                 notes,
             ),
             warmup: balancing.and_then(|WithPath(it, path)| balancer::warmup(it, path, notes)),
-            pool: self.connection_pool.map(|WithPath(it, path)| pool(it, &path, upstream, notes)).unwrap_or_default(),
+            pool,
             outlier: self.outlier_detection.map(|WithPath(it, path)| outlier(it, &path, notes)),
             mesh_sni: self.tls.as_ref().and_then(|WithPath(it, _)| client_tls::mesh_sni(it)),
             tls: self
@@ -152,6 +161,7 @@ impl EffectivePolicy<'_> {
 pub(super) fn of_mesh(mesh_config: &MeshConfig) -> Option<TrafficPolicy> {
     let policy = TrafficPolicy {
         tls: default_tls(mesh_config),
+        pool: default_pool(mesh_config),
         locality: balancer::of_setting(mesh_config.locality.as_ref(), false),
         ..TrafficPolicy::default()
     };
@@ -162,7 +172,16 @@ pub(super) fn of_mesh(mesh_config: &MeshConfig) -> Option<TrafficPolicy> {
 pub(super) fn of_service(mesh_config: &MeshConfig) -> TrafficPolicy {
     let tls = default_tls(mesh_config);
     let locality = balancer::nearest();
-    TrafficPolicy { tls, locality, ..TrafficPolicy::default() }
+    TrafficPolicy { tls, locality, pool: default_pool(mesh_config), ..TrafficPolicy::default() }
+}
+
+/// The policy of ServiceEntries without a rule; `None` if MeshConfig has the defaults.
+pub(super) fn of_entries(mesh_config: &MeshConfig) -> Option<TrafficPolicy> {
+    mesh_config.upgrade_to_http2.then(|| TrafficPolicy { pool: default_pool(mesh_config), ..TrafficPolicy::default() })
+}
+
+fn default_pool(mesh_config: &MeshConfig) -> ConnectionPool {
+    ConnectionPool { upgrade_to_http2: mesh_config.upgrade_to_http2.then_some(true), ..ConnectionPool::default() }
 }
 
 /// The TLS mode if no rule configures TLS.

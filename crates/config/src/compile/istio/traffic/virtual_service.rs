@@ -158,6 +158,7 @@ impl VirtualServiceCompiler<'_, '_> {
             http: self.http(object, &spec.http),
             tls: opaque::tls(&spec.tls, &scope, self.notes),
             tcp: opaque::tcp(&spec.tcp, &scope, self.notes),
+            wildcard: None,
         };
         note_claims(&routes, self.notes);
         let requested_hosts =

@@ -50,9 +50,10 @@ fn the_clients_namespace_goes_before_the_services() {
     governed(&format!("client shop\n{service}{own}"), Some("own"));
     governed(&format!("client other\n{service}{own}"), Some("service"));
     governed(&format!("client other\nservice reviews v1\n{own}"), None);
+    // The compiler sorts the rules of one namespace.
     let selected = "dr reviews name=selected in=shop private for=app:web\n";
-    governed(&format!("client shop app=web\n{service}{own}{selected}"), Some("selected"));
-    governed(&format!("client shop app=api\n{service}{own}{selected}"), Some("own"));
+    governed(&format!("client shop app=web\n{service}{selected}{own}"), Some("selected"));
+    governed(&format!("client shop app=api\n{service}{selected}{own}"), Some("own"));
     governed(&format!("client shop\n{service}{selected}"), Some("service"));
     governed(&format!("client other app=web\n{service}{selected}"), Some("service"));
     let root = "dr reviews name=root in=istio-system\n";
@@ -133,4 +134,29 @@ fn a_cookie_is_set_when_it_is_missing_and_selects_the_same_endpoint() {
     let session = super::language::view("service reviews v1\ndr reviews lb=cookie:u:0");
     let session = TestRequest::parse("GET reviews/").decide(&session).0.affinity.unwrap().set_cookie.unwrap().value;
     assert!(session.ends_with("\"; Path=/; SameSite=Strict; HttpOnly"), "{session}");
+}
+
+#[test]
+fn only_servers_with_a_listed_identity_are_used() {
+    let cases = [
+        ("east.demo/ns/default/sa/reviews", "reviews:80 v1-1"),
+        ("cluster.local/ns/default/sa/reviews", "reviews:80 v1-1"),
+        ("cluster.local/ns/default/sa/sa", "reviews:80 west/v1"),
+        ("east.demo/ns/default/sa/sa", "refuse no-endpoint"),
+        ("cluster.local/ns/other/sa/reviews", "refuse no-endpoint"),
+    ];
+    for (name, expected) in cases {
+        let config =
+            format!("service reviews v1 export\nimport west reviews v1\ndr reviews tls=mutual san=spiffe://{name}");
+        table(&config, &[(name, "GET reviews.default.svc.clusterset.local/", expected)]);
+    }
+}
+
+#[test]
+fn required_mtls_never_becomes_plain_text_for_an_entry() {
+    for resolution in ["none", "dns", "rr", "static v1!"] {
+        let config = format!("entry a.x.example {resolution}\ndr a.x.example tls=mutual");
+        table(&config, &[(resolution, "GET a.x.example/", "refuse no-endpoint")]);
+    }
+    table("alias out www.example.org\ndr out tls=mutual", &[("an alias", "GET out/", "out:80 www.example.org:80")]);
 }

@@ -7,6 +7,7 @@
 //! import west reviews v1*3@eu/a                  groups of another cluster
 //! alias pay a.example ports=80                   a Service of type ExternalName
 //! entry a.example dns ports=80 to=shop hosts=b.example*2 net=10.0.0.0/8 in=shop v1
+//! entry db.example none ports=443,5432 by=443:sni,5432:port created=7   ports that are not HTTP
 //! dr reviews in=shop for=app:web v1 v2 tls=mutual lb=header:user locality=failover:us>eu private
 //! dr reviews subset=near:topology.kubernetes.io/zone:a,far:rack:7   subsets with a label other than the version
 //! vs reviews in=shop to=shop gateways=mesh,gw    routes of a host; its rules are the lines that are indented
@@ -201,16 +202,8 @@ impl Builder {
             locality: String::new(),
             weight: 1,
         };
-        let entry = ServiceEntryConfig {
-            origin: object("Service", "default", name),
-            visible_to: Visibility::Everywhere,
-            resolution: Resolution::Dns,
-            external: true,
-            networks: Vec::new(),
-            hosts: vec![host],
-            target_ports: Default::default(),
-            subject_alt_names: Vec::new(),
-        };
+        let entry = ServiceEntryConfig::new(object("Service", "default", name), Resolution::Dns);
+        let entry = ServiceEntryConfig { hosts: vec![host], ..entry };
         self.configure(name, |config| {
             config.entry = matches!(alias, Host::External(_)).then_some(entry);
             config.alias = Some(alias);
@@ -233,17 +226,23 @@ impl Builder {
             let (labels, locality) = (Labels::new(), String::new());
             HostnameEndpoint { host: host.into(), ports, labels, locality, weight: weight.parse().unwrap() }
         };
+        let connection = |text: &&str| {
+            let (port, by) = text.split_once(':').unwrap();
+            (port.parse().unwrap(), serde_json::from_value(by.into()).unwrap())
+        };
         let config = ServiceEntryConfig {
-            origin: object("ServiceEntry", own, "entry"),
             visible_to: visibility(words),
-            resolution,
-            external: true,
             networks: words.list("net").iter().map(|net| net.parse().unwrap()).collect(),
             hosts: words.list("hosts").iter().map(host).collect(),
-            target_ports: Default::default(),
             subject_alt_names: words.list("san").iter().map(ToString::to_string).collect(),
+            connections: words.list("by").iter().map(connection).collect(),
+            created: words.get("created").map(|seconds| seconds.parse().unwrap()),
+            ..ServiceEntryConfig::new(object("ServiceEntry", own, "entry"), resolution)
         };
-        let ports = if words.has("portless") { Vec::new() } else { ports(words) };
+        let mut ports = if words.has("portless") { Vec::new() } else { ports(words) };
+        for port in ports.iter_mut().filter(|port| config.connections.contains_key(&port.number)) {
+            port.protocol = Protocol::Tcp;
+        }
         let mut made = Service::clone(&Mesh::east().local("made", 0).view().services[&service("made")]);
         made.name = ServiceName::of_service_entry(namespace(own), &words.0[1].parse().unwrap());
         made.export = None;
@@ -369,6 +368,7 @@ fn empty_routes(words: &Words<'_>) -> HostRoutes {
         http: Vec::new(),
         tls: Vec::new(),
         tcp: Vec::new(),
+        wildcard: None,
     }
 }
 
@@ -384,8 +384,8 @@ fn addresses(words: &Words<'_>, key: &str) -> Vec<std::net::IpAddr> {
 }
 
 fn ports(words: &Words<'_>) -> Vec<ServicePort> {
-    let port =
-        |number: &str| ServicePort { name: String::new(), number: number.parse().unwrap(), protocol: Protocol::Auto };
+    let protocol = Protocol::declared(None, words.get("protocol"));
+    let port = |number: &str| ServicePort { name: String::new(), number: number.parse().unwrap(), protocol };
     words.get("ports").unwrap_or("80").split(',').map(port).collect()
 }
 

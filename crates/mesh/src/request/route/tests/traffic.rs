@@ -15,7 +15,8 @@ pub(crate) fn policy(words: &Words<'_>) -> TrafficPolicy {
     };
     let balancer = words.get("lb").map(balancer).unwrap_or_default();
     let locality = words.get("locality").map(locality).unwrap_or_default();
-    TrafficPolicy { tls, balancer, locality, ..TrafficPolicy::default() }
+    let server_identities = words.get("san").into_iter().map(str::to_owned).collect();
+    TrafficPolicy { tls, balancer, locality, server_identities, ..TrafficPolicy::default() }
 }
 
 fn balancer(text: &str) -> Balancer {

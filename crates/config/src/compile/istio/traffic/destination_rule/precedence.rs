@@ -46,10 +46,12 @@ pub(super) fn bind(resolved: &Resolved<'_>, bound: Vec<BoundRule>, compiled: &mu
             compiled.services.entry(service.clone()).or_default().destinations = rules;
         }
     }
+    let of_entries = traffic_policy::of_entries(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy)));
     for (name, entry) in &mut compiled.entries {
         let names = entry.config.entry.as_ref().map(|it| it.subject_alt_names.clone()).unwrap_or_default();
         let requirements = ServiceRequirements { subject_alt_names: &names, nearest_first: false };
-        let rules = in_precedence(mesh_config, name, of_hosts(&[name.name().to_owned()]), requirements);
+        let mut rules = in_precedence(mesh_config, name, of_hosts(&[name.name().to_owned()]), requirements);
+        rules.extend(of_entries.clone());
         Arc::make_mut(&mut entry.config).destinations = rules;
     }
 }
@@ -88,8 +90,8 @@ struct ServiceRequirements<'a> {
 }
 
 /// Rules of the service's namespace, then of the root namespace, then of others (for clients in those namespaces only).
-/// Within a namespace the more specific host wins, then a rule with a workload selector, then the older one. A rule for the
-/// `cluster.local` name of a service comes before one for its clusterset name.
+/// Within a namespace the more specific host wins, then the oldest rule with a workload selector, then the newest without
+/// one. A rule for the `cluster.local` name of a service comes before one for its clusterset name.
 fn in_precedence(
     mesh_config: &MeshConfig,
     service: &ServiceName,
@@ -98,17 +100,12 @@ fn in_precedence(
 ) -> Vec<Arc<DestinationRules>> {
     let own = |bound: &BoundRule| bound.object.namespace == *service.namespace();
     let root = |bound: &BoundRule| bound.object.namespace.as_str() == mesh_config.root_namespace;
-    found.sort_by(|(rank_a, a), (rank_b, b)| {
-        let namespace = |bound: &BoundRule| (!own(bound), !root(bound), bound.object.namespace.clone());
-        let specific = |bound: &BoundRule| std::cmp::Reverse(bound.host.specificity());
-        let unselective = |bound: &BoundRule| bound.rules.workload_selector.is_empty();
-        (namespace(a), rank_a, specific(a), unselective(a), a.object.age()).cmp(&(
-            namespace(b),
-            rank_b,
-            specific(b),
-            unselective(b),
-            b.object.age(),
-        ))
+    found.sort_by_key(|&(rank, bound)| {
+        let namespace = (!own(bound), !root(bound), &bound.object.namespace);
+        let is_mesh_default = root(bound) && !bound.rules.is_private();
+        let host = (rank, std::cmp::Reverse(bound.host.specificity()));
+        let unselective = bound.rules.workload_selector.is_empty().then(|| std::cmp::Reverse(bound.object.age()));
+        (namespace, is_mesh_default, host, unselective, bound.object.age())
     });
     let mut seen = std::collections::BTreeSet::new();
     found.retain(|(_, bound)| seen.insert((bound.object.age(), bound.host.clone())));

@@ -35,11 +35,6 @@ const CASES: &[(&str, &str, &[&str])] = &[
     ),
     (
         "DestinationRule",
-        "{host: reviews, trafficPolicy: {tls: {mode: ISTIO_MUTUAL, sni: a.b, subjectAltNames: [a]}}}",
-        &["spec.trafficPolicy.tls.subjectAltNames"],
-    ),
-    (
-        "DestinationRule",
         "{host: reviews, trafficPolicy: {retryBudget: {percent: 10, budgetInterval: 1s}, \
          loadBalancer: {zoneAwareLbSetting: {enabled: true}, warmup: {duration: 1s}, consistentHash: {useSourceIp: false}}}}",
         &[

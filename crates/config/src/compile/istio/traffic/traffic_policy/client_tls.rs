@@ -34,18 +34,7 @@ pub(super) fn client_tls(
     note_unused_with_roots(spec, path, notes);
     match spec.mode {
         crd::ClientTlsMode::Disable => ClientTls::Disable,
-        crd::ClientTlsMode::IstioMutual => {
-            if !spec.subject_alt_names.is_empty() {
-                let hint = "the identity of the endpoint is verified end to end; remove the field";
-                notes.add(
-                    codes::WITHOUT_EFFECT,
-                    format!("{path}.subjectAltNames"),
-                    "has no effect with ISTIO_MUTUAL",
-                    hint,
-                );
-            }
-            ClientTls::Mutual
-        }
+        crd::ClientTlsMode::IstioMutual => ClientTls::Mutual,
         crd::ClientTlsMode::Simple | crd::ClientTlsMode::Mutual => {
             let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
             ClientTls::Originate(Box::new(OriginateTls {
@@ -158,4 +147,15 @@ impl SecretResolver<'_> {
         }
         Some(secrets::material(&found.key, found.secret?))
     }
+}
+
+/// The identities that `ISTIO_MUTUAL` accepts from servers, with `cluster.local` in place of an alias of the trust domain.
+pub(super) fn server_identities(spec: &crd::ClientTls, mesh_config: &MeshConfig) -> Vec<String> {
+    let canonical = |name: &String| match name.strip_prefix("spiffe://").and_then(|rest| rest.split_once('/')) {
+        Some((domain, path)) if mesh_config.trust_domain_aliases.iter().any(|alias| alias == domain) => {
+            format!("spiffe://cluster.local/{path}")
+        }
+        _ => name.clone(),
+    };
+    spec.subject_alt_names.iter().filter(|_| spec.mode == crd::ClientTlsMode::IstioMutual).map(canonical).collect()
 }

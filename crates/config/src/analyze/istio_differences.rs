@@ -1,0 +1,175 @@
+//! Settings that deliberately send requests elsewhere than Istio does. docs/migrate/differences.md gives the reasons.
+
+use std::collections::BTreeMap;
+
+use federation_crds::Manifest;
+use federation_crds::istio::service_entry::Resolution;
+use federation_crds::istio::{DestinationRule, ServiceEntry};
+use mesh::model::{MESH_GATEWAY, Namespace, Protocol};
+
+use super::findings::{FindingDetails, Findings};
+use crate::compile::compiled::Compiled;
+use crate::finding::codes;
+use crate::resolve::Resolved;
+use crate::resolve::hosts::cluster_service;
+use crate::resolve::routes::Route;
+
+pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], compiled: &Compiled, findings: &mut Findings) {
+    hiding_rules(compiled, findings);
+    for route in routes {
+        Check { resolved, manifest: route.manifest, namespace: &route.namespace, findings }.virtual_service(route);
+    }
+    for manifest in resolved.manifests.iter().copied() {
+        let Ok(namespace) = &manifest.namespace().parse() else { continue };
+        let mut check = Check { resolved, manifest, namespace, findings };
+        match manifest {
+            Manifest::DestinationRule(rule) => check.destination_rule(rule),
+            Manifest::ServiceEntry(entry) => check.service_entry(entry),
+            _ => {}
+        }
+    }
+}
+
+/// In Istio, the most specific rule of a namespace hides later rules even from the clients that it does not apply to.
+fn hiding_rules(compiled: &Compiled, findings: &mut Findings) {
+    let mut hiding = BTreeMap::new();
+    for config in compiled.services.values().chain(compiled.entries.values().map(|it| it.config.as_ref())) {
+        let general = config.destinations.iter().rev().find(|it| it.of_service && !it.is_default() && !it.is_private());
+        for same in config.destinations.chunk_by(|a, b| a.origin.namespace == b.origin.namespace) {
+            let first = &same[0];
+            let next = same[1..].iter().find(|it| it.workload_selector.is_empty() && !it.is_default());
+            if !first.workload_selector.is_empty() && next.is_none() && general.is_some() {
+                hiding.insert(&first.origin, "spec.workloadSelector");
+            } else if first.of_service && !first.is_private() && !first.visible_to.is_everywhere() && next.is_some() {
+                hiding.insert(&first.origin, "spec.exportTo");
+            }
+        }
+    }
+    for (object, path) in hiding {
+        let message = "other clients use the next rule for the host; in Istio, this rule can hide it".to_owned();
+        let hint = "add a rule for the other clients, with the same namespace and host";
+        findings.add(object.clone(), codes::DIFFERS_FROM_ISTIO, FindingDetails { path, message, hint });
+    }
+}
+
+/// The check of one object.
+struct Check<'r, 'a> {
+    resolved: &'r Resolved<'a>,
+    manifest: &'r Manifest,
+    namespace: &'r Namespace,
+    findings: &'r mut Findings,
+}
+
+impl Check<'_, '_> {
+    fn virtual_service(&mut self, route: &Route<'_, '_>) {
+        for backend in &route.backends {
+            let path = format!("{}.host", backend.path);
+            self.partial_name(&path, &backend.destination.host);
+            let hosts = &self.resolved.hosts;
+            let name = hosts.full_name(&backend.destination.host, self.namespace);
+            let is_entry =
+                backend.outcome.as_ref().is_ok_and(|known| known.service.is_none() && !known.ports.is_empty());
+            if is_entry && !hosts.entry_hosts.contains_key(&name) && hosts.entries_of(&name).next().is_some() {
+                let message = format!("only a wildcard ServiceEntry has {name:?}, so Istio responds with 503");
+                self.add(&path, message, "name the wildcard, or add a ServiceEntry for the host");
+            }
+        }
+        let spec = &route.object.spec;
+        if !spec.gateways.is_empty() && !spec.gateways.iter().any(|it| it == MESH_GATEWAY) {
+            return;
+        }
+        let resolved = self.resolved;
+        for (index, host) in spec.hosts.iter().enumerate() {
+            let path = format!("spec.hosts[{index}]");
+            self.partial_name(&path, host);
+            let name = resolved.hosts.full_name(host, self.namespace);
+            let is_unregistered = !name.ends_with(".local") && !resolved.hosts.entry_hosts.contains_key(&name);
+            if is_unregistered && !spec.http.is_empty() {
+                let message =
+                    format!("no ServiceEntry has {host:?}: its routes apply at every port, in Istio only at 80");
+                self.add(&path, message, "add a ServiceEntry with the ports of the host");
+            }
+            let Some(service) = cluster_service(&name).and_then(|it| resolved.local.services.get(&it)) else {
+                continue;
+            };
+            for port in service.ports.iter().filter(|port| Protocol::is_declared_tls(Some(&port.name), None)) {
+                let is_port = |number: i64| number == 0 || number == i64::from(port.number);
+                let mut rules = spec.tcp.iter().map(|rule| &rule.matches);
+                if let Some(rule) = rules.position(|all| all.is_empty() || all.iter().any(|it| is_port(it.port))) {
+                    let message = format!("also applies to the TLS port {} of {host}, unlike in Istio", port.number);
+                    self.add(&format!("spec.tcp[{rule}]"), message, "match the other ports, or use a tls rule");
+                }
+            }
+        }
+    }
+
+    fn destination_rule(&mut self, rule: &DestinationRule) {
+        self.partial_name("spec.host", &rule.spec.host);
+        let export_to = &rule.spec.export_to;
+        let is_root = self.namespace.as_str() == self.resolved.mesh_config.root_namespace;
+        if is_root && export_to.len() > 1 && export_to.iter().any(|it| it == ".") {
+            let message = "Istio ignores \".\" beside other namespaces in the root namespace".to_owned();
+            self.add("spec.exportTo", message, "write the name of the root namespace instead");
+        }
+        let of_subsets = rule.spec.subsets.iter().flat_map(|subset| &subset.traffic_policy);
+        let mut settings =
+            rule.spec.traffic_policy.iter().chain(of_subsets).flat_map(|policy| {
+                policy.tls.iter().chain(policy.port_level_settings.iter().flat_map(|port| &port.tls))
+            });
+        if rule.spec.workload_selector.is_none() && settings.any(|tls| !tls.credential_name.is_empty()) {
+            let message = "is missing: sidecars that cannot read credentialName fail, where Istio's send plain text";
+            self.add("spec.workloadSelector", message.to_owned(), "select the workloads that originate TLS");
+        }
+    }
+
+    fn service_entry(&mut self, entry: &ServiceEntry) {
+        let spec = &entry.spec;
+        for (index, host) in spec.hosts.iter().enumerate() {
+            let Some(service) = cluster_service(host).filter(|it| self.resolved.hosts.has_service(it)) else {
+                continue;
+            };
+            let message = format!("clients that see Service {service} use it; in Istio, this entry can replace it");
+            self.add(
+                &format!("spec.hosts[{index}]"),
+                message,
+                "use another host, and route to it with a VirtualService",
+            );
+        }
+        for (index, port) in spec.ports.iter().enumerate().filter(|_| spec.addresses.is_empty()) {
+            let path = &format!("spec.ports[{index}]");
+            let declared = Some(port.protocol.as_str()).filter(|protocol| !protocol.is_empty());
+            let is_by_name = Protocol::declared(Some(&port.name), declared).is_http()
+                || Protocol::is_declared_tls(Some(&port.name), declared);
+            let hint = "set spec.addresses, or the protocol HTTP or TLS";
+            if port.protocol.eq_ignore_ascii_case("udp") || (is_by_name && declared.is_some()) {
+                continue;
+            }
+            if is_by_name {
+                let message = "its name sets the protocol; Istio ignores the name, and allows TCP to every server";
+                self.add(path, message.to_owned(), "set the protocol");
+            } else if spec.resolution == Resolution::None {
+                let message = format!("matches the connections to port {} of every server", port.number);
+                let details = FindingDetails { path, message, hint };
+                self.findings.add_for(self.manifest, codes::ENTRY_WITHOUT_ADDRESSES, details);
+            } else {
+                let message = format!(
+                    "gets the connections to port {} of other servers with REGISTRY_ONLY; in Istio, also with ALLOW_ANY",
+                    port.number
+                );
+                self.add(path, message, hint);
+            }
+        }
+    }
+
+    /// Istio takes every name with a dot literally.
+    fn partial_name(&mut self, path: &str, host: &str) {
+        let full = self.resolved.hosts.requested_name(host, self.namespace);
+        if host.contains('.') && !full.eq_ignore_ascii_case(host) {
+            self.add(path, format!("{host:?} means {full}, but Istio does not complete it"), "write the full name");
+        }
+    }
+
+    fn add(&mut self, path: &str, message: String, hint: &str) {
+        self.findings.add_for(self.manifest, codes::DIFFERS_FROM_ISTIO, FindingDetails { path, message, hint });
+    }
+}

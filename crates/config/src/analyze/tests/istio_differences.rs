@@ -1,0 +1,33 @@
+//! Findings for the differences from Istio that are kept on purpose.
+
+use super::{check, rule, virtual_service};
+
+#[test]
+fn names_that_istio_reads_differently_are_reported() {
+    let route = |host: &str, to: &str| {
+        virtual_service(&format!("{{hosts: [{host}], http: [{{route: [{{destination: {{host: {to}}}}}]}}]}}"))
+    };
+    check(&route("reviews", "reviews.default.svc.cluster.local"), &[]);
+    for host in ["reviews.default", "www.example.org"] {
+        check(&route(host, "reviews"), &["ISM0026 VirtualService default/vs spec.hosts[0]"]);
+    }
+    let destination = "ISM0026 VirtualService default/vs spec.http[0].route[0].destination.host";
+    check(&route("reviews", "reviews.default.svc"), &[destination]);
+    check(&rule("{host: reviews.default}"), &["ISM0026 DestinationRule default/dr spec.host"]);
+}
+
+#[test]
+fn a_tcp_port_without_addresses_is_reported() {
+    let entry = |port: &str, more: &str| {
+        format!(
+            "apiVersion: networking.istio.io/v1\nkind: ServiceEntry\nmetadata: {{name: db, namespace: default}}\n\
+             spec: {{hosts: [db.example.org], ports: [{{number: 5432, {port}}}], {more}}}"
+        )
+    };
+    let differs = "ISM0026 ServiceEntry default/db spec.ports[0]";
+    check(&entry("name: a, protocol: TCP", ""), &["IST0134 ServiceEntry default/db spec.ports[0]"]);
+    check(&entry("name: a, protocol: TCP", "resolution: DNS"), &[differs]);
+    check(&entry("name: tls", ""), &[differs]);
+    check(&entry("name: a, protocol: TCP", "addresses: [192.0.2.1]"), &[]);
+    check(&entry("name: a, protocol: TLS", ""), &[]);
+}

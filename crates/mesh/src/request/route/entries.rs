@@ -1,0 +1,180 @@
+//! Chooses among the ServiceEntries that overlap in a name, an address or a port.
+
+use std::cmp::Reverse;
+use std::net::IpAddr;
+
+use super::context::Context;
+use super::{host_routes, index, scope};
+use crate::model::{CLUSTER_ZONE, ConnectionMatch, Host, Namespace, Resolution, Service, ServiceName, UnknownHosts};
+use crate::request::facts::lower_case;
+
+/// Who named the host that is looked up.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NamedBy {
+    /// The client, together with the port of the request.
+    Client,
+    /// A rule or a setting, which has its own port and can name a host that the client's Sidecar omits.
+    Rule,
+}
+
+/// A ServiceEntry with a name of the cluster's zone, which it may write with the cluster's own domain.
+pub(super) fn in_zone<'a>(context: &Context<'a>, host: &str, by: NamedBy) -> Option<&'a Service> {
+    by_name(context, host, by).or_else(|| {
+        let domain = context.workload()?.config.cluster_domain.as_deref()?;
+        by_name(context, &format!("{}{domain}", host.strip_suffix(CLUSTER_ZONE)?), by)
+    })
+}
+
+/// A ServiceEntry whose host also reads as a service's name: `httpbin.org` is service `httpbin` of namespace `org` too.
+pub(super) fn like_service<'a>(context: &Context<'a>, name: &ServiceName, by: NamedBy) -> Option<&'a Service> {
+    if context.view.service_entries.is_empty() {
+        return None;
+    }
+    let (short, namespace) = (name.name(), name.namespace());
+    let full = || in_zone(context, &format!("{short}.{namespace}.svc.cluster.local"), by);
+    let own = || context.is_in(namespace).then(|| by_name(context, short, by)).flatten();
+    by_name(context, &format!("{short}.{namespace}"), by).or_else(full).or_else(own)
+}
+
+/// The most specific entry that can serve the request. If none can, the decision reports why the most specific one cannot.
+pub(super) fn by_name<'a>(context: &Context<'a>, host: &str, by: NamedBy) -> Option<&'a Service> {
+    let matching = matching(context, host);
+    let rank = |entry: &Service| (by == NamedBy::Client && serves(context, entry), specificity(entry));
+    // Unlike `max_by_key`, this ranks nothing in the usual case of one entry.
+    matching.max_by(|one, other| rank(one).cmp(&rank(other)))
+}
+
+/// The entry of a connection or request to an address. `owner` is the namespace of the meshed pod that has the address.
+pub(super) fn by_address<'a>(context: &Context<'a>, address: IpAddr, owner: Option<&Namespace>) -> Option<&'a Service> {
+    // A third namespace must not redirect the connections between a client and a meshed pod, or remove their mTLS.
+    let may_claim = |entry: &&Service| {
+        let namespace = entry.name.namespace();
+        context.is_in(namespace) || owner.is_none_or(|owner| owner == namespace)
+    };
+    let at_address = at_address(context, address).filter(may_claim);
+    at_address
+        .filter(|entry| serves(context, entry))
+        .or_else(|| by_sni(context).filter(may_claim))
+        .or_else(|| by_port(context).filter(|_| owner.is_none()))
+        .or(at_address)
+}
+
+/// How connections to the requested port of an entry are recognized.
+pub(super) fn connection_match(context: &Context<'_>, entry: &Service) -> Option<ConnectionMatch> {
+    entry.config.entry.as_ref()?.connections.get(&context.request.port).copied()
+}
+
+/// The prefix length with which an entry has the address. A single address counts as longer than any network.
+pub(super) fn closeness(entry: &Service, address: IpAddr) -> Option<u8> {
+    if entry.cluster_addresses.contains(&address) {
+        return Some(u8::MAX);
+    }
+    let networks = entry.config.entry.iter().flat_map(|entry| &entry.networks);
+    networks.filter(|network| network.contains(&address)).map(ipnet::IpNet::prefix_len).max()
+}
+
+/// Whether the entry has the requested port for this client, or a rule for the request.
+pub(super) fn serves(context: &Context<'_>, entry: &Service) -> bool {
+    let is_offered = entry.port(context.request.port).is_some() && scope::reaches(context, entry, false);
+    is_offered || (host_routes::apply_by_name(context, entry) && host_routes::concern_request(context, entry))
+}
+
+/// The entries that match a name, one for each host or wildcard.
+fn matching<'a>(context: &Context<'a>, host: &str) -> impl Iterator<Item = &'a Service> {
+    let hosts = index::entries_by_host(context.view, host).filter(move |same| has_name(&same[0], host));
+    hosts.filter_map(|same| preferred(context, same.iter().map(AsRef::as_ref)))
+}
+
+/// Of the entries that namespaces have for one host, a client uses only one, at every port.
+fn preferred<'a>(context: &Context<'_>, same_host: impl Iterator<Item = &'a Service>) -> Option<&'a Service> {
+    let visible = same_host.filter(|entry| context.sees_service(entry) && context.may_use_entry(entry));
+    visible.min_by(|one, other| precedence(context, one).cmp(&precedence(context, other)))
+}
+
+/// Lowest first: an entry that the Sidecar lists, one of the client's namespace, one that is exported to it by name, the
+/// oldest.
+fn precedence(context: &Context<'_>, entry: &Service) -> impl Ord + use<> {
+    let config = entry.config.entry.as_ref();
+    (
+        host_routes::has_only_routes(entry),
+        !scope::reaches(context, entry, false),
+        !context.is_in(entry.name.namespace()),
+        config.is_some_and(|config| config.visible_to.is_everywhere()),
+        config.and_then(|config| config.created).unwrap_or(i64::MAX),
+    )
+}
+
+fn has_name(entry: &Service, host: &str) -> bool {
+    match entry.name.name().strip_prefix('*') {
+        Some(suffix) => host.len() > suffix.len() && host.ends_with(suffix),
+        None => entry.name.name() == host,
+    }
+}
+
+fn specificity(entry: &Service) -> (bool, usize) {
+    let name = entry.name.name();
+    (!name.starts_with('*'), name.len())
+}
+
+/// Entries may share addresses and differ in ports or names. Smaller networks win over larger ones.
+fn at_address<'a>(context: &Context<'a>, address: IpAddr) -> Option<&'a Service> {
+    let ranked = context.view.service_entries.values().filter_map(|entry| {
+        let closeness = closeness(entry, address).filter(|_| context.sees_service(entry))?;
+        let by_name = is_named(context, entry).then(|| specificity(entry));
+        if by_name.is_none() && needs_name(context, entry, address) {
+            return None;
+        }
+        let rank = (Reverse((serves(context, entry), closeness, by_name)), precedence(context, entry));
+        Some((rank, entry.as_ref()))
+    });
+    ranked.min_by(|(one, _), (other, _)| one.cmp(other)).map(|(_, entry)| entry)
+}
+
+/// Whether the `Host` header or the SNI is a name of the entry.
+fn is_named(context: &Context<'_>, entry: &Service) -> bool {
+    let sni = || context.request.connection.sni.map(lower_case);
+    context.request.http.map(|http| http.host()).or_else(sni).is_some_and(|name| has_name(entry, &name))
+}
+
+/// Whether an address of the entry is not enough, because its server may also host sites that the client must not reach.
+fn needs_name(context: &Context<'_>, entry: &Service, address: IpAddr) -> bool {
+    match context.request.http {
+        Some(http) => {
+            let is_http = entry.port(context.request.port).is_some_and(|port| port.protocol.is_http());
+            is_http && context.is_restricted() && Host::at_gateway(&http.host()) != Host::Address(address)
+        }
+        None => {
+            connection_match(context, entry) == Some(ConnectionMatch::NetworkAndSni)
+                && !entry.cluster_addresses.contains(&address)
+        }
+    }
+}
+
+/// A TLS connection to an unknown address: the SNI selects among the entries that list no addresses.
+fn by_sni<'a>(context: &Context<'a>) -> Option<&'a Service> {
+    let sni = lower_case(context.request.connection.sni.filter(|_| context.request.http.is_none())?);
+    let takes_any_address = |entry: &&Service| {
+        !matches!(connection_match(context, entry), Some(ConnectionMatch::Network | ConnectionMatch::NetworkAndSni))
+    };
+    let entries = matching(context, &sni).filter(takes_any_address);
+    entries.filter(|entry| serves(context, entry)).max_by_key(|entry| specificity(entry))
+}
+
+/// A TCP port without addresses takes the connections to that port that nothing else takes.
+///
+/// An entry with its own endpoints would divert the connections to every other server at that port, so it gets only those
+/// that would be rejected. Its clients normally dial its automatic address.
+fn by_port<'a>(context: &Context<'a>) -> Option<&'a Service> {
+    if context.request.http.is_some() || context.request.connection.udp {
+        return None;
+    }
+    let is_otherwise_rejected = context.outbound()?.unknown == UnknownHosts::Refuse;
+    let takes_port = |entry: &&Service| {
+        let keeps_address = || entry.config.entry.as_ref().is_some_and(|it| it.resolution == Resolution::None);
+        connection_match(context, entry) == Some(ConnectionMatch::Port)
+            && (is_otherwise_rejected || keeps_address())
+            && serves(context, entry)
+            && matching(context, entry.name.name()).any(|chosen| chosen.name == entry.name)
+    };
+    preferred(context, context.view.service_entries.values().map(AsRef::as_ref).filter(takes_port))
+}
