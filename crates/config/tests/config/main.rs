@@ -1,4 +1,4 @@
-//! Tests of the configuration compiler against the manual and against documents of newer agents.
+//! Tests of the configuration compiler against the manual, recorded answers of Istio, and documents of newer agents.
 
 #![expect(
     clippy::expect_used,
@@ -8,5 +8,7 @@
 )]
 
 mod docs;
+mod istio_recording;
 mod newer_documents;
 mod shared_gateway;
+mod views;

@@ -1,34 +1,21 @@
 //! Compiles objects, and answers a visitor with the decisions of the gateway.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use config::{Compiled, Finding, Input, Inventory, LocalCluster, LocalService};
-use mesh::model::{
-    ClientTls, Host, Listener, MeshInfo, Reason, ServerTls, ServerTlsMode, Service, ServiceName, TlsMaterial, View,
-    Workload, WorkloadConfig, read_document,
-};
+use config::{Compiled, Finding, Input, Inventory, LocalCluster};
+use mesh::model::{ClientTls, Host, Listener, Reason, ServerTls, ServerTlsMode, TlsMaterial, View};
 use mesh::request::{
     AccessRequest, EntryPoint, HttpRequest, RouteDecision, RouteOutcome, RouteRequest, Target, authorize, route,
 };
 
 use super::objects::{GATEWAY_POD, base, manifests, pods};
+use crate::views::{mesh_info, view};
 
 pub(super) struct Cluster {
     inventory: Inventory,
     local: LocalCluster,
     pub(super) compiled: Compiled,
     pub(super) view: View,
-}
-
-fn mesh_info() -> MeshInfo {
-    MeshInfo {
-        mesh_id: "demo".parse().unwrap(),
-        cluster: "east".parse().unwrap(),
-        trust_domain: "east.demo".parse().unwrap(),
-        roots: Vec::new(),
-        bundle_serial: 1,
-    }
 }
 
 impl Cluster {
@@ -51,7 +38,7 @@ impl Cluster {
         let local = config::local::build(&inventory, &mesh.trust_domain);
         let input = Input { manifests: &inventory.manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() };
         let compiled = config::compile(&input);
-        Self { view: view(&local, &compiled), inventory, local, compiled }
+        Self { view: view(&local, &compiled, GATEWAY_POD), inventory, local, compiled }
     }
 
     /// What `hubctl analyze` reports.
@@ -146,33 +133,5 @@ pub(super) fn describe(decision: &RouteDecision) -> String {
         RouteOutcome::Direct => "500".to_owned(),
         _ if decision.reasons.contains(&Reason::NoRoute) => "404".to_owned(),
         _ => "503".to_owned(),
-    }
-}
-
-/// The gateway's view, after its configuration has travelled as a document.
-fn view(local: &LocalCluster, compiled: &Compiled) -> View {
-    let document = serde_json::to_vec(&compiled.workloads.get(GATEWAY_POD).cloned().unwrap_or_default()).unwrap();
-    assert!(document.len() < 15 << 20, "the gateway cannot receive {} bytes", document.len());
-    let (config, unknown) = read_document::<WorkloadConfig>(&document).unwrap();
-    assert_eq!(unknown, [""; 0]);
-    let service = |(name, service): (&ServiceName, &LocalService)| Service {
-        name: name.clone(),
-        ports: service.ports.clone(),
-        endpoints: service.endpoints.clone(),
-        cluster_addresses: service.addresses.clone(),
-        config: compiled.services.get(name).cloned().unwrap_or_default().into(),
-        global: false,
-        headless: false,
-        export: None,
-        clusterset_addresses: Vec::new(),
-        imports: BTreeMap::new(),
-        listeners: BTreeMap::new(),
-    };
-    let by_name = |service: Service| (service.name.clone(), Arc::new(service));
-    View {
-        services: local.services.iter().map(service).map(by_name).collect(),
-        service_entries: compiled.entries.values().cloned().map(by_name).collect(),
-        workload: Some(Workload { config: config.into(), ..local.workloads[GATEWAY_POD].clone() }.into()),
-        ..View::default()
     }
 }

@@ -1,0 +1,35 @@
+kept: DestinationRules for other clients
+requests:
+- {situation: seed-5, request: 2, isthmus: {status: 200, backends: "out2:8081"}} # other http://plain.legacy/; Istio: 503
+- {situation: seed-5, request: 4, isthmus: {status: 200, backends: "out2:8081"}} # other http://plain.legacy:8081/; Istio: 503
+- {situation: seed-27, request: 9, isthmus: {status: 200, backends: "out2:8888"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-102, request: 2, isthmus: {status: 200, backends: "v1:8080"}} # other http://one.shop/; Istio: 503
+- {situation: seed-102, request: 3, isthmus: {status: 200, backends: "v1:8080"}} # other http://one.shop/a; Istio: 503
+- {situation: seed-180, request: 9, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-180, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-229, request: 1, isthmus: {status: 200, backends: "plain:8080"}} # web http://plain.legacy/; Istio: 503
+- {situation: seed-229, request: 5, isthmus: {tls: b.test}} # web tcp://plain.legacy:9000/; Istio: omitted
+- {situation: seed-282, request: 2, isthmus: {tls: d.test}} # other http://plain.legacy/; Istio: omitted
+- {situation: seed-282, request: 3, isthmus: {tls: d.test}} # other http://plain.legacy/a; Istio: omitted
+- {situation: seed-282, request: 7, isthmus: {tls: d.test}} # other http://x.ext.test/; Istio: omitted
+- {situation: seed-304, request: 9, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-304, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-347, request: 7, isthmus: {tls: e.test}} # web http://plain.legacy/; Istio: omitted
+- {situation: seed-356, request: 1, isthmus: {status: 503, backends: null}} # web http://plain.legacy/; Istio: 200 out2:8080
+- {situation: seed-356, request: 8, isthmus: {status: 503, backends: null}} # web http://plain.legacy/a; Istio: 200 out2:8080
+- {situation: seed-441, request: 6, isthmus: {status: 200, backends: "v2:8443"}} # web https://one.shop/; Istio: closed
+- {situation: seed-457, request: 9, isthmus: {tls: f-80.test}} # out2 http://a.site.test/; Istio: omitted
+- {situation: seed-457, request: 10, isthmus: {tls: f-80.test}} # out2 http://a.site.test/a; Istio: omitted
+- {situation: seed-464, request: 9, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-464, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-485, request: 1, isthmus: {status: 200, backends: "v1:8080"}} # web http://one.shop/; Istio: 503
+- {situation: seed-485, request: 4, isthmus: {status: 200, backends: "v1:8080"}} # web http://one.shop:8081/; Istio: 503
+- {situation: seed-485, request: 9, isthmus: {status: 200, backends: "v1:8080"}} # web http://one.shop/a; Istio: 503
+- {situation: seed-506, request: 2, isthmus: {tls: e.test}} # other http://x.ext.test/; Istio: omitted
+- {situation: seed-506, request: 3, isthmus: {tls: e.test}} # other http://x.ext.test/a; Istio: omitted
+- {situation: seed-606, request: 1, isthmus: {status: 200, backends: "out2:8090"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-643, request: 1, isthmus: {status: 200, backends: "plain:8080"}} # web http://plain.legacy/; Istio: 503
+- {situation: seed-643, request: 4, isthmus: {status: 200, backends: "plain:8080"}} # web http://plain.legacy:8081/; Istio: 503
+- {situation: seed-658, request: 9, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-658, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-689, request: 7, isthmus: {tls: d.test}} # other http://x.ext.test/; Istio: omitted

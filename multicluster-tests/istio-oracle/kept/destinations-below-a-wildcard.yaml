@@ -1,0 +1,31 @@
+kept: Destinations below a wildcard
+requests:
+- {situation: seed-216, request: 1, isthmus: {status: 200, backends: "out2:8090"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-228, request: 2, isthmus: {status: 200, backends: "out1:80"}} # other http://x.ext.test/; Istio: 503
+- {situation: seed-228, request: 3, isthmus: {status: 200, backends: "out1:80"}} # other http://x.ext.test/a; Istio: 503
+- {situation: seed-237, request: 1, isthmus: {status: 200, backends: "out2:8081"}} # web http://plain.legacy/; Istio: 503
+- {situation: seed-237, request: 5, isthmus: {status: pong, backends: "out2:8081"}} # other tcp://plain.legacy:9000/; Istio: closed
+- {situation: seed-237, request: 9, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-238, request: 1, isthmus: {status: 200, backends: "out2:8888"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-238, request: 2, isthmus: {status: 200, backends: "out2:8888"}} # other http://x.ext.test/; Istio: 503
+- {situation: seed-238, request: 3, isthmus: {status: 200, backends: "out2:8888"}} # other http://x.ext.test/a; Istio: 503
+- {situation: seed-238, request: 6, isthmus: {status: pong, backends: "out2:8888"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-238, request: 7, isthmus: {status: pong, backends: "out2:8888"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-238, request: 8, isthmus: {status: 200, backends: "out2:8888"}} # other http://y.ext.test/; Istio: 503
+- {situation: seed-238, request: 9, isthmus: {status: 200, backends: "out2:8888"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-238, request: 10, isthmus: {status: 200, backends: "out2:8888"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-265, request: 1, isthmus: {status: 200, backends: "out1:80"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-265, request: 9, isthmus: {status: 200, backends: "out1:80"}} # web http://x.ext.test/a; Istio: 503
+- {situation: seed-402, request: 9, isthmus: {status: 200, backends: "out2:8090"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-402, request: 10, isthmus: {status: 200, backends: "out2:8090"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-472, request: 9, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-472, request: 10, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-536, request: 1, isthmus: {status: 200, backends: "out2:8090"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-536, request: 2, isthmus: {status: 200, backends: "out2:8090"}} # other http://x.ext.test/; Istio: 503
+- {situation: seed-536, request: 3, isthmus: {status: 200, backends: "out2:8090"}} # other http://x.ext.test/a; Istio: 503
+- {situation: seed-548, request: 1, isthmus: {status: 200, backends: "out2:8081"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-548, request: 2, isthmus: {status: 200, backends: "out2:8081"}} # other http://x.ext.test/; Istio: 503
+- {situation: seed-548, request: 3, isthmus: {status: 200, backends: "out2:8081"}} # other http://x.ext.test/a; Istio: 503
+- {situation: seed-548, request: 8, isthmus: {status: 200, backends: "out2:8081"}} # other http://y.ext.test/; Istio: 503
+- {situation: seed-548, request: 10, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-587, request: 9, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/; Istio: 503

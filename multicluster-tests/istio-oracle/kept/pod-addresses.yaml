@@ -1,0 +1,23 @@
+kept: Pod addresses
+requests:
+- {situation: default-host-header, request: 15, isthmus: {mtls: true}} # web http://two/; Istio: omitted
+- {situation: default-host-header, request: 20, isthmus: {mtls: true}} # web http://x:8888/; Istio: omitted
+- {situation: registry-only-pod-addresses, request: 1, isthmus: {status: 200, backends: "v1:8080"}} # web http://x:8080/; Istio: 502
+- {situation: registry-only-pod-addresses, request: 2, isthmus: {status: pong, backends: "v1:9000"}} # web tcp://x:9000/; Istio: closed
+- {situation: registry-only-pod-addresses, request: 4, isthmus: {status: 200, backends: "plain:8080"}} # web http://x:8080/; Istio: 502
+- {situation: registry-only-pod-addresses, request: 5, isthmus: {status: pong, backends: "plain:9000"}} # web tcp://x:9000/; Istio: closed
+- {situation: scope-foreign-route, request: 8, isthmus: {mtls: true}} # web http://x:8080/; Istio: omitted
+- {situation: scope-no-egress, request: 8, isthmus: {status: 200, backends: "other:8080"}} # web http://x:8080/; Istio: 502
+- {situation: scope-own, request: 8, isthmus: {mtls: true}} # web http://x:8080/; Istio: omitted
+- {situation: scope-own-strict, request: 8, isthmus: {status: 200, backends: "other:8080"}} # web http://x:8080/; Istio: 503
+- {situation: scope-root-rule, request: 8, isthmus: {mtls: true}} # web http://x:8080/; Istio: omitted
+- {situation: scope-root-selector, request: 8, isthmus: {mtls: true}} # web http://x:8080/; Istio: omitted
+- {situation: scope-selector-inherits-mode, request: 8, isthmus: {mtls: true}} # web http://x:8080/; Istio: omitted
+- {situation: scope-selector-no-egress, request: 8, isthmus: {mtls: true}} # web http://x:8080/; Istio: omitted
+- {situation: scope-short-host, request: 8, isthmus: {mtls: true}} # web http://x:8080/; Istio: omitted
+- {situation: scope-wildcard, request: 8, isthmus: {status: 200, backends: "other:8080"}} # web http://x:8080/; Istio: closed
+- {situation: service-headless, request: 2, isthmus: {status: 200, backends: "v2:8080"}} # web http://NET.23:8080/; Istio: 503
+- {situation: strict-pod-addresses, request: 1, isthmus: {status: 200, backends: "v1:8080"}} # web http://x:8080/; Istio: 503
+- {situation: strict-pod-addresses, request: 2, isthmus: {status: pong, backends: "v1:9000"}} # web tcp://x:9000/; Istio: closed
+- {situation: strict-pod-addresses, request: 3, isthmus: {status: pong, backends: "v1:8888"}} # web tcp://x:8888/; Istio: closed
+- {situation: vs-http-on-other-ports, request: 5, isthmus: {mtls: true}} # web http://one/; Istio: omitted

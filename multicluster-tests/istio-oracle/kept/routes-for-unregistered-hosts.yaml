@@ -1,0 +1,32 @@
+kept: Routes for unregistered hosts
+requests:
+- {situation: entry-open-route-below-wildcard, request: 7, isthmus: {status: 403, backends: null}} # web http://x.ext.test:8080/; Istio: 200 out1:8080
+- {situation: entry-route-below-wildcard, request: 7, isthmus: {status: 403, backends: null}} # web http://x.ext.test:8080/; Istio: 502
+- {situation: seed-62, request: 5, isthmus: {status: 200, backends: "v1:8443"}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-116, request: 8, isthmus: {status: 200, backends: "out2:8081"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-151, request: 8, isthmus: {status: 200, backends: "out2:8081"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-228, request: 4, isthmus: {status: closed, backends: null}} # web https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-228, request: 5, isthmus: {status: closed, backends: null}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-233, request: 2, isthmus: {status: 200, backends: "out2:8081"}} # other http://plain.legacy/; Istio: closed
+- {situation: seed-233, request: 3, isthmus: {status: 200, backends: "out2:8081"}} # other http://plain.legacy/a; Istio: closed
+- {situation: seed-244, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-272, request: 8, isthmus: {status: 503, backends: null}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-302, request: 8, isthmus: {status: 503, backends: null}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-328, request: 2, isthmus: {status: 200, backends: "out2:8090"}} # other http://plain.legacy/; Istio: closed
+- {situation: seed-328, request: 3, isthmus: {status: 200, backends: "out2:8090"}} # other http://plain.legacy/a; Istio: closed
+- {situation: seed-348, request: 4, isthmus: {status: closed, backends: null}} # web https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-348, request: 5, isthmus: {status: closed, backends: null}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-392, request: 2, isthmus: {status: 200, backends: "out2:8081"}} # other http://plain.legacy/; Istio: 200 plain:8080
+- {situation: seed-392, request: 3, isthmus: {status: 503, backends: null}} # other http://plain.legacy/a; Istio: 200 plain:8080
+- {situation: seed-419, request: 1, isthmus: {status: 503, backends: null}} # web http://plain.legacy/; Istio: 200 plain:8080
+- {situation: seed-419, request: 8, isthmus: {status: 503, backends: null}} # web http://plain.legacy/a; Istio: 200 plain:8080
+- {situation: seed-435, request: 8, isthmus: {status: 503, backends: null}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-478, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-495, request: 2, isthmus: {status: 200, backends: "out2:8081"}} # other http://plain.legacy/; Istio: 200 plain:8080
+- {situation: seed-495, request: 3, isthmus: {status: 200, backends: "out2:8081"}} # other http://plain.legacy/a; Istio: 200 plain:8080
+- {situation: seed-496, request: 8, isthmus: {request.x-mark: f0}} # web http://y.ext.test/; Istio: omitted
+- {situation: seed-527, request: 4, isthmus: {status: 200, backends: "v1:8443"}} # web https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-527, request: 5, isthmus: {status: closed, backends: null}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-527, request: 8, isthmus: {status: 200, backends: "v1:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-663, request: 8, isthmus: {status: 200, backends: "out2:8090"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: vs-unregistered-host, request: 2, isthmus: {status: 200, backends: "v2:8080"}} # web http://x.ext.test:8080/; Istio: 200 out1:8080

@@ -1,0 +1,134 @@
+kept: TCP entries with endpoints
+requests:
+- {situation: entry-open-tcp-dns-no-address, request: 4, isthmus: {status: 200, backends: "out1:443"}} # web https://y.ext.test/; Istio: 200 plain:443
+- {situation: entry-open-tcp-dns-no-address, request: 5, isthmus: {status: 200, backends: "out1:443"}} # web https://x.ext.test/; Istio: 200 plain:443
+- {situation: entry-open-tcp-dns-no-address, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong plain:5432
+- {situation: seed-20, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-23, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-52, request: 6, isthmus: {status: pong, backends: "out2:8090"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-62, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-62, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-77, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-84, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-93, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-93, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-95, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-104, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-105, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-105, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-106, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-110, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-110, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-116, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-116, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-118, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-118, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-119, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-124, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-125, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-125, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-145, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-170, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-171, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-171, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-178, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-178, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-179, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-191, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-191, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-216, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-222, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-225, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-225, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-230, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-231, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-244, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-246, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-246, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-272, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-278, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-295, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-295, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-302, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-311, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-327, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-329, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-329, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-330, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-330, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-334, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-334, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-351, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-351, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-358, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-360, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-360, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-361, request: 6, isthmus: {status: pong, backends: "out2:8090"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-361, request: 7, isthmus: {status: pong, backends: "out2:8090"}} # other tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-362, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-362, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-363, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-380, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-380, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-385, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-398, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-398, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-408, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-408, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-409, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-409, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-431, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-431, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-435, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-435, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-456, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-461, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-461, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-468, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-468, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-479, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-479, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-500, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-500, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-516, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-517, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-518, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-520, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8888
+- {situation: seed-523, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-525, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-527, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-527, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-528, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-528, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-531, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-536, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-536, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-537, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-543, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-543, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-548, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-548, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-565, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-566, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-566, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-576, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-576, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-588, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-588, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-600, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-625, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-625, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-630, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-630, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-639, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-639, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-653, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-659, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-663, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-663, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-664, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-664, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-686, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-692, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-698, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-698, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
