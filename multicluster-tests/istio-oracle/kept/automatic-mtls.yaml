@@ -13,3 +13,7 @@ requests:
 - {situation: seed-661, request: 9, isthmus: {mtls: true}} # web http://x.ext.test/a; Istio: omitted
 - {situation: seed-676, request: 2, isthmus: {mtls: true}} # other http://one.shop/; Istio: omitted
 - {situation: seed-676, request: 3, isthmus: {mtls: true}} # other http://one.shop/a; Istio: omitted
+- {situation: seed-703, request: 7, isthmus: {status: 200, backends: "v2:8080"}} # web http://two.shop/; Istio: 503
+- {situation: seed-703, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-728, request: 1, isthmus: {mtls: true}} # web http://x.ext.test/; Istio: omitted
+- {situation: seed-728, request: 2, isthmus: {mtls: true}} # other http://x.ext.test/; Istio: omitted

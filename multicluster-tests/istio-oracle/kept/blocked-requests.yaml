@@ -37,3 +37,17 @@ requests:
 - {situation: seed-511, request: 4, isthmus: {status: 502, backends: null}} # other http://one.shop:8081/; Istio: closed
 - {situation: seed-632, request: 4, isthmus: {status: 502, backends: null}} # other http://one.shop:8081/; Istio: closed
 - {situation: seed-636, request: 4, isthmus: {status: 502, backends: null}} # other http://one.shop:8081/; Istio: closed
+- {situation: seed-702, request: 8, isthmus: {status: 502, backends: null}} # web http://y.ext.test/; Istio: closed
+- {situation: seed-774, request: 4, isthmus: {status: 502, backends: null}} # other http://one.shop:8081/; Istio: closed
+- {situation: seed-775, request: 2, isthmus: {status: 502, backends: null}} # other http://plain.legacy/; Istio: closed
+- {situation: seed-775, request: 3, isthmus: {status: 502, backends: null}} # other http://plain.legacy/a; Istio: closed
+- {situation: seed-775, request: 4, isthmus: {status: 502, backends: null}} # other http://plain.legacy:8081/; Istio: closed
+- {situation: seed-775, request: 7, isthmus: {status: 502, backends: null}} # other http://one.shop/; Istio: closed
+- {situation: seed-784, request: 4, isthmus: {status: 502, backends: null}} # other http://plain.legacy:8081/; Istio: closed
+- {situation: seed-807, request: 4, isthmus: {status: 502, backends: null}} # other http://one.shop:8081/; Istio: closed
+- {situation: seed-813, request: 2, isthmus: {status: 502, backends: null}} # other http://x.ext.test/; Istio: closed
+- {situation: seed-813, request: 3, isthmus: {status: 502, backends: null}} # other http://x.ext.test/a; Istio: closed
+- {situation: seed-813, request: 8, isthmus: {status: 502, backends: null}} # other http://y.ext.test/; Istio: closed
+- {situation: seed-875, request: 4, isthmus: {status: 502, backends: null}} # other http://plain.legacy:8081/; Istio: closed
+- {situation: seed-895, request: 4, isthmus: {status: 502, backends: null}} # other http://plain.legacy:8081/; Istio: closed
+- {situation: seed-897, request: 4, isthmus: {status: 502, backends: null}} # other http://one.shop:8081/; Istio: closed

@@ -33,3 +33,10 @@ requests:
 - {situation: seed-658, request: 9, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/; Istio: 503
 - {situation: seed-658, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
 - {situation: seed-689, request: 7, isthmus: {tls: d.test}} # other http://x.ext.test/; Istio: omitted
+- {situation: seed-741, request: 1, isthmus: {status: 503, backends: null}} # web http://one.shop/; Istio: 200 plain:8080
+- {situation: seed-747, request: 10, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-776, request: 8, isthmus: {tls: c.test}} # out2 http://a.site.test/; Istio: d.test
+- {situation: seed-846, request: 2, isthmus: {status: 200, backends: "v1:8080"}} # other http://one.shop/; Istio: 503
+- {situation: seed-847, request: 5, isthmus: {status: pong, backends: "plain:9000"}} # other tcp://one.shop:9000/; Istio: closed
+- {situation: seed-867, request: 9, isthmus: {tls: c.test}} # out2 http://a.site.test/; Istio: omitted
+- {situation: seed-867, request: 10, isthmus: {tls: c.test}} # out2 http://a.site.test/a; Istio: omitted

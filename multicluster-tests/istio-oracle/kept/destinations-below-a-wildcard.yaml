@@ -29,3 +29,5 @@ requests:
 - {situation: seed-548, request: 8, isthmus: {status: 200, backends: "out2:8081"}} # other http://y.ext.test/; Istio: 503
 - {situation: seed-548, request: 10, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/a; Istio: 503
 - {situation: seed-587, request: 9, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-743, request: 2, isthmus: {status: 200, backends: "out2:8090"}} # other http://x.ext.test/; Istio: 503
+- {situation: seed-743, request: 3, isthmus: {status: 200, backends: "out2:8090"}} # other http://x.ext.test/a; Istio: 503

@@ -29,4 +29,11 @@ requests:
 - {situation: seed-527, request: 5, isthmus: {status: closed, backends: null}} # other https://x.ext.test/; Istio: 200 out1:443
 - {situation: seed-527, request: 8, isthmus: {status: 200, backends: "v1:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
 - {situation: seed-663, request: 8, isthmus: {status: 200, backends: "out2:8090"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-702, request: 1, isthmus: {status: 503, backends: null}} # web http://x.ext.test/; Istio: closed
+- {situation: seed-702, request: 9, isthmus: {status: 503, backends: null}} # web http://x.ext.test/a; Istio: closed
+- {situation: seed-738, request: 8, isthmus: {status: 404, backends: null}} # web http://y.ext.test/; Istio: 502
+- {situation: seed-799, request: 8, isthmus: {status: 200, backends: "out2:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-857, request: 8, isthmus: {status: 200, backends: "v1:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-882, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-891, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
 - {situation: vs-unregistered-host, request: 2, isthmus: {status: 200, backends: "v2:8080"}} # web http://x.ext.test:8080/; Istio: 200 out1:8080

@@ -132,3 +132,31 @@ requests:
 - {situation: seed-692, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
 - {situation: seed-698, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
 - {situation: seed-698, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-704, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-704, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8888
+- {situation: seed-731, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-731, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-743, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-751, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-764, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-764, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-810, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-810, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-815, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-815, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-848, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-850, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-850, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-852, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-857, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-857, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-861, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-866, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-866, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-876, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-878, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-878, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-882, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong v1:9000
+- {situation: seed-882, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-891, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-900, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
