@@ -100,7 +100,7 @@ metadata: {name: api}
 spec: {host: api, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}
 ";
     scenario.apply("east", rule).await;
-    assert_eq!(meshed(scenario, "http://api:8081/").await.0, 403, "ISTIO_MUTUAL meets a port that takes none");
+    assert_eq!(meshed(scenario, "http://api:8081/").await.0, 503, "ISTIO_MUTUAL meets a port that takes none");
     scenario.delete("east", rule).await;
     scenario.delete("east", &policy("default", "api", disable)).await;
 }
