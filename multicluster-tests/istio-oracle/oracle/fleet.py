@@ -37,21 +37,25 @@ class Fleet:
 
     def observe(self, situation: Situation) -> Observation:
         seen = Observation()
-        self._forget_failures(situation)
+        self._forget_state(situation)
         # `hubctl fleet delete` would wait for the proxies a second time.
         for file in set(self.source.glob("*.yaml")) - self.permanent_files:
             file.unlink()
         applied = self._apply_valid(situation.objects, seen)
         self._forward_cluster_ips(applied)
         seen.answers = [self.traffic.ask(request) for request in situation.requests]
-        self._forget_failures(situation)
+        self._forget_state(situation)
         return seen
 
-    def _forget_failures(self, situation: Situation) -> None:
-        """Restarts the sidecars that test ejections, because their counts of failures outlast a DestinationRule."""
-        if "outlierDetection" not in json.dumps(situation.objects):
-            return
-        clients = {request.by for request in situation.requests if request.server}
+    def _forget_state(self, situation: Situation) -> None:
+        """Restarts the sidecars whose state would outlast a situation."""
+        objects = json.dumps(situation.objects)
+        clients: set[str] = set()
+        if "outlierDetection" in objects:
+            clients |= {request.by for request in situation.requests if request.server}
+        # STRICT closes a new plain connection to a host outside the Sidecar, but responds with 403 on a pooled one.
+        if "STRICT" in objects and '"Sidecar"' in objects:
+            clients |= {request.by for request in situation.requests}
         for pod in self.pods:
             if pod.proxy and pod.name in clients:
                 run(*self.command, "kill", f"east/{pod.name}-1/sidecar")
