@@ -514,3 +514,31 @@ egress-passthrough:
   - {by: web, url: "http://x.ext.test:8080/", to: "NET.25:8080", istio: {status: 200, backends: "out1:8080"}}
   - {by: other, url: "http://x.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:80"}}
   - {by: other, url: "https://x.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:8443", tls: x.ext.test}}
+
+entry-tcp-own-endpoint-tls:
+  objects:
+  - {name: a, kind: ServiceEntry, namespace: shop, spec: {hosts: [z.db.test], ports: [{number: 5432, name: p5432, protocol: TCP, targetPort: 443}], resolution: STATIC, endpoints: [{address: NET.26}]}}
+  - {name: b, kind: DestinationRule, namespace: shop, spec: {host: z.db.test, trafficPolicy: {tls: {mode: SIMPLE, sni: db.test, insecureSkipVerify: true}}}}
+  requests:
+  - {by: web, url: "http://db:5432/", to: "NET.26:5432", istio: {status: 200, backends: "out2:443", tls: db.test}}
+  - {by: other, url: "http://db:5432/", to: "NET.26:5432", istio: {status: 200, backends: "out2:443", tls: db.test}}
+
+entry-two-entries-exports:
+  objects:
+  - {name: istio, kind: ConfigMap, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {name: b, kind: ServiceEntry, namespace: shop, spec: {hosts: [pay.ext.test], ports: [{number: 80, name: p80, protocol: HTTP}], resolution: STATIC, endpoints: [{address: NET.26}]}}
+  - {name: c, kind: ServiceEntry, namespace: shop, spec: {hosts: [pay.ext.test], ports: [{number: 443, name: p443, protocol: TLS}], resolution: STATIC, exportTo: ["."], endpoints: [{address: NET.26}]}}
+  requests:
+  - {by: web, url: "http://pay.ext.test/", to: "NET.25:80", istio: {status: 503}}
+  - {by: other, url: "http://pay.ext.test/", to: "NET.25:80", istio: {status: 200, backends: "out2:80"}}
+  - {by: web, url: "https://pay.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out2:443", tls: pay.ext.test}}
+  - {by: other, url: "https://pay.ext.test/", to: "NET.25:443", istio: {status: closed}}
+
+entry-two-entries-addr:
+  objects:
+  - {name: istio, kind: ConfigMap, namespace: istio-system, data: {mesh: '{"outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}}'}}
+  - {name: b, kind: ServiceEntry, namespace: shop, spec: {hosts: [pay.ext.test], ports: [{number: 443, name: p443, protocol: TLS}], resolution: NONE, addresses: [NET.26]}}
+  - {name: c, kind: ServiceEntry, namespace: shop, spec: {hosts: [pay.ext.test], ports: [{number: 443, name: p443, protocol: TLS}], resolution: NONE}}
+  requests:
+  - {by: web, url: "https://pay.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: pay.ext.test}}
+  - {by: other, url: "https://pay.ext.test/", to: "NET.25:443", istio: {status: 200, backends: "out1:443", tls: pay.ext.test}}

@@ -85,6 +85,9 @@ pub struct ServiceEntryConfig {
     /// It only carries the routes of a host to the clients that see none of the host's ServiceEntries.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden: bool,
+    /// The ports that were merged from a ServiceEntry with another `exportTo`, and the namespaces that see them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ports_visible_to: BTreeMap<u16, Visibility>,
 }
 
 impl ServiceEntryConfig {
@@ -102,6 +105,7 @@ impl ServiceEntryConfig {
             connections: BTreeMap::new(),
             created: None,
             hidden: false,
+            ports_visible_to: BTreeMap::new(),
         }
     }
 }

@@ -114,6 +114,11 @@ impl<'a> Context<'a> {
             && service.config.entry.as_ref().is_none_or(|entry| self.sees(&entry.visible_to))
     }
 
+    pub(super) fn sees_port(&self, service: &Service, port: u16) -> bool {
+        let visible_to = service.config.entry.as_ref().and_then(|entry| entry.ports_visible_to.get(&port));
+        visible_to.is_none_or(|visible_to| self.sees(visible_to))
+    }
+
     /// Whether the client may not dial hosts that the mesh does not know.
     pub(super) fn is_restricted(&self) -> bool {
         self.outbound().is_some_and(|outbound| outbound.unknown != UnknownHosts::Allow)

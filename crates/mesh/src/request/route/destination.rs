@@ -5,14 +5,14 @@ use std::sync::Arc;
 use super::affinity;
 use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome, ServiceScope};
-use super::entries::NamedBy;
+use super::entries::{self, NamedBy};
 use super::lookup::{self, LookupResult, ResolvedService};
 use super::passthrough::passthrough;
 use super::tier::Tier;
 use super::{scope, targets};
 use crate::model::{
-    Balancer, ClientTls, ClusterName, Denial, Destination, DestinationRules, Host, Labels, Protocol, Reason,
-    Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy, UnknownHosts,
+    Balancer, ClientTls, ClusterName, ConnectionMatch, Denial, Destination, DestinationRules, Host, Labels, Protocol,
+    Reason, Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy, UnknownHosts,
 };
 
 /// Decides for a destination of a rule. `requested_service` is the service that the client requested: a rule for a
@@ -63,7 +63,9 @@ pub(super) fn decide(
 pub(super) fn by_default(context: &Context<'_>, resolved: &ResolvedService<'_>, decision: &mut RouteDecision) {
     let port = resolved.pod.map_or(context.request.port, |pod| pod.service_port);
     // A ServiceEntry applies to its ports only; at others the host is like any that the mesh does not know.
-    if resolved.entry().is_some() && protocol(resolved.service, port, context.request.connection.udp).is_none() {
+    let has_port =
+        |service| protocol(service, port, context.request.connection.udp).is_some() && context.sees_port(service, port);
+    if resolved.entry().is_some() && !has_port(resolved.service) {
         decision.reasons.push(Reason::Note { text: format!("{} has no port {port}", resolved.service.name.name()) });
         return route_unknown_host(context, decision);
     }
@@ -166,7 +168,8 @@ pub(super) fn route_to_service(
         let text = format!("the Service {alias} is an alias of {}", service.name.name());
         decision.reasons.push(Reason::Note { text });
     }
-    let Some(protocol) = protocol(service, port, context.request.connection.udp) else {
+    let offered = protocol(service, port, context.request.connection.udp).filter(|_| context.sees_port(service, port));
+    let Some(protocol) = offered else {
         return decision.refuse(Reason::UnknownPort { port });
     };
     decision.protocol = protocol;
@@ -228,7 +231,9 @@ fn with_subject_alt_names(entry: Option<&ServiceEntryConfig>, policy: &Arc<Traff
 /// The pod that the client dialled, by its address or behind the name of a headless service.
 fn dialled_pod(context: &Context<'_>, resolved: &ResolvedService<'_>) -> Option<std::net::IpAddr> {
     let of_headless = || {
-        let address = context.request.connection.destination_ip.filter(|_| resolved.service.headless)?;
+        // The endpoints of such an entry may be the replicas of a database.
+        let is_by_port = entries::connection_match(context, resolved.service) == Some(ConnectionMatch::Port);
+        let address = context.request.connection.destination_ip.filter(|_| resolved.service.headless || is_by_port)?;
         let own = resolved.service.endpoints.iter().any(|endpoint| endpoint.has_address(address));
         let pods = || resolved.service.imports.values().flat_map(|import| &import.pods);
         (own || pods().any(|pod| pod.addresses.contains(&address))).then_some(address)

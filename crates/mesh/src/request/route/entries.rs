@@ -55,7 +55,7 @@ pub(super) fn by_address<'a>(context: &Context<'a>, address: IpAddr, owner: Opti
     at_address
         .filter(|entry| serves(context, entry))
         .or_else(|| by_sni(context).filter(may_claim))
-        .or_else(|| by_port(context).filter(|_| owner.is_none()))
+        .or_else(|| by_port(context, address).filter(|_| owner.is_none()))
         .or(at_address)
 }
 
@@ -75,7 +75,9 @@ pub(super) fn closeness(entry: &Service, address: IpAddr) -> Option<u8> {
 
 /// Whether the entry has the requested port for this client, or a rule for the request.
 pub(super) fn serves(context: &Context<'_>, entry: &Service) -> bool {
-    let is_offered = entry.port(context.request.port).is_some() && scope::reaches(context, entry, false);
+    let port = context.request.port;
+    let is_offered =
+        entry.port(port).is_some() && context.sees_port(entry, port) && scope::reaches(context, entry, false);
     is_offered || (host_routes::apply_by_name(context, entry) && host_routes::concern_request(context, entry))
 }
 
@@ -163,8 +165,8 @@ fn by_sni<'a>(context: &Context<'a>) -> Option<&'a Service> {
 /// A TCP port without addresses takes the connections to that port that nothing else takes.
 ///
 /// An entry with its own endpoints would divert the connections to every other server at that port, so it gets only those
-/// that would be rejected. Its clients normally dial its automatic address.
-fn by_port<'a>(context: &Context<'a>) -> Option<&'a Service> {
+/// to its endpoints and those that would be rejected. Its clients normally dial its automatic address.
+fn by_port<'a>(context: &Context<'a>, address: IpAddr) -> Option<&'a Service> {
     if context.request.http.is_some() || context.request.connection.udp {
         return None;
     }
@@ -172,7 +174,7 @@ fn by_port<'a>(context: &Context<'a>) -> Option<&'a Service> {
     let takes_port = |entry: &&Service| {
         let keeps_address = || entry.config.entry.as_ref().is_some_and(|it| it.resolution == Resolution::None);
         connection_match(context, entry) == Some(ConnectionMatch::Port)
-            && (is_otherwise_rejected || keeps_address())
+            && (is_otherwise_rejected || keeps_address() || entry.endpoints.iter().any(|it| it.has_address(address)))
             && serves(context, entry)
             && matching(context, entry.name.name()).any(|chosen| chosen.name == entry.name)
     };

@@ -88,8 +88,10 @@ fn note_replaced(groups: &[RuleGroup<'_>], index: &BTreeMap<MergeKey, usize>, co
             let mut newer = same_host.iter().filter(|it| it.object.age() > older.object.age());
             let Some(newer) = newer.find(|it| overlap(&it.visible_to, &older.visible_to)) else { continue };
             let mut notes = Notes { object: Arc::clone(&older.object.reference), findings: &mut compiled.findings };
-            let message =
-                format!("{} is newer, and replaces this rule for clients that see both", newer.object.reference);
+            let message = format!(
+                "{} is newer, and replaces this rule, with any TLS settings, where both are visible",
+                newer.object.reference
+            );
             notes.add(
                 codes::OBJECT_WITHOUT_EFFECT,
                 "spec.exportTo",

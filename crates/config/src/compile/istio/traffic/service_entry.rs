@@ -139,6 +139,7 @@ fn entry_service(
         target_ports: if resolution == Resolution::None { target_ports(entry) } else { BTreeMap::new() },
         subject_alt_names: spec.subject_alt_names.clone(),
         hidden: false,
+        ports_visible_to: BTreeMap::new(),
         connections: connections(entry, ports),
         created: entry.metadata.creation_timestamp.as_ref().map(|time| time.0.as_second()),
     };
@@ -209,8 +210,26 @@ fn merge(first: &mut Service, other: Service, notes: &mut Notes<'_>) {
         notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.hosts", message, hint);
     }
     let known: BTreeSet<u16> = first.ports.iter().map(|port| port.number).collect_tree();
+    let is_narrower = new.visible_to != own.visible_to && !new.visible_to.is_everywhere();
     own.target_ports.extend(new.target_ports.iter().filter(|(number, _)| !known.contains(number)));
-    own.connections.extend(new.connections.iter().filter(|(number, _)| !known.contains(number)));
+    for (number, by) in &new.connections {
+        // A port of both entries takes the connections of both.
+        let is_wider = matches!(
+            (own.connections.get(number), by),
+            (Some(ConnectionMatch::Network), ConnectionMatch::Port)
+                | (Some(ConnectionMatch::NetworkAndSni), ConnectionMatch::Sni)
+        );
+        if !known.contains(number) || (is_wider && !is_narrower) {
+            own.connections.insert(*number, *by);
+        }
+    }
+    for port in &other.ports {
+        if !is_narrower {
+            own.ports_visible_to.remove(&port.number);
+        } else if !known.contains(&port.number) {
+            own.ports_visible_to.insert(port.number, new.visible_to.clone());
+        }
+    }
     first.ports.extend(other.ports.into_iter().filter(|port| !known.contains(&port.number)));
     first.ports.sort_by_key(|port| port.number);
     for endpoint in other.endpoints {
