@@ -151,9 +151,15 @@ async fn command_lines_work(release: Released) {
     step("fleet up");
     shell.run(&format!("fleet up -f {} --dir {} --ground loopback", file.display(), shell.fleet().display())).await;
     let lines = std::fs::read_to_string(release.file("commands.txt")).expect("the command lines");
+    let fleet = Fleet::open(&shell.fleet()).expect("the fleet is there");
+    let last_call = lines.lines().rfind(|line| line.starts_with("fleet call"));
     for line in lines.lines().filter(|line| !line.starts_with('#')) {
         step(line);
         let printed = shell.run(line).await;
+        // On a slow machine, pooled connections expire before the remaining commands have run.
+        if Some(line) == last_call {
+            add_processes(&fleet, &mut surface).await;
+        }
         if line.ends_with("-o json") {
             let value: Value =
                 serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{line}: {error}: {printed}"));
@@ -161,7 +167,6 @@ async fn command_lines_work(release: Released) {
         }
     }
     step("admin routes, metrics, access logs");
-    let fleet = Fleet::open(&shell.fleet()).expect("the fleet is there");
     // A gateway logs an inner connection when it ends, and an agent's history has its first step after some seconds.
     eventually("the released surface is there", Duration::from_secs(60), async || {
         add_processes(&fleet, &mut surface).await;
