@@ -98,8 +98,7 @@ async fn client(context: &Context, credential: &CredentialArgs, cluster: &Cluste
         });
     }
     let client = context.hub()?;
-    // None if the hub does not answer, which the request itself reports.
-    let members = super::mesh::members(Ok(client.clone())).await;
+    let members = super::mesh::members(&client).await?;
     if members.is_empty() || members.iter().any(|member| member == cluster.as_str()) {
         return Ok(client);
     }

@@ -60,17 +60,16 @@ pub(super) async fn lease_is_live(client: Result<HubClient, String>, cluster: &s
     Ok(leases.iter().any(|(.., lease)| lease.live))
 }
 
-/// The names of the member clusters; none if the hub does not respond.
-pub(super) async fn members(client: Result<HubClient, String>) -> Vec<String> {
-    known_members(client).await.unwrap_or_default()
+/// The names of the member clusters.
+pub(super) async fn members(client: &HubClient) -> Result<Vec<String>> {
+    let request = ReadRequest { kind: Kind::Cluster.into(), cluster: String::new(), stale: false };
+    let clusters = of_kind::<Cluster>(&client.read(request).await?.resources, Kind::Cluster)?;
+    Ok(clusters.into_iter().map(|(.., cluster)| cluster.name).collect())
 }
 
-/// Like [`members`], but `None` if the hub does not respond.
+/// For commands that also work without the hub: `None` if it does not respond soon.
 pub(super) async fn known_members(client: Result<HubClient, String>) -> Option<Vec<String>> {
-    let request = ReadRequest { kind: Kind::Cluster.into(), cluster: String::new(), stale: false };
-    let read = client.ok()?.with_deadline(Duration::from_secs(2)).read(request).await.ok()?;
-    let clusters = of_kind::<Cluster>(&read.resources, Kind::Cluster).ok()?;
-    Some(clusters.into_iter().map(|(.., cluster)| cluster.name).collect())
+    members(&client.ok()?.with_deadline(Duration::from_secs(2))).await.ok()
 }
 
 /// A member of the mesh.

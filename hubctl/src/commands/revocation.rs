@@ -133,7 +133,8 @@ fn announces(member: &Member, outcome: &Outcome, subject: &Subject) -> bool {
 }
 
 async fn hub_members(context: &Context) -> Vec<String> {
-    let members = super::mesh::members(context.hub().map_err(|error| error.to_string())).await;
+    let members =
+        super::mesh::known_members(context.hub().map_err(|error| error.to_string())).await.unwrap_or_default();
     if members.is_empty() {
         note("the hub is unreachable or rejects your credential, so it is unknown whether the mesh has more clusters");
     }
