@@ -8,7 +8,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Output;
-use std::sync::OnceLock;
+use std::sync::{LazyLock, OnceLock};
 use std::time::Duration;
 
 use fleet::down::{GRACE, down};
@@ -16,6 +16,7 @@ use fleet::up::{UpRequest, up};
 use fleet::{Fleet, FleetFile, NetworkMode};
 use serde_json::Value;
 use tempfile::TempDir;
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 pub mod application;
@@ -106,6 +107,10 @@ clusters:
 /// Interval between polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
+/// A fleet needs most of its CPU time to start. Many at once would starve the fleets that are being tested.
+static STARTING: LazyLock<Semaphore> =
+    LazyLock::new(|| Semaphore::new(std::thread::available_parallelism().map_or(1, usize::from)));
+
 /// A running fleet. Dropping it takes it down.
 pub struct Scenario {
     /// The running fleet.
@@ -127,6 +132,7 @@ impl Scenario {
         file.ground = ground;
         let mut request = UpRequest::new(file, directory.path().join("fleet"), binaries());
         request.step_timeout = Duration::from_secs(90);
+        let _turn = STARTING.acquire().await.expect("the semaphore is never closed");
         let fleet = up(request, &|_| ()).await.expect("the fleet comes up");
         Self { fleet, directory: Some(directory) }
     }
