@@ -36,4 +36,5 @@ requests:
 - {situation: seed-857, request: 8, isthmus: {status: 200, backends: "v1:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
 - {situation: seed-882, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
 - {situation: seed-891, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
+- {situation: teams-wildcard-vs-8080, request: 2, isthmus: {status: 200, backends: "other:8080"}} # other http://pay.ext.test:8080/; Istio: 200 out1:443
 - {situation: vs-unregistered-host, request: 2, isthmus: {status: 200, backends: "v2:8080"}} # web http://x.ext.test:8080/; Istio: 200 out1:8080

@@ -966,3 +966,30 @@ y-remote-trusted:
   - {by: out2, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 403}}
   - {by: out1, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 200, backends: "v1:8080", mtls: true}}
   - {by: web, url: "http://one/", to: "10.250.1.102:80", istio: {status: 403}}
+
+teams-remote-deny-not:
+  objects:
+  - {name: gw, kind: Gateway, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p, protocol: HTTP}, hosts: ["*"]}]}}
+  - {name: b, kind: VirtualService, namespace: shop, spec: {hosts: [a.site.test], gateways: [gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {name: istio, kind: ConfigMap, namespace: istio-system, data: {mesh: '{"defaultConfig": {}}'}}
+  - {name: d, kind: AuthorizationPolicy, namespace: shop, spec: {action: DENY, rules: [{from: [{source: {notRemoteIpBlocks: ["192.0.2.0/24", NET.20]}}]}]}}
+  requests:
+  - {by: out1, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out1, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1"], istio: {status: 403}}
+  - {by: web, url: "http://one.shop/", to: "10.250.1.102:80", istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", istio: {status: 403}}
+  - {by: web, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1"], istio: {status: 200, backends: "v1:8080", mtls: true}}
+  - {by: web, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1,198.51.100.1"], istio: {status: 403}}
+  - {by: other, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-forwarded-for: 192.0.2.1,198.51.100.1"], istio: {status: 403}}
+
+teams-remote-deny:
+  objects:
+  - {name: gw, kind: Gateway, namespace: shop, spec: {selector: {istio: ingressgateway}, servers: [{port: {number: 80, name: p, protocol: HTTP}, hosts: ["*"]}]}}
+  - {name: b, kind: VirtualService, namespace: shop, spec: {hosts: [a.site.test], gateways: [gw], http: [{route: [{destination: {host: one.shop.svc.cluster.local, port: {number: 80}}}]}]}}
+  - {name: c, kind: AuthorizationPolicy, namespace: shop, spec: {action: DENY, rules: [{from: [{source: {remoteIpBlocks: [NET.25]}}]}]}}
+  requests:
+  - {by: out1, url: "http://a.site.test/", to: "NET.10:8080", istio: {status: 403}}
+  - {by: out1, url: "http://a.site.test/", to: "NET.10:8080", headers: ["x-forwarded-for: 192.0.2.1,"], istio: {status: 403}}
+  - {by: out1, url: "http://a.site.test/", to: "NET.10:8080", headers: ["connection: x-forwarded-for"], istio: {status: 400}}
+  - {by: web, url: "http://one.shop/", to: "10.250.1.102:80", headers: ["x-forwarded-for: NET.25"], istio: {status: 403}}

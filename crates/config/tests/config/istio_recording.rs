@@ -12,6 +12,20 @@ use std::path::PathBuf;
 use cluster::Cluster;
 use files::{Kept, recordings, situations};
 
+/// No explanation excuses these differences.
+fn lost_protection(request: &files::Request, isthmus: &files::Answer) -> Option<&'static str> {
+    let has = |answer: &files::Answer, field: &str| answer.get(field).is_some_and(|value| !value.is_null());
+    let is_encrypted = |answer| has(answer, "tls") || has(answer, "mtls");
+    if !has(isthmus, "backends") {
+        None
+    } else if request.istio["status"] == 403 {
+        Some("admitted, but Istio denies it")
+    } else {
+        let is_plain = !request.url.starts_with("https:") && !is_encrypted(isthmus);
+        (is_plain && is_encrypted(&request.istio)).then_some("plain text, but Istio encrypts it")
+    }
+}
+
 /// Compares the answers, and fails if fewer than this percentage of the requests can be decided.
 fn replay(paths: &[PathBuf], min_percent: usize) {
     let kept = Kept::read();
@@ -24,6 +38,9 @@ fn replay(paths: &[PathBuf], min_percent: usize) {
             total += 1;
             let Some(mut answer) = journey::answer(&cluster, request) else { continue };
             decided += 1;
+            if let Some(fault) = lost_protection(request, &answer) {
+                differences.push(format!("{name} #{number} {} {}: {fault}", request.by, request.url));
+            }
             if kept.has_other_outcome(&name, number) {
                 answer.retain(|field, _| field == "status" || field == "backends");
             }
@@ -43,7 +60,7 @@ fn replay(paths: &[PathBuf], min_percent: usize) {
 
 #[test]
 fn written_situations_have_istios_answers() {
-    let topics = ["destination-rules", "mtls", "service", "sidecars", "virtual-services"];
+    let topics = ["destination-rules", "mtls", "service", "sidecars", "teams", "virtual-services"];
     replay(&Vec::from_iter(topics.into_iter().flat_map(recordings)), 80);
 }
 

@@ -30,7 +30,7 @@ pub(super) struct Request {
     #[serde(default)]
     pub(super) headers: Vec<String>,
     pub(super) sni: Option<String>,
-    istio: Answer,
+    pub(super) istio: Answer,
     /// Tokens, timing and the behaviour of the server, which only a fleet can replay.
     #[serde(flatten)]
     pub(super) for_fleet: BTreeMap<String, Value>,

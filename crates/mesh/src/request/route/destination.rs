@@ -203,7 +203,10 @@ pub(super) fn route_to_service(
 /// Selects the rules for a client: those of its own namespace, or else the first in the compiler's order.
 ///
 /// A rule that the root namespace exports is a default for the mesh, also for the gateways in that namespace.
-fn select_destination_rules<'a>(context: &Context<'_>, service: &'a Service) -> Option<&'a DestinationRules> {
+pub(super) fn select_destination_rules<'a>(
+    context: &Context<'_>,
+    service: &'a Service,
+) -> Option<&'a DestinationRules> {
     let is_override = |rules: &DestinationRules| {
         let namespace = rules.origin.namespace.as_str();
         (!rules.of_service || (rules.is_private() && namespace != service.name.namespace().as_str()))

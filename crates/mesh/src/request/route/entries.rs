@@ -4,8 +4,10 @@ use std::cmp::Reverse;
 use std::net::IpAddr;
 
 use super::context::Context;
-use super::{host_routes, index, scope};
-use crate::model::{CLUSTER_ZONE, ConnectionMatch, Host, Namespace, Resolution, Service, ServiceName, UnknownHosts};
+use super::{destination, host_routes, index, scope};
+use crate::model::{
+    CLUSTER_ZONE, ClientTls, ConnectionMatch, Host, Namespace, Resolution, Service, ServiceName, UnknownHosts,
+};
 use crate::request::facts::lower_case;
 
 /// Who named the host that is looked up.
@@ -38,10 +40,15 @@ pub(super) fn like_service<'a>(context: &Context<'a>, name: &ServiceName, by: Na
 
 /// The most specific entry that can serve the request. If none can, the decision reports why the most specific one cannot.
 pub(super) fn by_name<'a>(context: &Context<'a>, host: &str, by: NamedBy) -> Option<&'a Service> {
-    let matching = matching(context, host);
+    let matching = matching(context, host).filter(|entry| by == NamedBy::Rule || !needs_address(context, entry));
     let rank = |entry: &Service| (by == NamedBy::Client && serves(context, entry), specificity(entry));
     // Unlike `max_by_key`, this ranks nothing in the usual case of one entry.
     matching.max_by(|one, other| rank(one).cmp(&rank(other)))
+}
+
+/// The entry that serves a host without an entry of its own at the requested port.
+pub(super) fn wildcard_for<'a>(context: &Context<'a>, host: &str) -> Option<&'a Service> {
+    matching(context, host).filter(|entry| offers_port(context, entry)).max_by_key(|entry| specificity(entry))
 }
 
 /// The entry of a connection or request to an address. `owner` is the namespace of the meshed pod that has the address.
@@ -75,10 +82,24 @@ pub(super) fn closeness(entry: &Service, address: IpAddr) -> Option<u8> {
 
 /// Whether the entry has the requested port for this client, or a rule for the request.
 pub(super) fn serves(context: &Context<'_>, entry: &Service) -> bool {
+    offers_port(context, entry)
+        || (host_routes::apply_by_name(context, entry) && host_routes::concern_request(context, entry))
+}
+
+fn offers_port(context: &Context<'_>, entry: &Service) -> bool {
     let port = context.request.port;
-    let is_offered =
-        entry.port(port).is_some() && context.sees_port(entry, port) && scope::reaches(context, entry, false);
-    is_offered || (host_routes::apply_by_name(context, entry) && host_routes::concern_request(context, entry))
+    entry.port(port).is_some() && context.sees_port(entry, port) && scope::reaches(context, entry, false)
+}
+
+/// Whether a request that bypasses the entry would lose its TLS, or a route such as that to an egress gateway.
+pub(super) fn is_protected(context: &Context<'_>, entry: &Service) -> bool {
+    let rules = destination::select_destination_rules(context, entry);
+    let has_tls = match rules.map(|rules| &rules.policy.of_port(context.request.port).tls) {
+        Some(ClientTls::Mutual | ClientTls::Originate(_)) => true,
+        Some(ClientTls::Disable) => false,
+        Some(ClientTls::Auto) | None => entry.endpoints.iter().any(|endpoint| endpoint.identity.is_some()),
+    };
+    has_tls || host_routes::concern_request(context, entry)
 }
 
 /// The entries that match a name, one for each host or wildcard.
@@ -152,31 +173,47 @@ fn needs_name(context: &Context<'_>, entry: &Service, address: IpAddr) -> bool {
     }
 }
 
+/// Whether a name of the entry is not enough, because it opens the port only for addresses that the client did not dial.
+fn needs_address(context: &Context<'_>, entry: &Service) -> bool {
+    is_limited_to_addresses(context, entry)
+        && context.is_restricted()
+        && context.request.connection.destination_ip.is_some_and(|dialled| closeness(entry, dialled).is_none())
+}
+
+fn is_limited_to_addresses(context: &Context<'_>, entry: &Service) -> bool {
+    matches!(connection_match(context, entry), Some(ConnectionMatch::Network | ConnectionMatch::NetworkAndSni))
+}
+
 /// A TLS connection to an unknown address: the SNI selects among the entries that list no addresses.
 fn by_sni<'a>(context: &Context<'a>) -> Option<&'a Service> {
     let sni = lower_case(context.request.connection.sni.filter(|_| context.request.http.is_none())?);
-    let takes_any_address = |entry: &&Service| {
-        !matches!(connection_match(context, entry), Some(ConnectionMatch::Network | ConnectionMatch::NetworkAndSni))
-    };
-    let entries = matching(context, &sni).filter(takes_any_address);
+    let entries = matching(context, &sni).filter(|entry| !is_limited_to_addresses(context, entry));
     entries.filter(|entry| serves(context, entry)).max_by_key(|entry| specificity(entry))
 }
 
 /// A TCP port without addresses takes the connections to that port that nothing else takes.
 ///
-/// An entry with its own endpoints would divert the connections to every other server at that port, so it gets only those
-/// to its endpoints and those that would be rejected. Its clients normally dial its automatic address.
+/// An entry with its own endpoints diverts the connections to every other server at that port. So it gets them only if they
+/// would otherwise be rejected or lose their protection.
 fn by_port<'a>(context: &Context<'a>, address: IpAddr) -> Option<&'a Service> {
     if context.request.http.is_some() || context.request.connection.udp {
         return None;
     }
     let is_otherwise_rejected = context.outbound()?.unknown == UnknownHosts::Refuse;
-    let takes_port = |entry: &&Service| {
-        let keeps_address = || entry.config.entry.as_ref().is_some_and(|it| it.resolution == Resolution::None);
+    let has_endpoint = |entry: &&Service| entry.endpoints.iter().any(|it| it.has_address(address));
+    let takes_any_address = |entry: &&Service| {
+        is_otherwise_rejected
+            || entry.config.entry.as_ref().is_some_and(|it| it.resolution == Resolution::None)
+            || is_protected(context, entry)
+    };
+    let at_port = context.view.service_entries.values().map(AsRef::as_ref).filter(|entry| {
         connection_match(context, entry) == Some(ConnectionMatch::Port)
-            && (is_otherwise_rejected || keeps_address() || entry.endpoints.iter().any(|it| it.has_address(address)))
             && serves(context, entry)
             && matching(context, entry.name.name()).any(|chosen| chosen.name == entry.name)
-    };
-    preferred(context, context.view.service_entries.values().map(AsRef::as_ref).filter(takes_port))
+    });
+    let takers = at_port.filter(|entry| has_endpoint(entry) || takes_any_address(entry));
+    takers.min_by_key(|entry| {
+        let is_foreign = !context.is_in(entry.name.namespace());
+        (is_foreign, !has_endpoint(entry), !is_protected(context, entry), precedence(context, entry))
+    })
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::context::Context;
 use super::matching::is_for_client;
-use super::{index, opaque_match, scope};
+use super::{entries, index, opaque_match, scope};
 use crate::model::{HostRoutes, HttpRule, MESH_GATEWAY, Service};
 
 /// The only port at which Istio applies the HTTP rules of a host that the client does not know at that port.
@@ -21,7 +21,22 @@ pub(super) fn of_client<'a>(
         routes.gateways.contains(MESH_GATEWAY)
             && context.sees(&routes.visible_to)
             && scope::imports(context, routes, service)
+            && !(is_unregistered(service) && bypass_wildcard(context, routes, service))
     })
+}
+
+/// Whether a third namespace's routes for an unregistered host would take a request from a protected wildcard entry, where
+/// Istio ignores them.
+fn bypass_wildcard(context: &Context<'_>, routes: &HostRoutes, host: &Service) -> bool {
+    let author = routes.origin.namespace.as_str();
+    let applies_in_istio = context.request.http.is_some() && context.request.port == DEFAULT_HTTP_PORT;
+    if applies_in_istio || context.workload().is_some_and(|client| client.namespace.as_str() == author) {
+        return false;
+    }
+    let is_authors = |entry: &Service| entry.name.namespace().as_str() == author;
+    let has_routes = |entry: &Service| entry.config.routes.iter().any(|it| it.origin == routes.origin);
+    entries::wildcard_for(context, host.name.name())
+        .is_some_and(|entry| !is_authors(entry) && !has_routes(entry) && entries::is_protected(context, entry))
 }
 
 /// Whether only VirtualServices define the host.

@@ -1,5 +1,6 @@
 //! DestinationRule: those for one host are merged, then bound to the services and ServiceEntries of their hosts.
 
+mod exports;
 mod precedence;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,7 +12,7 @@ use federation_crds::{Kind, Manifest};
 use mesh::CollectTree as _;
 use mesh::model::{DestinationRules, HostPattern, Labels, PortPolicies, ServiceName, Subset, Visibility};
 
-use super::objects::{Notes, Object, in_order, overlap};
+use super::objects::{Notes, Object, in_order};
 use super::pool::UpstreamKind;
 use super::traffic_policy::{PolicyLevel, SecretResolver, nearest_first, policies};
 use crate::compile::compiled::Compiled;
@@ -19,6 +20,7 @@ use crate::compile::secrets::share_material;
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
+use exports::{ExportIndex, note_replaced};
 use precedence::BoundRule;
 
 /// The rules of one host and namespace before compilation: levels are merged uncompiled, so that a subset inherits the
@@ -43,6 +45,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     });
     let mut groups: Vec<RuleGroup<'_>> = Vec::new();
     let mut index: BTreeMap<MergeKey, usize> = BTreeMap::new();
+    let mut by_exports = ExportIndex::default();
     for (object, rule) in all {
         let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
         let host = match resolved.hosts.full_name(&rule.spec.host, &object.namespace).parse::<HostPattern>() {
@@ -59,47 +62,24 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             some.insert(object.namespace.clone());
         }
         let mut group = RuleGroup::of(object, host, visible_to, rule);
-        let first_key = (group.object.namespace.to_string(), group.host.clone(), BTreeSet::new(), Labels::new());
-        for (_, older) in index.range(&first_key..).take_while(|(key, _)| key.0 == first_key.0 && key.1 == first_key.1)
-        {
-            groups[*older].merge_wider(&mut group, &mut notes);
+        for older in by_exports.maybe_narrower(&group) {
+            groups[older].merge_wider(&mut group, &mut notes);
         }
         match index.get(&group.key()).and_then(|index| groups.get_mut(*index)) {
             Some(first) => first.merge(group, &mut notes),
             None => {
                 index.insert(group.key(), groups.len());
+                by_exports.insert(&group, groups.len());
                 groups.push(group);
             }
         }
     }
-    note_replaced(&groups, &index, compiled);
+    note_replaced(&groups, compiled);
     let needs_nearest = resolved.local.services.values().any(|service| service.traffic_distribution.is_some())
         || resolved.imported.values().any(|service| service.nearest_first);
     let bound: Vec<BoundRule> =
         groups.into_iter().map(|group| group.compile(resolved, needs_nearest, compiled)).collect();
     precedence::bind(resolved, bound, compiled);
-}
-
-/// Reports the rules that a newer rule with another `exportTo` replaces for some clients.
-fn note_replaced(groups: &[RuleGroup<'_>], index: &BTreeMap<MergeKey, usize>, compiled: &mut Compiled) {
-    let unselective: Vec<_> = index.values().map(|at| &groups[*at]).filter(|it| it.selector.is_empty()).collect();
-    for same_host in unselective.chunk_by(|a, b| a.object.namespace == b.object.namespace && a.host == b.host) {
-        for older in same_host {
-            let mut newer = same_host.iter().filter(|it| it.object.age() > older.object.age());
-            let Some(newer) = newer.find(|it| overlap(&it.visible_to, &older.visible_to)) else { continue };
-            let mut notes = Notes { object: Arc::clone(&older.object.reference), findings: &mut compiled.findings };
-            let message = format!(
-                "{} is newer, and replaces this rule, with any TLS settings, where both are visible",
-                newer.object.reference
-            );
-            notes.add(
-                codes::OBJECT_WITHOUT_EFFECT,
-                "spec.exportTo",
-                message,
-                "use the same exportTo to merge the rules",
-            );
-        }
-    }
 }
 
 /// Namespace, host, `exportTo` and selector: rules are merged when all of these are equal.
@@ -128,8 +108,7 @@ impl<'a> RuleGroup<'a> {
 
     /// A newer rule that lists more namespaces is merged for the namespaces of this one, and stands alone for the others.
     fn merge_wider(&mut self, newer: &mut Self, notes: &mut Notes<'_>) {
-        let is_wider = newer.export_to.len() > self.export_to.len() && newer.export_to.is_superset(&self.export_to);
-        if self.export_to.is_empty() || !is_wider {
+        if !newer.export_to.is_superset(&self.export_to) {
             return;
         }
         self.merge(newer.clone(), notes);

@@ -73,3 +73,23 @@ fn a_sidecar_listener_with_a_port_replaces_the_others_at_that_port() {
         &[("its port", "GET mine/", "refuse unknown-host"), ("another port", "GET mine:81/", "mine:81 v1-1")],
     );
 }
+
+#[test]
+fn a_tcp_port_with_tls_is_not_bypassed_by_a_client_that_resolves_the_host() {
+    let config = "
+        entry any.x.example none ports=5432 by=5432:port
+        entry db.x.example dns ports=5432 by=5432:port
+        dr db.x.example tls=simple";
+    table(config, &[("any address", "tcp 192.0.2.1:5432", "db.x.example:5432 db.x.example:5432")]);
+}
+
+#[test]
+fn a_host_header_does_not_open_a_tcp_port_for_other_addresses() {
+    table(
+        "sidecar unknown=refuse\nentry db.x.example none ports=80 net=198.51.100.0/24 by=80:network",
+        &[
+            ("its network", "GET db.x.example/ to=198.51.100.1", "pass db.x.example:80"),
+            ("another server", "GET db.x.example/ to=192.0.2.1", "refuse unknown-host"),
+        ],
+    );
+}
