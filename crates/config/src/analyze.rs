@@ -29,6 +29,7 @@ mod references;
 mod rules;
 mod selectors;
 mod subsets;
+mod unmeshed_exports;
 
 pub use crate::finding::codes;
 pub use candidate::of_candidate;

@@ -5,6 +5,7 @@
 
 pub(crate) mod compiled;
 pub mod exported;
+mod failing;
 pub mod gateway_api;
 pub(crate) mod istio;
 mod json_size;

@@ -91,7 +91,10 @@ impl<'a> Resolved<'a> {
         let scoping = Scoping::new(manifests, &mesh_config);
         let (ignored, mut manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
         findings.extend(ignored.into_iter().map(not_discovered));
-        manifests.retain(|manifest| too_costly(manifest).map(|finding| findings.push(finding)).is_none());
+        manifests.retain(|manifest| {
+            too_costly(manifest).map(|finding| findings.push(finding)).is_none()
+                || manifest.kind() == Kind::RateLimitPolicy
+        });
         let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
         let gateway_api = GatewayApi::resolve(&manifests, &mesh_config, local.cluster_domain.as_deref());
         let gateways = Gateways::resolve(&manifests, &gateway_api, proxies, root);
@@ -154,7 +157,10 @@ fn too_costly(manifest: &Manifest) -> Option<Finding> {
     let CostlyPattern { path, message } =
         (!matches!(manifest.kind(), Kind::Telemetry | Kind::HttpRoute | Kind::GrpcRoute))
             .then(|| costly_pattern(manifest))??;
-    let message = format!("{message}, so the object has no effect");
+    let message = match manifest.kind() {
+        Kind::RateLimitPolicy => format!("{message}, so this limit and later ones with an expression have no effect"),
+        _ => format!("{message}, so the object has no effect"),
+    };
     let finding = object::finding(&object::reference_of(manifest.key()), path, codes::COSTLY_PATTERN, message);
     Some(finding.hint(CostlyPattern::HINT))
 }

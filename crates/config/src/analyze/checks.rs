@@ -5,7 +5,7 @@ use super::exported_routing::{self, Hashing};
 use super::findings::Findings;
 use super::{
     aliases, calls, captures, entries, gateways, hidden_hosts, hosts, http_only_rules, istio_differences, mtls,
-    objects, references, rules, selectors,
+    objects, references, rules, selectors, unmeshed_exports,
 };
 use crate::compile::compile_resolved;
 use crate::finding::Finding;
@@ -38,6 +38,7 @@ pub(super) fn run_in_mesh(input: &Input<'_>, gaps: &Gaps) -> (Vec<Finding>, Hash
     http_only_rules::check(resolved, &compiled, &mut found);
     istio_differences::check(resolved, &routes, &compiled, &mut found);
     mtls::check(resolved, &compiled, &mut found);
+    unmeshed_exports::check(input.local, &mut found);
     let hashing = exported_routing::check(input, &compiled, &mut found);
     found.0.extend(compiled.findings);
     gaps.excuse(input.manifests, &mut found.0);

@@ -59,6 +59,6 @@ impl Hashing {
     }
 }
 
-fn object(kind: &str, service: &ServiceName) -> ObjectRef {
+pub(super) fn object(kind: &str, service: &ServiceName) -> ObjectRef {
     ObjectRef { kind: kind.to_owned(), namespace: service.namespace().to_string(), name: service.name().to_owned() }
 }

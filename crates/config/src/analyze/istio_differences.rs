@@ -1,10 +1,11 @@
 //! Settings that deliberately send requests elsewhere than Istio does. docs/migrate/differences.md gives the reasons.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use federation_crds::Manifest;
 use federation_crds::istio::service_entry::Resolution;
 use federation_crds::istio::{DestinationRule, ServiceEntry};
+use mesh::CollectTree as _;
 use mesh::model::{MESH_GATEWAY, Namespace, Protocol};
 
 use super::findings::{FindingDetails, Findings};
@@ -78,6 +79,7 @@ impl Check<'_, '_> {
         if !spec.gateways.is_empty() && !spec.gateways.iter().any(|it| it == MESH_GATEWAY) {
             return;
         }
+        self.implied_ports(route);
         let resolved = self.resolved;
         for (index, host) in spec.hosts.iter().enumerate() {
             let path = format!("spec.hosts[{index}]");
@@ -99,6 +101,22 @@ impl Check<'_, '_> {
                     let message = format!("also applies to the TLS port {} of {host}, unlike in Istio", port.number);
                     self.add(&format!("spec.tcp[{rule}]"), message, "match the other ports, or use a tls rule");
                 }
+            }
+        }
+    }
+
+    /// Istio's sidecars keep the requested port, even if the destination has only another one.
+    fn implied_ports(&mut self, route: &Route<'_, '_>) {
+        let hosts = route.object.spec.hosts.iter();
+        let known = hosts.filter_map(|host| self.resolved.hosts.lookup(host, self.namespace.as_str()).ok());
+        let requested: BTreeSet<u16> = known.flat_map(|known| known.ports).collect_tree();
+        for backend in
+            route.backends.iter().filter(|it| it.destination.port.is_none() && it.path.starts_with("spec.http"))
+        {
+            let only = backend.outcome.as_ref().ok().filter(|it| it.ports.len() == 1).and_then(|it| it.ports.first());
+            if let Some(port) = only.filter(|port| !requested.is_empty() && !requested.contains(port)) {
+                let message = format!("gets requests at its only port {port}; Istio's sidecars respond with 503");
+                self.add(&backend.path, message, "set port.number");
             }
         }
     }
@@ -153,7 +171,8 @@ impl Check<'_, '_> {
                 self.findings.add_for(self.manifest, codes::ENTRY_WITHOUT_ADDRESSES, details);
             } else {
                 let message = format!(
-                    "gets the connections to port {} of other servers with REGISTRY_ONLY; in Istio, also with ALLOW_ANY",
+                    "gets the connections to port {} of other servers if it has TLS or a route, or with REGISTRY_ONLY; \
+                     in Istio, always",
                     port.number
                 );
                 self.add(path, message, hint);

@@ -1,8 +1,9 @@
 //! Clients and servers with conflicting mTLS settings, and rules about identities that no client can have.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use mesh::model::{AuthorizationRules, ClientTls, DestinationRules, Endpoint, MtlsMode, ServiceName};
+use mesh::model::{AuthorizationRules, ClientTls, DestinationRules, Endpoint, MtlsMode, Resolution, ServiceName};
 
 use super::findings::{FindingDetails, Findings};
 use crate::compile::compiled::Compiled;
@@ -18,7 +19,34 @@ pub(super) fn check(resolved: &Resolved<'_>, compiled: &Compiled, findings: &mut
             }
         }
     }
+    entries_without_identity(compiled, findings);
     identities(compiled, findings);
+}
+
+/// Reports ISTIO_MUTUAL for a ServiceEntry of which no server can be authenticated.
+fn entries_without_identity(compiled: &Compiled, findings: &mut Findings) {
+    let anonymous = compiled.entries.values().filter(|entry| {
+        let is_dynamic = entry.config.entry.as_ref().is_some_and(|it| it.resolution != Resolution::Static);
+        is_dynamic && !entry.ports.is_empty() && entry.endpoints.iter().all(|it| it.identity.is_none())
+    });
+    let mut seen = BTreeSet::new();
+    for entry in anonymous {
+        // Later rules apply to no client.
+        let for_all = |it: &Arc<DestinationRules>| {
+            it.of_service && it.workload_selector.is_empty() && it.visible_to.is_everywhere()
+        };
+        for rules in entry.config.destinations.split_inclusive(for_all).next().unwrap_or_default() {
+            let mutual = policies(rules).into_iter().find(|policy| *policy.tls == ClientTls::Mutual);
+            let Some(policy) = mutual.filter(|_| seen.insert(&rules.origin)) else { continue };
+            let message = format!("calls to {} fail, because its servers have no mesh identity", entry.name.name());
+            let hint = "use another TLS mode for this host, or list endpoints with an IP address and a serviceAccount";
+            findings.add(
+                rules.origin.clone(),
+                codes::MTLS_CONFLICT,
+                FindingDetails { path: &policy.path, message, hint },
+            );
+        }
+    }
 }
 
 /// The TLS settings at one path of a DestinationRule.

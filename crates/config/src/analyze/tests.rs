@@ -287,7 +287,8 @@ fn settings_of_services_have_an_effect_or_are_found() {
     let misplaced =
         rule("{host: reviews}").replace("{name: dr,", &format!("{{name: dr, annotations: {{{annotation}: x}},"));
     check(&misplaced, &[&format!("IST0108 DestinationRule default/dr metadata.annotations[{annotation:?}]")]);
-    let to_told = virtual_service("{hosts: [reviews], http: [{route: [{destination: {host: told}}]}]}");
+    let to_told =
+        virtual_service("{hosts: [reviews], http: [{route: [{destination: {host: told, port: {number: 80}}}]}]}");
     let exported =
         |to: &str| format!("{}---\n{to_told}", service(&format!("networking.istio.io/exportTo: {to:?}"), ""));
     check(&exported("other, default"), &[]);
@@ -327,4 +328,26 @@ fn an_authorizer_whose_service_is_missing_is_reported() {
     };
     let services = ["reviews.default.svc.cluster.local", "reviews.defualt.svc.cluster.local", "reviews"];
     assert_eq!(services.map(is_reported), [false, true, true]);
+}
+
+#[test]
+fn an_export_without_sidecars_is_reported_unless_gateways_can_serve_it() {
+    for (is_meshed, unmeshed, spec, is_reported) in [
+        (true, "deny", "spec: {", false),
+        (false, "deny", "spec: {", true),
+        (false, "allow", "spec: {", false),
+        (false, "allow", "spec: {clusterIP: None, ", true),
+    ] {
+        let services = SERVICES.replace("\"true\"", &format!("\"{is_meshed}\"")).replacen("spec: {", spec, 1);
+        let export = format!(
+            "apiVersion: multicluster.x-k8s.io/v1alpha1\nkind: ServiceExport\n\
+             metadata: {{name: reviews, namespace: default, annotations: {{isthmus.dev/unmeshed: {unmeshed}}}}}"
+        );
+        let found = lines(&[cluster("east", &[&services, &export])], "east");
+        assert_eq!(
+            found.contains("ISM0028 ServiceExport default/reviews"),
+            is_reported,
+            "{is_meshed} {unmeshed} {spec}"
+        );
+    }
 }

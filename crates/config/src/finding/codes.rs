@@ -131,7 +131,7 @@ codes! {
         "A CEL expression in a Telemetry is invalid or not supported, so the filter or label has no effect.";
     COSTLY_PATTERN = "ISM0015", "RegularExpressionTooCostly", Error:
         "A stored VirtualService or RateLimitPolicy has regular expressions that would take too long to compile or to \
-         match, so the object has no effect.";
+         match. The VirtualService has no effect, and the policy keeps only its other limits.";
     AMBIGUOUS_HOST = "ISM0016", "AmbiguousHost", Warning:
         "The host of a key URL or an extension provider can be both a Service of another namespace and a name \
          outside the cluster.";
@@ -162,6 +162,10 @@ codes! {
          no pods, or the service has more than 256.";
     DIFFERS_FROM_ISTIO = "ISM0026", "DiffersFromIstio", Info:
         "A setting deliberately has another effect than in Istio. The hint shows how to get the same result in both.";
+    IMPORTS_WIDENED = "ISM0027", "ImportsWidened", Warning:
+        "A ClusterTrafficPolicy imports from a cluster that the policy of its namespace or of the whole cluster excludes.";
+    EXPORT_NOT_CALLABLE = "ISM0028", "ExportNotCallable", Warning:
+        "Other clusters cannot call an exported Service or its UDP ports, because its pods have no sidecar.";
     NEEDS_ISTIO = "ISM0030", "NeedsIstio", Error:
         "An object or a workload uses a part of Istio that Isthmus does not have, such as EnvoyFilter or ambient mode. \
          Only `hubctl analyze --from-istio` reports it.";

@@ -31,3 +31,27 @@ fn a_tcp_port_without_addresses_is_reported() {
     check(&entry("name: a, protocol: TCP", "addresses: [192.0.2.1]"), &[]);
     check(&entry("name: a, protocol: TLS", ""), &[]);
 }
+
+const API: &str = "apiVersion: networking.istio.io/v1\nkind: ServiceEntry\nmetadata: {name: api, namespace: default}\n\
+    spec: {hosts: [api.example.org], ports: [{number: 81, name: a, protocol: HTTP}], resolution: DNS}\n---\n";
+
+#[test]
+fn a_destination_that_lacks_the_requested_port_is_reported() {
+    let route = |port: &str| {
+        format!(
+            "{API}apiVersion: networking.istio.io/v1\nkind: VirtualService\nmetadata: {{name: vs, namespace: default}}\n\
+             spec: {{hosts: [reviews], http: [{{route: [{{destination: {{host: api.example.org, {port}}}}}]}}]}}"
+        )
+    };
+    check(&route(""), &["ISM0026 VirtualService default/vs spec.http[0].route[0].destination"]);
+    check(&route("port: {number: 81}"), &[]);
+}
+
+#[test]
+fn mesh_tls_to_a_dns_name_is_reported() {
+    let with = |mode| {
+        format!("{API}{}", rule(&format!("{{host: api.example.org, trafficPolicy: {{tls: {{mode: {mode}}}}}}}")))
+    };
+    check(&with("ISTIO_MUTUAL"), &["IST0113 DestinationRule default/dr spec.trafficPolicy.tls"]);
+    check(&with("SIMPLE"), &[]);
+}

@@ -1,6 +1,7 @@
 //! Attaches routes to the listeners that their parent references select and that allow them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use federation_crds::gateway_api::ParentReference;
 use federation_crds::{Kind, Manifest, ManifestKey};
@@ -49,6 +50,7 @@ impl<'a, 'g> Parents<'a, 'g> {
     pub(super) fn attach(&mut self, route: &mut Route<'a>, findings: &mut Vec<Finding>) {
         let manifest = route.manifest;
         let mut attached = BTreeSet::new();
+        let mut refused = Vec::new();
         for (index, parent) in route.parents.iter().enumerate() {
             let place = self.find(manifest, parent, index).map_err(|problem| findings.push(problem.finding(manifest)));
             let Ok(Some(place)) = place else { continue };
@@ -65,7 +67,20 @@ impl<'a, 'g> Parents<'a, 'g> {
                 attached.extend(places.iter().map(|(listener, _)| (place, *listener)));
                 Ok(())
             });
+            if let Err(problem) = &outcome {
+                refused.push((place, index, Arc::clone(&compiled), problem.reason));
+            }
             route.set_status((index, gateway.served.controller), &compiled, outcome.err());
+        }
+        for ((gateway, group), index, compiled, reason) in refused {
+            let Some(closed) = compiled.closed.as_deref() else { continue };
+            let mut parent = route.parents[index].clone();
+            // A login whose only listener does not exist may have been meant for any.
+            if reason == "NoMatchingParent" && attached.is_empty() && closed.rules.has_login() {
+                (parent.section_name, parent.port) = (None, None);
+            }
+            Attachment { resolved: self.resolved, manifest, compiled: closed, parent: &parent, index }
+                .close(&mut self.gateways[gateway], group);
         }
     }
 
@@ -102,7 +117,7 @@ struct Attachment<'a, 'r> {
     resolved: &'a Resolved<'a>,
     manifest: &'a Manifest,
     compiled: &'r CompiledRoute,
-    parent: &'a ParentReference,
+    parent: &'r ParentReference,
     index: usize,
 }
 
@@ -131,12 +146,25 @@ impl<'a> Attachment<'a, '_> {
             let listener = &mut listeners[*index];
             let rules = secured.as_ref().filter(|_| listener.may_originate_tls()).unwrap_or(plain);
             listener.attached_routes += 1;
-            for host in hosts {
-                let rules = Rules { host_rank: self.host_rank(host), ..rules.clone() };
-                listener.hosts.entry(host.clone()).or_default().push(rules);
-            }
+            self.add_to(listener, hosts, rules);
         }
         Ok(())
+    }
+
+    /// Attaches the closed form of a route that was not accepted, at the listeners that allow the route.
+    fn close(&self, gateway: &mut Gateway<'a>, group: usize) {
+        for (index, hosts) in self.places(&gateway.groups[group]).unwrap_or_default() {
+            if gateway.closed_room.take(self.manifest.namespace(), self.compiled.bytes * hosts.len()) {
+                self.add_to(&mut gateway.groups[group].listeners[index], &hosts, &self.compiled.rules);
+            }
+        }
+    }
+
+    fn add_to(&self, listener: &mut Listener<'_>, hosts: &BTreeSet<HostPattern>, rules: &Rules) {
+        for host in hosts {
+            let rules = Rules { host_rank: self.host_rank(host), ..rules.clone() };
+            listener.hosts.entry(host.clone()).or_default().push(rules);
+        }
     }
 
     /// The rank of the route's most specific host name that covers a host.

@@ -11,6 +11,7 @@ use mesh::model::{BackendScope, Destination, Host, Namespace, ServiceName, Servi
 use super::hostnames::{self, Entries};
 use super::matches::hostname;
 use super::problem::Problem;
+pub(super) use crate::compile::failing::invalid;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::{HostLookupError, cluster_service, clusterset_service};
 use crate::resolve::owners::Owner;
@@ -44,11 +45,6 @@ struct Reference<'a> {
     name: &'a str,
     port: Option<i32>,
     path: &'a str,
-}
-
-/// A destination whose requests get 500, and whose connections are closed.
-pub(super) fn invalid(why: &str) -> Destination {
-    Destination::new(Host::Unresolved(why.to_owned()), None)
 }
 
 impl Backends<'_> {

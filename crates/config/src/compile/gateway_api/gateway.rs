@@ -31,6 +31,7 @@ pub(super) struct Gateway<'a> {
     /// By `<namespace>/<pod>`.
     pub(super) pods: Vec<(&'a str, &'a Workload)>,
     pub(super) room: Room<'a>,
+    pub(super) closed_room: Room<'a>,
     clients: ClientValidations,
     pub(super) backend_tls: BackendTls,
 }
@@ -68,6 +69,7 @@ impl<'a> Gateway<'a> {
             groups: vec![ListenerGroup { owner: served.manifest, rejection: None, listeners }],
             pods,
             room: Room::of_gateway(),
+            closed_room: Room::of_closed_routes(),
             clients,
             backend_tls: BackendTls::new(resolved, served),
         }

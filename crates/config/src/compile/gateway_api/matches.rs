@@ -16,8 +16,8 @@ pub(super) type Rank = [usize; 5];
 
 /// The first number of an HTTP rank. The API leaves the place of expressions open; they come last, as in Istio.
 const EXACT: usize = 2;
-const PREFIX: usize = 1;
-const EXPRESSION: usize = 0;
+pub(super) const PREFIX: usize = 1;
+pub(super) const EXPRESSION: usize = 0;
 
 /// The match of an HTTP rule that has none.
 pub(super) fn every_request() -> (Rank, HttpMatch) {

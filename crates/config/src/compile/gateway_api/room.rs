@@ -18,6 +18,11 @@ impl<'a> Room<'a> {
         Self { for_each: NAMESPACE_BYTES_MAX, left: 12 << 20, used: BTreeMap::new() }
     }
 
+    /// For the restrictions of routes that a Gateway does not accept.
+    pub(super) fn of_closed_routes() -> Self {
+        Self { for_each: 128 << 10, left: 1 << 20, used: BTreeMap::new() }
+    }
+
     /// Every client of a service gets all of its routes, so the limits are lower.
     pub(super) fn of_service() -> Self {
         Self { for_each: 512 << 10, left: 2 << 20, used: BTreeMap::new() }

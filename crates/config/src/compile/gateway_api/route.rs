@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::gateway_api::{ConnectionRule, GrpcRouteRule, HttpRouteRule, ParentReference, RouteSpec};
-use federation_crds::{CostlyPattern, Manifest, ManifestKey, costly_pattern};
-use mesh::model::{HostPattern, HttpAction, HttpMatch, HttpRule, Origin, RouteLimits};
+use federation_crds::gateway_api::{ConnectionRule, ParentReference};
+use federation_crds::{Manifest, ManifestKey};
+use mesh::model::{HostPattern, Origin, RouteLimits};
 
 use super::backends::{Backends, Caller};
 use super::hostnames::Entries;
-use super::matches::{self, Rank, hostname};
+use super::matches::hostname;
 use super::problem::{Problem, without_effect};
-use super::room::NAMESPACE_BYTES_MAX;
+use super::request_rules::{self, ReadRules};
 use super::route_limits::{RoutePolicies, UnclaimedPolicies};
-use super::rule::{self, RuleSpec};
-use super::rules::{RankedRule, Rules};
+use super::rules::Rules;
+use super::{closed, rule};
 use crate::compile::json_size::json_size;
 use crate::compile::memo::Memo;
 use crate::finding::Finding;
@@ -51,9 +51,13 @@ pub(super) struct CompiledRoute {
     pub(super) bytes: usize,
     /// Why it is unknown which requests the route is for.
     pub(super) rejection: Option<Problem>,
+    /// What takes the route's place if it is rejected or finds no room: its restricted matches, which answer 500.
+    pub(super) closed: Option<Box<Self>>,
     unresolved: Vec<Problem>,
     /// Why rules reject their traffic.
     invalid_rules: Vec<Problem>,
+    /// Why matches are left out.
+    dropped_matches: Vec<Problem>,
     /// The findings that have no condition.
     ignored: Vec<Finding>,
 }
@@ -111,8 +115,10 @@ impl<'a> Route<'a> {
     ) {
         let mut conditions =
             vec![Condition::unless("Accepted", &rejection), Condition::unless("ResolvedRefs", &compiled.unresolved)];
-        if let Some(problem) = compiled.invalid_rules.first().filter(|_| rejection.is_none()) {
-            let effect = if compiled.rules.connections.is_some() { "flows are rejected" } else { "requests get 500" };
+        let effect = if compiled.rules.connections.is_some() { "flows are rejected" } else { "requests get 500" };
+        let invalid = compiled.invalid_rules.first().map(|problem| (problem, effect));
+        let dropped = compiled.dropped_matches.first().map(|problem| (problem, "requests go to other rules"));
+        if let Some((problem, effect)) = invalid.or(dropped).filter(|_| rejection.is_none()) {
             let reason = problem.reason;
             let message = format!("Dropped Rule, whose {effect}: {problem}");
             conditions.push(Condition { kind: "PartiallyInvalid", is_true: true, reason, message });
@@ -130,7 +136,10 @@ impl<'a> Route<'a> {
         memo.keep(self.manifest, self.remembered);
         let has_gateway = self.compiled.keys().any(|caller| *caller != Caller::Sidecars);
         self.policies.report(has_gateway, self.compiled.contains_key(&Caller::Sidecars), findings);
-        let problems = self.compiled.values().flat_map(|it| it.unresolved.iter().chain(&it.invalid_rules));
+        let problems = self
+            .compiled
+            .values()
+            .flat_map(|it| it.unresolved.iter().chain(&it.invalid_rules).chain(&it.dropped_matches));
         findings.extend(problems.chain(&self.rejections).map(|problem| problem.finding(self.manifest)));
         findings.extend(self.compiled.values().flat_map(|it| &it.ignored).cloned());
         self.statuses.sort_by_key(|(index, _)| *index);
@@ -140,51 +149,22 @@ impl<'a> Route<'a> {
     }
 }
 
-/// What the rules of HTTPRoutes and GRPCRoutes have in common.
-trait Rule {
-    /// An HTTPRoute without rules has one that matches everything.
-    const IS_HTTP: bool;
-
-    fn spec(&self) -> RuleSpec<'_>;
-
-    fn matches(&self, path: &str) -> Result<Vec<(Rank, HttpMatch)>, Problem>;
-}
-
-impl Rule for HttpRouteRule {
-    const IS_HTTP: bool = true;
-
-    fn spec(&self) -> RuleSpec<'_> {
-        let Self { name, filters, backend_refs: backends, timeouts, retry, session_persistence, matches: _ } = self;
-        let timeouts = timeouts.as_ref();
-        let retry = retry.as_ref();
-        let sessions = session_persistence.as_ref();
-        RuleSpec { name: name.as_deref(), filters, backends, timeouts, retry, sessions, is_grpc: false }
-    }
-
-    fn matches(&self, path: &str) -> Result<Vec<(Rank, HttpMatch)>, Problem> {
-        self.matches
-            .iter()
-            .enumerate()
-            .map(|(index, it)| matches::http(it, &format!("{path}.matches[{index}]")))
-            .collect()
-    }
-}
-
-impl Rule for GrpcRouteRule {
-    const IS_HTTP: bool = false;
-
-    fn spec(&self) -> RuleSpec<'_> {
-        let Self { name, filters, backend_refs: backends, session_persistence, matches: _ } = self;
-        let sessions = session_persistence.as_ref();
-        RuleSpec { name: name.as_deref(), filters, backends, sessions, is_grpc: true, ..RuleSpec::default() }
-    }
-
-    fn matches(&self, path: &str) -> Result<Vec<(Rank, HttpMatch)>, Problem> {
-        self.matches
-            .iter()
-            .enumerate()
-            .map(|(index, it)| matches::grpc(it, &format!("{path}.matches[{index}]")))
-            .collect()
+impl CompiledRoute {
+    fn take(&mut self, read: ReadRules) -> Result<(), Problem> {
+        self.closed = (!read.closed.is_empty()).then(|| {
+            let bytes = read.closed.iter().map(|it| json_size(&it.rule)).sum::<usize>() + HOST_BYTES;
+            Box::new(Self {
+                bytes,
+                rules: Rules { requests: read.closed.into(), ..Rules::default() },
+                ..Self::default()
+            })
+        });
+        self.rules.requests = read.rules.into();
+        self.bytes = read.bytes;
+        self.invalid_rules = read.invalid_rules;
+        self.dropped_matches = read.dropped_matches;
+        self.ignored = read.ignored;
+        read.rejection.map_or(Ok(()), Err)
     }
 }
 
@@ -192,12 +172,16 @@ fn compile(mut backends: Backends<'_>, limits: Option<Arc<RouteLimits>>) -> Comp
     let manifest = backends.route;
     let mut route = CompiledRoute::default();
     let (defaults, hostnames, outcome) = match manifest {
-        Manifest::HttpRoute(it) => {
-            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, limits, &mut backends, &mut route))
-        }
-        Manifest::GrpcRoute(it) => {
-            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, limits, &mut backends, &mut route))
-        }
+        Manifest::HttpRoute(it) => (
+            &it.spec.use_default_gateways,
+            &it.spec.hostnames[..],
+            route.take(request_rules::read(&it.spec, limits, &mut backends)),
+        ),
+        Manifest::GrpcRoute(it) => (
+            &it.spec.use_default_gateways,
+            &it.spec.hostnames[..],
+            route.take(request_rules::read(&it.spec, limits, &mut backends)),
+        ),
         Manifest::TlsRoute(it) => (
             &it.spec.use_default_gateways,
             &it.spec.hostnames[..],
@@ -214,6 +198,9 @@ fn compile(mut backends: Backends<'_>, limits: Option<Arc<RouteLimits>>) -> Comp
     let hosts = hostnames.iter().enumerate().map(|(index, text)| hostname(text, &format!("spec.hostnames[{index}]")));
     let hosts = if hostnames.is_empty() { Ok(vec![HostPattern::any()]) } else { hosts.collect() };
     route.rejection = outcome.and(hosts.map(|hosts| route.hosts = hosts)).err();
+    if let Some(closed) = &mut route.closed {
+        closed.hosts = closed::hosts(hostnames, closed.rules.has_login());
+    }
     CompiledRoute { unresolved: backends.unresolved, bytes: route.bytes + HOST_BYTES, ..route }
 }
 
@@ -229,65 +216,5 @@ fn read_first(rules: &[ConnectionRule], backends: &mut Backends<'_>, route: &mut
     let (rule, problem) = rule::of_connections(&first.backend_refs, origin, backends);
     route.invalid_rules.extend(problem);
     (route.bytes, route.rules.connections) = (json_size(&rule), Some(Arc::new(rule)));
-    Ok(())
-}
-
-/// Makes one rule for each match.
-fn read<R: Rule>(
-    spec: &RouteSpec<R>,
-    limits: Option<Arc<RouteLimits>>,
-    backends: &mut Backends<'_>,
-    route: &mut CompiledRoute,
-) -> Result<(), Problem> {
-    if let Some(CostlyPattern { path, message }) = costly_pattern(backends.route) {
-        return Err(Problem::unsupported(path, message, CostlyPattern::HINT));
-    }
-    let object = Arc::new(reference_of(backends.route.key()));
-    let mut rules = Vec::new();
-    let default = (spec.rules.is_empty() && R::IS_HTTP).then_some(None);
-    for (index, written) in spec.rules.iter().map(Some).chain(default).enumerate() {
-        let path = format!("spec.rules[{index}]");
-        let mut conditions = written.map(|it| it.matches(&path)).transpose()?.unwrap_or_default();
-        if conditions.is_empty() {
-            conditions.push(if R::IS_HTTP { matches::every_request() } else { matches::every_call(0) });
-        }
-        let spec = written.map(Rule::spec).unwrap_or_default();
-        let origin = Origin { object: Arc::clone(&object), path, name: spec.name.map(str::to_owned) };
-        let has_only_prefixes = conditions.iter().all(|(_, condition)| matches::is_prefix(condition));
-        let rule = rule::compile(&spec, origin.clone(), has_only_prefixes, backends).unwrap_or_else(|problem| {
-            let failing = rule::failing(origin, &problem.message);
-            // A filter that refers to another object is a reference too.
-            if problem.reason == "InvalidKind" { &mut backends.unresolved } else { &mut route.invalid_rules }
-                .push(problem);
-            failing
-        });
-        // Other meshes send such requests to the parent.
-        if backends.caller == Caller::Sidecars
-            && spec.backends.is_empty()
-            && matches!(rule.action, HttpAction::Route(_))
-        {
-            let message = "the rule has no backend, so it answers 500";
-            let hint = "add the parent to backendRefs";
-            route.ignored.push(Problem::unsupported(&rule.origin.path, message, hint).finding(backends.route));
-        }
-        let rule = HttpRule { limits: limits.clone(), ..rule };
-        let size = json_size(&rule);
-        let has_login = spec.filters.iter().any(|it| it.kind == "ExternalAuth" || it.external_auth.is_some());
-        for (rank, condition) in conditions {
-            route.bytes += size + json_size(&condition);
-            // A route that no Gateway has room for must not take the agent's memory either.
-            if route.bytes > NAMESPACE_BYTES_MAX {
-                return Err(Problem::new(
-                    "TooManyRules",
-                    "spec.rules",
-                    "the rules are too large",
-                    "use fewer matches or filters",
-                ));
-            }
-            let rule = Arc::new(HttpRule { matches: vec![condition], ..rule.clone() });
-            rules.push(RankedRule { rank, rule, has_login });
-        }
-    }
-    route.rules = Rules { requests: rules.into(), ..Rules::default() };
     Ok(())
 }

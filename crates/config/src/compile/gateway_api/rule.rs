@@ -8,11 +8,12 @@ use mesh::model::{
     HeaderOperations, HttpAction, HttpRule, Origin, RetryCondition, RetryPolicy, TcpRule, WeightedDestination,
 };
 
-use super::backends::{Backends, invalid};
+use super::backends::Backends;
 use super::filters::{self, Place};
 use super::problem::{Problem, limit, number};
 use super::rules::close_without_authorizer;
 use super::sessions;
+use crate::compile::failing::{failing, nowhere};
 
 /// The largest weight that the API allows.
 const WEIGHT_MAX: u32 = 1_000_000;
@@ -31,26 +32,6 @@ pub(super) struct RuleSpec<'a> {
     pub(super) retry: Option<&'a Retry>,
     pub(super) sessions: Option<&'a serde_json::Value>,
     pub(super) is_grpc: bool,
-}
-
-/// A rule that answers 500.
-pub(super) fn failing(origin: Origin, why: &str) -> HttpRule {
-    HttpRule {
-        origin,
-        matches: Vec::new(),
-        action: HttpAction::Route(nowhere(why)),
-        rewrite: None,
-        timeout: None,
-        retry: None,
-        fault: None,
-        mirrors: Vec::new(),
-        cors: None,
-        external_auth: None,
-        limits: None,
-        sessions: None,
-        unweighted: Vec::new(),
-        headers: HeaderOperations::default(),
-    }
 }
 
 /// The rule without matches. `has_only_prefixes` says whether all of them are path prefixes.
@@ -110,15 +91,6 @@ pub(super) fn of_connections(
         Err(problem) => (nowhere(&problem.message), Some(problem)),
     };
     (TcpRule { origin, matches: Vec::new(), destinations, unweighted }, problem)
-}
-
-fn nowhere(why: &str) -> Vec<WeightedDestination> {
-    vec![WeightedDestination {
-        destination: invalid(why),
-        weight: 1,
-        headers: HeaderOperations::default(),
-        rewrite: None,
-    }]
 }
 
 fn destinations(

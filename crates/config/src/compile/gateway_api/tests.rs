@@ -8,6 +8,7 @@ mod external_auth;
 mod host_precedence;
 mod listener_certificates;
 mod listener_sets;
+mod restrictions;
 mod route_limits;
 mod routing;
 mod service_parents;

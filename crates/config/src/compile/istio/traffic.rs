@@ -20,6 +20,7 @@ mod services;
 mod sidecar;
 mod traffic_policy;
 mod virtual_service;
+mod wildcard_budget;
 
 use crate::compile::compiled::Compiled;
 use crate::compile::memo::Memo;

@@ -150,7 +150,8 @@ impl fmt::Display for DnsReason {
                 "other clusters export it: use <service>.<namespace>.svc.clusterset.local, or label a Service \
                  isthmus.dev/global: \"true\""
             }
-            Self::NoReadyPod => "the service is headless and has no ready pod",
+            Self::NoReadyPod => "the service is headless and has no ready pod that this cluster can reach; a pod in another cluster needs a \
+                 sidecar or a shared network",
             Self::NoSuchPort => "the service has no port with this name and protocol",
             Self::AliasLoop => "the aliases form a loop",
         })

@@ -5,12 +5,13 @@ use std::sync::Arc;
 
 use mesh::CollectTree as _;
 use mesh::model::{
-    HostPattern, HostRoutes, MESH_GATEWAY, Resolution, SYSTEM_NAMESPACE, Service, ServiceConfig, ServiceEntryConfig,
-    ServiceName, Visibility,
+    HostPattern, HostRoutes, MESH_GATEWAY, Namespace, Resolution, SYSTEM_NAMESPACE, Service, ServiceConfig,
+    ServiceEntryConfig, ServiceName, Visibility,
 };
 
-use super::objects::{Notes, overlap};
+use super::objects::{Notes, overlap, union};
 use super::virtual_service::BoundRoutes;
+use super::wildcard_budget::WildcardBudget;
 use crate::compile::compiled::Compiled;
 use crate::finding::codes;
 use crate::resolve::Resolved;
@@ -33,8 +34,7 @@ pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: 
         config.clusterset_routes = Some(clusterset).filter(|routes| !routes.is_empty());
     }
     let mut registered: BTreeMap<String, Visibility> = BTreeMap::new();
-    for (name, entry) in &mut compiled.entries {
-        Arc::make_mut(&mut entry.config).routes = mesh.of_host(name.name());
+    for (name, entry) in &compiled.entries {
         if let Some(config) = entry.config.entry.as_ref().filter(|_| mesh.by_host.contains_key(name.name())) {
             let seen_by = registered.entry(name.name().to_owned()).or_insert_with(nowhere);
             *seen_by = union(seen_by.clone(), &config.visible_to);
@@ -48,10 +48,27 @@ pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: 
         if service.is_some_and(known) {
             continue;
         }
-        if let Some(entry) = entry_of(host, bound, registered.get(*host), &mesh) {
+        if let Some(entry) = entry_of(host, bound, registered.get(*host)) {
             compiled.entries.entry(entry.name.clone()).or_insert(entry);
         }
     }
+    bind_entries(&mesh, compiled);
+}
+
+/// The namespaces with the most covered hosts come last, so that only their hosts fail if a wildcard has too many copies.
+fn bind_entries(mesh: &MeshRoutes<'_>, compiled: &mut Compiled) {
+    let mut by_namespace: BTreeMap<&Namespace, Vec<&mut Service>> = BTreeMap::new();
+    for (name, entry) in &mut compiled.entries {
+        by_namespace.entry(name.namespace()).or_default().push(entry);
+    }
+    let mut groups = Vec::from_iter(by_namespace.into_values());
+    let is_covered = |entry: &Service| mesh.wildcards.iter().any(|(pattern, _)| covers(pattern, entry.name.name()));
+    groups.sort_by_cached_key(|group| group.iter().filter(|entry| is_covered(entry)).count());
+    let mut budget = WildcardBudget::default();
+    for entry in groups.into_iter().flatten() {
+        Arc::make_mut(&mut entry.config).routes = budget.limit(mesh.of_host(entry.name.name()), entry.name.namespace());
+    }
+    compiled.findings.extend(budget.findings());
 }
 
 /// The routes of sidecars by host.
@@ -118,12 +135,7 @@ fn have_same_protocol(one: &HostRoutes, other: &HostRoutes) -> bool {
 
 /// A host that only routes define, for all clients or for those that are not among the `registered`, who see a ServiceEntry.
 /// Requests that match no rule go to the original destination.
-fn entry_of(
-    host: &str,
-    bound: &[&BoundRoutes],
-    registered: Option<&Visibility>,
-    mesh: &MeshRoutes<'_>,
-) -> Option<Service> {
+fn entry_of(host: &str, bound: &[&BoundRoutes], registered: Option<&Visibility>) -> Option<Service> {
     let first = bound.first()?;
     let visible_to = bound.iter().fold(nowhere(), |all, bound| union(all, &bound.routes.visible_to));
     let namespace = match registered {
@@ -134,17 +146,10 @@ fn entry_of(
     };
     let entry = ServiceEntryConfig::new(first.routes.origin.clone(), Resolution::None);
     let entry = Some(ServiceEntryConfig { visible_to, hidden: registered.is_some(), ..entry });
-    let config = ServiceConfig { routes: mesh.of_host(host), entry, ..ServiceConfig::default() };
+    let config = ServiceConfig { entry, ..ServiceConfig::default() };
     Some(super::service_entry::service(ServiceName::of_service_entry(namespace, &host.parse().ok()?), config))
 }
 
 fn nowhere() -> Visibility {
     Visibility::Namespaces(BTreeSet::new())
-}
-
-fn union(a: Visibility, b: &Visibility) -> Visibility {
-    match (a, b) {
-        (Visibility::Namespaces(a), Visibility::Namespaces(b)) => Visibility::Namespaces(&a | b),
-        _ => Visibility::Everywhere,
-    }
 }

@@ -1,4 +1,4 @@
-//! ClusterTrafficPolicy: the most specific one (service, namespace, mesh) applies as a whole.
+//! ClusterTrafficPolicy: the most specific one (service, namespace, mesh) applies as a whole, but inherits `importFrom`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,6 +33,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, mesh_config: &MeshConfig, compile
     if policies.is_empty() {
         return;
     }
+    inherit_imports(&mut policies, &mut compiled.findings);
     let services: BTreeSet<&ServiceName> =
         resolved.local.services.keys().chain(resolved.imported.keys()).collect_tree();
     for name in services {
@@ -43,6 +44,34 @@ pub(super) fn compile(resolved: &Resolved<'_>, mesh_config: &MeshConfig, compile
             compiled.services.entry(name.clone()).or_default().clusters = Some(Arc::clone(rules));
         }
     }
+}
+
+/// A policy about something else must not bring back a cluster that a wider policy has excluded.
+fn inherit_imports(policies: &mut BTreeMap<Scope, Arc<ClusterTraffic>>, findings: &mut Vec<Finding>) {
+    let mut restricting: BTreeMap<Scope, Arc<ClusterTraffic>> = BTreeMap::new();
+    let mut reported = BTreeSet::new();
+    for (scope, rules) in policies.iter_mut().rev() {
+        let of_namespace = match scope {
+            Scope::Service(namespace, _) => restricting.get(&Scope::Namespace(namespace.clone())).cloned(),
+            Scope::Namespace(_) | Scope::Mesh => None,
+        };
+        let wider = of_namespace.or_else(|| restricting.get(&Scope::Mesh).cloned());
+        if rules.import_from.is_some() {
+            reported.extend(wider.and_then(|wider| note_added_imports(rules, &wider)));
+            restricting.insert(scope.clone(), Arc::clone(rules));
+        } else if let Some(wider) = wider {
+            Arc::make_mut(rules).import_from.clone_from(&wider.import_from);
+        }
+    }
+    findings.extend(reported);
+}
+
+fn note_added_imports(rules: &ClusterTraffic, wider: &ClusterTraffic) -> Option<Finding> {
+    let added = rules.import_from.iter().flatten().filter(|cluster| !wider.imports_from(cluster));
+    let added = Some(Vec::from_iter(added.map(ClusterName::as_str))).filter(|it| !it.is_empty())?;
+    let message = format!("imports from {}, which {} excludes", added.join(", "), wider.origin.as_ref()?);
+    let finding = object::finding(rules.origin.as_ref()?, "spec.importFrom", codes::IMPORTS_WIDENED, message);
+    Some(finding.hint("remove these clusters, or omit importFrom to inherit the list"))
 }
 
 /// Reads all policies; the oldest one of a scope counts.

@@ -57,6 +57,13 @@ pub(crate) fn overlap(a: &Visibility, b: &Visibility) -> bool {
     }
 }
 
+pub(super) fn union(a: Visibility, b: &Visibility) -> Visibility {
+    match (a, b) {
+        (Visibility::Namespaces(a), Visibility::Namespaces(b)) => Visibility::Namespaces(&a | b),
+        _ => Visibility::Everywhere,
+    }
+}
+
 /// Collects findings about one object.
 pub(super) struct Notes<'a> {
     pub(super) object: Arc<ObjectRef>,

@@ -91,3 +91,34 @@ fn weights(rule: &HttpRule) -> Vec<(&str, u32)> {
 fn found(compiled: &Compiled) -> Vec<(&str, &str)> {
     compiled.findings.iter().map(|finding| (finding.code.0, finding.path.as_str())).collect()
 }
+
+#[test]
+fn only_hosts_of_the_largest_namespace_fail_if_a_wildcard_has_too_many_copies() {
+    let object = |kind: &str, namespace: &str, spec: String| {
+        format!(
+            "---\n{{apiVersion: networking.istio.io/v1, kind: {kind}, metadata: {{name: a, namespace: {namespace}}}, spec: {spec}}}\n"
+        )
+    };
+    let entry = |namespace: &str, count: usize| {
+        let hosts = Vec::from_iter((0..count).map(|number| format!("h{number}.{namespace}.test")));
+        object(
+            "ServiceEntry",
+            namespace,
+            format!("{{hosts: {hosts:?}, ports: [{{number: 80, name: a, protocol: HTTP}}]}}"),
+        )
+    };
+    let rule = format!("{{directResponse: {{status: 403, body: {{string: {}}}}}}}", "x".repeat(200_000));
+    let routes = object("VirtualService", "ops", format!("{{hosts: ['*.test'], http: [{rule}]}}"));
+    let compiled = compiled(&[entry("big", 250), entry("small", 3), routes].concat());
+    let routed = |namespace: &str| {
+        compiled
+            .entries
+            .values()
+            .filter(|it| {
+                it.name.namespace().as_str() == namespace && it.config.routes[0].http[0].origin.path == "spec.http[0]"
+            })
+            .count()
+    };
+    assert!(routed("small") == 3 && (1..170).contains(&routed("big")), "{}", routed("big"));
+    assert!(found(&compiled).contains(&("ISM0020", "spec.hosts")));
+}

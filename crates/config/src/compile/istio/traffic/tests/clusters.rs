@@ -53,6 +53,25 @@ fn only_the_most_specific_policy_applies() {
 }
 
 #[test]
+fn import_from_is_inherited_and_a_wider_list_is_reported() {
+    let mesh = policy("{name: mesh, namespace: istio-system}", "{importFrom: [west, north]}");
+    for (of_namespace, of_service, expected, is_wider) in [
+        ("mode: weighted", "cap: {maxRequests: 9}", "north west", false),
+        ("importFrom: [west]", "mode: weighted", "west", false),
+        ("mode: weighted", "importFrom: [north]", "north", false),
+        ("mode: weighted", "importFrom: [south]", "south", true),
+        ("importFrom: [south]", "mode: weighted", "south", true),
+    ] {
+        let own = policy("{name: own}", &format!("{{{of_namespace}}}"));
+        let some = policy("{name: some}", &format!("{{services: [reviews, ratings], {of_service}}}"));
+        let compiled = compiled(&format!("{mesh}{own}{some}"));
+        let clusters = rules(&compiled, "default/reviews").unwrap().import_from.unwrap_or_default();
+        assert_eq!(Vec::from_iter(clusters.iter().map(|it| it.as_str())).join(" "), expected);
+        assert_eq!(found(&compiled), Vec::from_iter(is_wider.then_some(("ISM0027", "spec.importFrom"))));
+    }
+}
+
+#[test]
 fn what_has_no_effect_is_found() {
     let twice =
         [policy("{name: a}", "{services: [reviews], mode: weighted}"), policy("{name: b}", "{services: [reviews]}")];

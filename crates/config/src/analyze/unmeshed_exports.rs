@@ -1,0 +1,33 @@
+//! Exports that other clusters cannot call, because their pods have no sidecar.
+
+use super::exported_routing::object;
+use super::findings::{FindingDetails, Findings};
+use crate::finding::codes;
+use crate::{LocalCluster, LocalService};
+
+pub(super) fn check(local: &LocalCluster, found: &mut Findings) {
+    for (name, service) in local.services.iter().filter(|(_, service)| service.export.is_some()) {
+        let Some((effect, hint)) = problem(service, local.network.is_some()) else { continue };
+        let message = format!("other clusters {effect} {name}, because its pods have no sidecar");
+        found.add(
+            object("ServiceExport", name),
+            codes::EXPORT_NOT_CALLABLE,
+            FindingDetails { path: "", message, hint },
+        );
+    }
+}
+
+fn problem(service: &LocalService, has_network: bool) -> Option<(&'static str, &'static str)> {
+    if service.endpoints.is_empty() || service.endpoints.iter().any(|it| it.identity.is_some()) {
+        None
+    } else if service.endpoints.iter().all(|it| it.unmeshed_identity.is_none()) {
+        Some(("cannot call", "inject sidecars, or annotate the ServiceExport with isthmus.dev/unmeshed: allow"))
+    } else if service.headless && !has_network {
+        Some((
+            "get no address for",
+            "inject sidecars, or set isthmus.network in MeshConfig if the pods share a network",
+        ))
+    } else {
+        service.ports.iter().any(|port| port.protocol.is_udp()).then_some(("cannot send UDP to", "inject sidecars"))
+    }
+}

@@ -1,0 +1,112 @@
+//! Which requests an invalid match or host name may have meant. If their rule restricts them, they get 500.
+//!
+//! The result keeps what is certain, so that a typo closes little of a host that teams share. It has no regular expression.
+
+use federation_crds::gateway_api::{GrpcRouteMatch, HttpRouteMatch, MethodMatch, ValueMatch};
+use mesh::model::{HostPattern, HttpMatch, StringMatch};
+
+use super::matches::{self, EXPRESSION, PREFIX, Rank};
+
+/// An expression comes after all prefixes. With `has_login` it ranks as its literal start, so that no catch-all hides the
+/// mistake.
+pub(super) fn widen_http(spec: &HttpRouteMatch, has_login: bool) -> (Rank, HttpMatch) {
+    let nothing = HttpRouteMatch { path: None, method: None, headers: Vec::new(), query_params: Vec::new() };
+    let compile = |part: HttpRouteMatch| matches::http(&part, "").ok();
+    let value = spec.path.as_ref().and_then(|it| it.value.as_deref()).unwrap_or("/");
+    let is_expression = spec.path.as_ref().is_some_and(|it| it.kind.as_deref() == Some("RegularExpression"));
+    let (class, length, uri) = if is_expression {
+        let start = literal_start(value);
+        let (class, length) =
+            if has_login { (PREFIX, start.trim_end_matches('/').len()) } else { (EXPRESSION, value.len()) };
+        (class, length, Some(StringMatch::Prefix(start.to_owned())))
+    } else if let Some(([class, length, ..], valid)) =
+        compile(HttpRouteMatch { path: spec.path.clone(), ..nothing.clone() })
+    {
+        (class, length, valid.uri)
+    } else {
+        let start = plain_segments(value);
+        (PREFIX, start.len(), Some(StringMatch::Segments(start)))
+    };
+    let method =
+        compile(HttpRouteMatch { method: spec.method.clone(), ..nothing.clone() }).and_then(|(_, it)| it.method);
+    let values = HttpRouteMatch { headers: exact(&spec.headers), query_params: exact(&spec.query_params), ..nothing };
+    let values = compile(values).map(|(_, it)| it).unwrap_or_default();
+    // The last number wins a tie with an older route.
+    let rank = [class, length, spec.method.iter().count(), spec.headers.len(), usize::MAX];
+    (rank, HttpMatch { uri, method, ..values })
+}
+
+/// The rank is that of the written names, so that an open rule for the whole service does not win.
+pub(super) fn widen_grpc(spec: &GrpcRouteMatch) -> (Rank, HttpMatch) {
+    let names = spec.method.as_ref().map(|it| [it.service.clone(), it.method.clone()]).unwrap_or_default();
+    let lengths = names.each_ref().map(|name| name.as_ref().map_or(0, String::len));
+    let is_literal = |name: &String| name.chars().all(|it| it.is_ascii_alphanumeric() || "._".contains(it));
+    let [service, method] = names.map(|name| name.map(|it| it.replace("\\.", ".")).filter(is_literal));
+    let certain =
+        GrpcRouteMatch { method: Some(MethodMatch { kind: None, service, method }), headers: exact(&spec.headers) };
+    let (_, condition) = matches::grpc(&certain, "").unwrap_or_else(|_| matches::every_call(0));
+    ([lengths[0], lengths[1], spec.headers.len() + 1, 0, 0], condition)
+}
+
+/// The host names without a scheme, port or path. One that is still invalid may mean any host, which only a login justifies.
+pub(super) fn hosts(written: &[String], has_login: bool) -> Vec<HostPattern> {
+    let repair = |text: &String| {
+        let authority = text.trim().rsplit("://").next().unwrap_or_default();
+        let name = authority.split([':', '/']).next().unwrap_or_default();
+        matches::hostname(name, "").ok().or_else(|| has_login.then(HostPattern::any))
+    };
+    if written.is_empty() { vec![HostPattern::any()] } else { written.iter().filter_map(repair).collect() }
+}
+
+fn is_exact(kind: Option<&str>) -> bool {
+    kind.is_none_or(|kind| kind == "Exact")
+}
+
+/// The conditions that are valid and compare a whole value. Of several on one name, only the first counts.
+fn exact(all: &[ValueMatch]) -> Vec<ValueMatch> {
+    let mut seen = std::collections::BTreeSet::new();
+    let first = all.iter().filter(|it| matches::header_name(&it.name, "").is_ok_and(|name| seen.insert(name)));
+    first.filter(|it| is_exact(it.kind.as_deref())).cloned().collect()
+}
+
+fn is_plain(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || "/-_~".contains(letter)
+}
+
+/// What every path that the expression matches starts with.
+fn literal_start(expression: &str) -> &str {
+    let text = expression.strip_prefix('^').unwrap_or(expression);
+    let (start, rest) = text.split_at(text.find(|letter| !is_plain(letter)).unwrap_or(text.len()));
+    if !start.starts_with('/') || may_have_alternative(rest) {
+        return "/";
+    }
+    let is_last_optional = rest.starts_with(['*', '?', '{']) && start.len() > 1;
+    &start[..start.len() - usize::from(is_last_optional)]
+}
+
+/// Whether a `|` may be outside of all groups.
+fn may_have_alternative(expression: &str) -> bool {
+    let mut depth = 0;
+    // After these, a parenthesis may be a literal.
+    let mut is_uncertain = false;
+    for letter in expression.chars() {
+        match letter {
+            '(' => depth += 1,
+            ')' => depth -= 1,
+            '[' | '\\' => is_uncertain = true,
+            '|' if depth <= 0 || is_uncertain => return true,
+            _ => {}
+        }
+    }
+    depth != 0 && expression.contains('|')
+}
+
+/// The segments of a path before the first one that is in doubt.
+fn plain_segments(path: &str) -> String {
+    let path = path.trim().split(['?', '#']).next().filter(|it| !it.contains("..") && !it.contains("://"));
+    let segments = path.unwrap_or_default().split('/').filter(|it| !["", "."].contains(it));
+    segments
+        .take_while(|it| it.chars().all(|letter| is_plain(letter) || ".:@,=+".contains(letter)))
+        .flat_map(|it| ["/", it])
+        .collect()
+}
