@@ -191,7 +191,11 @@ impl HubClient {
         }
         match self.set_addresses(addresses.to_vec()) {
             Ok(()) => tracing::info!(?addresses, "updated the addresses of the hub"),
-            Err(error) => tracing::warn!(?addresses, %error, "kept the old addresses of the hub"),
+            Err(error) => tracing::warn!(
+                ?addresses,
+                error = &error as &dyn std::error::Error,
+                "kept the old addresses of the hub"
+            ),
         }
     }
 

@@ -46,7 +46,7 @@ pub use descriptors::raise_descriptor_limit;
 pub use exit::exit_code;
 pub use exposition::Format;
 pub use listen::{bind_address, listen};
-pub use logging::{LOG_VARIABLE, init_logging};
+pub use logging::{LOG_VARIABLE, init_logging, with_causes};
 pub use memory::{MEMORY_LIMIT_VARIABLE, MemoryLimit, return_free_memory};
 pub use readiness::{Readiness, ReadyBlock};
 pub use registry::{Registry, StreamedFamily};

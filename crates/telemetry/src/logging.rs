@@ -1,7 +1,10 @@
 //! Logs as JSON lines on stderr.
 
+use std::error::Error;
 use std::fmt;
 
+use serde_json::{Map, Value};
+use tracing::field::{Field, Visit};
 use tracing::{Event, Subscriber};
 use tracing_subscriber::EnvFilter;
 use tracing_subscriber::fmt::format::{Format, Json, JsonFields, Writer};
@@ -41,7 +44,7 @@ pub fn init_logging(component: &str) {
     }
 }
 
-/// The JSON format with one more field in front.
+/// The JSON format with one more field in front, and with the causes of errors.
 struct WithComponent {
     component: String,
     inner: Format<Json>,
@@ -55,10 +58,38 @@ where
     fn format_event(&self, ctx: &FmtContext<'_, S, N>, mut writer: Writer<'_>, event: &Event<'_>) -> fmt::Result {
         let mut line = String::new();
         self.inner.format_event(ctx, Writer::new(&mut line), event)?;
-        let name = serde_json::Value::from(self.component.as_str());
+        let mut errors = Errors::default();
+        event.record(&mut errors);
+        if !errors.0.is_empty()
+            && let Ok(mut fields) = serde_json::from_str::<Map<String, Value>>(&line)
+        {
+            fields.extend(errors.0);
+            line = format!("{}\n", Value::Object(fields));
+        }
+        let name = Value::from(self.component.as_str());
         let rest = admin_api::harmless::encoded(line.strip_prefix('{').unwrap_or(&line));
         write!(writer, "{{\"component\":{name},{rest}")
     }
+}
+
+/// The fields of an event that are errors with a cause. The JSON format itself writes only the outermost message.
+#[derive(Default)]
+struct Errors(Map<String, Value>);
+
+impl Visit for Errors {
+    fn record_debug(&mut self, _: &Field, _: &dyn fmt::Debug) {}
+
+    fn record_error(&mut self, field: &Field, error: &(dyn Error + 'static)) {
+        if error.source().is_some() {
+            self.0.insert(field.name().to_owned(), with_causes(error).into());
+        }
+    }
+}
+
+/// The message of an error, followed by those of its causes that it does not already quote.
+pub fn with_causes(error: &dyn Error) -> String {
+    let causes = std::iter::successors(error.source(), |&cause| cause.source()).map(ToString::to_string);
+    causes.fold(error.to_string(), |text, cause| if text.ends_with(&cause) { text } else { format!("{text}: {cause}") })
 }
 
 #[cfg(test)]
@@ -82,6 +113,10 @@ mod tests {
         }
     }
 
+    #[derive(Debug, thiserror::Error)]
+    #[error("cannot store")]
+    struct Outer(#[source] io::Error);
+
     #[test]
     fn a_line_is_one_json_object_that_names_the_component() {
         let out = SharedBuffer::default();
@@ -94,7 +129,8 @@ mod tests {
             .finish();
         tracing::subscriber::with_default(subscriber, || {
             let span = tracing::info_span!("query", id = 7);
-            span.in_scope(|| tracing::info!(name = "a\"b\n\u{9b}", "answered"));
+            let error = Outer(io::Error::other("disk full"));
+            span.in_scope(|| tracing::info!(error = &error as &dyn Error, name = "a\"b\n\u{9b}", "answered"));
         });
         let text = String::from_utf8(out.0.lock().unwrap().clone()).unwrap();
         assert!(text.lines().count() == 1 && text.is_ascii(), "{text}");
@@ -102,5 +138,6 @@ mod tests {
         assert_eq!((&line["component"], &line["level"]), (&"dns".into(), &"INFO".into()));
         assert_eq!((&line["message"], &line["name"]), (&"answered".into(), &"a\"b\n\u{9b}".into()));
         assert_eq!(line["span"]["id"], 7);
+        assert_eq!(line["error"], "cannot store: disk full");
     }
 }

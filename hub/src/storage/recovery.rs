@@ -195,8 +195,8 @@ fn load(volume: &dyn Volume, log: &OpenedLog, snapshot: Option<LogId>) -> Result
     if !volume.has_rows() && !log.is_empty() {
         return Err("it is missing".to_owned());
     }
-    let mut rows = RowStore::new(volume.open_rows().map_err(|error| describe(&error))?);
-    let (stored, checkpoint) = rows.load().map_err(|error| describe(&error))?.unwrap_or_default();
+    let mut rows = RowStore::new(volume.open_rows().map_err(|error| telemetry::with_causes(&error))?);
+    let (stored, checkpoint) = rows.load().map_err(|error| telemetry::with_causes(&error))?.unwrap_or_default();
     if checkpoint.applied < log.purged.max(snapshot) {
         return Err("it is older than the newest snapshot".to_owned());
     }
@@ -231,18 +231,6 @@ fn store_rows(
     let mut rows = RowStore::new(volume.open_rows()?);
     rows.replace(state, applied, membership)?;
     Ok(rows)
-}
-
-/// An error with its causes on one line.
-fn describe(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text.push_str(": ");
-        text.push_str(&cause.to_string());
-        source = cause.source();
-    }
-    text
 }
 
 fn failed<E: Into<StoreError>>(volume: &dyn Volume, name: &str) -> impl FnOnce(E) -> OpenError + use<E> {

@@ -67,7 +67,11 @@ impl PeerReport {
         if theirs.is_some_and(|theirs| theirs.generation < roots.public.generation) {
             let request = pb::SetRootsRequest { roots: Some(roots.public.clone()), key_pem: key.pem.clone() };
             if let Err(error) = client.set_roots(request).await {
-                tracing::warn!(node = self.id, %error, "failed to send the hub's roots to a node");
+                tracing::warn!(
+                    node = self.id,
+                    error = &error as &dyn std::error::Error,
+                    "failed to send the hub's roots to a node"
+                );
             }
         }
     }

@@ -41,7 +41,7 @@ impl TrustAnchors {
             match TrustBundle::new(trust_domain.clone(), serial, roots) {
                 Ok(bundle) => drop(bundles.insert(bundle)),
                 Err(error) => {
-                    tracing::error!(%trust_domain, serial, %error, "invalid trust bundle; keeping the previous bundle");
+                    tracing::error!(%trust_domain, serial, error = &error as &dyn std::error::Error, "invalid trust bundle; keeping the previous bundle");
                     if let Some(bundle) = last_good.get(trust_domain) {
                         bundles.insert(bundle.clone());
                     }
@@ -53,7 +53,9 @@ impl TrustAnchors {
             let roots = federated.roots.iter().map(|der| der.clone().into()).collect();
             match TrustBundle::new(federated.trust_domain.clone(), 0, roots) {
                 Ok(bundle) => bundles.insert_federated(bundle),
-                Err(error) => tracing::error!(%error, "invalid federated trust bundle"),
+                Err(error) => {
+                    tracing::error!(error = &error as &dyn std::error::Error, "invalid federated trust bundle")
+                }
             }
         }
         bundles.set_revocations(view.revocations.clone().unwrap_or_default());

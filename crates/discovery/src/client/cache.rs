@@ -76,7 +76,9 @@ pub(super) async fn save_changes<T: Send + Sync + 'static, P: Future<Output = ()
         let (to, encode) = (path.clone(), encode.clone());
         match tokio::task::spawn_blocking(move || identity::files::write_private(&to, &encode(&value))).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::warn!(path = %path.display(), %error, "cannot write the discovery cache"),
+            Ok(Err(error)) => {
+                tracing::warn!(path = %path.display(), error = &error as &dyn std::error::Error, "cannot write the discovery cache")
+            }
             Err(_) => return,
         }
         shutdown.run_until_cancelled(pause()).await;

@@ -18,6 +18,7 @@ use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt, Empty, Full};
 use hyper::body::Incoming;
 use mesh::request::Failure;
+pub use telemetry::with_causes as chain;
 
 use crate::http::headers;
 
@@ -247,21 +248,6 @@ pub fn grpc_status(headers: &http::HeaderMap) -> Option<String> {
     let value = String::from_utf8_lossy(headers.get(&GRPC_STATUS)?.as_bytes());
     // Statuses are small numbers; anything else must not become a metric label.
     (value.len() <= 2 && value.bytes().all(|b| b.is_ascii_digit())).then(|| value.into_owned())
-}
-
-/// An error and its sources in one line, for logs.
-pub fn chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        let cause_text = cause.to_string();
-        if !text.ends_with(&cause_text) {
-            text.push_str(": ");
-            text.push_str(&cause_text);
-        }
-        source = cause.source();
-    }
-    text
 }
 
 #[cfg(test)]
