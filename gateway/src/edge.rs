@@ -6,6 +6,7 @@
 //! connect by mTLS on one port for all, and reach the same servers.
 
 mod client_auth;
+mod client_trust;
 mod connection;
 mod connection_info;
 mod datagrams;
@@ -70,6 +71,7 @@ pub(crate) struct Edge {
     reauthorizer: Reauthorizer,
     responses: responses::ResponseEditor,
     tls: ServerConfigs,
+    client_roots: watch::Sender<client_trust::ClientRoots>,
     pub(crate) recorder: Recorder,
     life: Lifecycle,
     limits: ListenerLimits,
@@ -119,6 +121,7 @@ impl Edge {
             guard,
             responses: responses::ResponseEditor::new(&parts.registry),
             tls: ServerConfigs::new(parts.credentials.clone()),
+            client_roots: watch::Sender::default(),
             handshakes: Semaphore::new(limits.max_handshakes),
             directory: parts.directory,
             credentials: parts.credentials,
@@ -134,6 +137,7 @@ impl Edge {
             movable: MovableConnections::default(),
         });
         telemetry::spawn(edge.clone().follow(parts.views));
+        telemetry::spawn(edge.life.ended.clone().run_until_cancelled_owned(edge.clone().follow_client_roots()));
         edge
     }
 

@@ -2,6 +2,7 @@
 
 mod admin;
 mod listeners;
+mod revoked;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -9,6 +9,7 @@ mod connection;
 
 use std::io;
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -60,12 +61,20 @@ pub enum ClientAuth {
         credentials: Credentials,
         /// How long a connection is kept after the bundles stopped validating its client.
         untrusted_grace_period: Duration,
+        /// For certificates that can be revoked without a change of the bundles.
+        revocations: Option<Arc<dyn Revocations>>,
     },
     /// Clients are not authenticated by TLS.
     Anonymous {
         /// The maximum age of a connection, or unauthenticated clients could use up all of them.
         lifetime: Duration,
     },
+}
+
+/// Knows which clients have lost their access.
+pub trait Revocations: std::fmt::Debug + Send + Sync {
+    /// Resolves when the client's connection must be closed.
+    fn until_revoked(self: Arc<Self>, client: Arc<PeerIdentity>) -> Pin<Box<dyn Future<Output = ()> + Send>>;
 }
 
 /// Bounds on the connections of one listener. Those beyond are closed at once.
@@ -175,10 +184,11 @@ impl ListenerConfig {
         let _ = tcp.set_nodelay(true);
         let tls = Arc::clone(&self.tls);
         match &self.client_auth {
-            ClientAuth::Certificate { credentials, untrusted_grace_period } => {
+            ClientAuth::Certificate { credentials, untrusted_grace_period, revocations } => {
                 let (stream, peer) = identity::accept_tls(tls, tcp, HANDSHAKE_TIMEOUT).await?;
                 let peer = Arc::new(peer);
-                let expiry = wait_for_end(credentials.clone(), Arc::clone(&peer), *untrusted_grace_period);
+                let expiry =
+                    wait_for_end(credentials.clone(), Arc::clone(&peer), *untrusted_grace_period, revocations.clone());
                 Ok((ExpiringStream::new(stream, expiry), ClientIdentity(Some(peer))))
             }
             ClientAuth::Anonymous { lifetime } => {
@@ -194,8 +204,13 @@ async fn wait_for_end(
     credentials: Credentials,
     peer: Arc<PeerIdentity>,
     untrusted_grace_period: Duration,
+    revocations: Option<Arc<dyn Revocations>>,
 ) -> EndReason {
-    let reason = credentials.wait_for_expiry(&peer).await;
+    let revoked = revocations.map(|it| it.until_revoked(Arc::clone(&peer)));
+    let reason = tokio::select! {
+        reason = credentials.wait_for_expiry(&peer) => reason,
+        () = revoked.unwrap_or_else(|| Box::pin(std::future::pending())) => EndReason::CredentialRevoked,
+    };
     if matches!(reason, EndReason::NotTrusted(_)) {
         tokio::time::sleep(untrusted_grace_period).await;
     }

@@ -43,6 +43,7 @@ impl World {
             client_auth: ClientAuth::Certificate {
                 credentials: credentials.clone(),
                 untrusted_grace_period: Duration::ZERO,
+                revocations: None,
             },
             limits: ConnectionLimits { total: 8, per_source, handshakes: HANDSHAKES },
             refused: Some(refused.clone()),

@@ -27,6 +27,9 @@ pub enum EndReason {
     /// The current bundles do not validate the peer: its root was withdrawn or its cluster left.
     #[error("the peer is no longer trusted")]
     NotTrusted(#[source] PeerError),
+    /// The server no longer accepts the peer's credential, although its certificate is valid.
+    #[error("the peer's credential is revoked or unknown")]
+    CredentialRevoked,
     /// The peer presented a certificate that cannot replace its previous one.
     #[error("the peer's renewed certificate was rejected: {0}")]
     InvalidRenewal(RenewalError),

@@ -1,7 +1,6 @@
 //! One connection at a port of a Gateway: whether TLS ends here, and the protocol inside.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use identity::peer_identity;
@@ -14,17 +13,14 @@ use proxy::io::stream::BoxedStream;
 use proxy::outbound::PolicyVerdict;
 use proxy::overload::{Cost, Source};
 use proxy::policy::enforcer::{ConnectionAdmission, FlowContent, OpenFlow};
-use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, client_certificate, read_client_hello};
+use proxy::tls::{ClientHelloInfo, RootsDigest, TlsClose, client_cert_header, client_certificate, read_client_hello};
 use tokio::io::AsyncWriteExt;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::connection_info::{ConnectionInfo, HandshakeServer};
+use super::connection_info::{ConnectionInfo, HandshakeServer, VerifiedChain};
 use super::servers::{listener, select_server};
-use super::{Edge, client_auth};
-
-/// How long requests in flight may take once a peer's identity has expired (a connection must be closed within 5 s).
-const EXPIRED_GRACE: Duration = Duration::from_secs(3);
+use super::{Edge, client_auth, client_trust};
 
 fn expects_proxy_protocol(view: &View) -> bool {
     view.workload.as_ref().and_then(|workload| workload.config.gateway.as_ref()).is_some_and(|it| it.proxy_protocol)
@@ -125,6 +121,7 @@ impl Edge {
                 self.forward_tcp(Box::new(io), connection).await
             }
             _ => {
+                let roots = client_trust::asks_for_certificate(tls).then(|| self.tls.client_roots_digest(tls, &view));
                 let config = match self.tls.select(tls, &view, protocols(server, &hello)) {
                     Ok(config) => config,
                     Err(error) => {
@@ -134,7 +131,7 @@ impl Edge {
                     }
                 };
                 let Some((stream, connection)) =
-                    self.accept_tls(TlsAcceptor::from(config), io, server, connection).await
+                    self.accept_tls(TlsAcceptor::from(config), io, (server, roots.flatten()), connection).await
                 else {
                     return;
                 };
@@ -142,7 +139,7 @@ impl Edge {
                     if connection.peer.is_some() { TlsClose::strict(stream) } else { TlsClose::lenient(stream) };
                 let protocol = server.protocol;
                 drop(view);
-                self.serve_until_peer_expires(Box::new(stream), protocol, connection, life).await;
+                self.serve_while_trusted(Box::new(stream), protocol, connection, life).await;
             }
         }
     }
@@ -152,7 +149,7 @@ impl Edge {
         &self,
         acceptor: TlsAcceptor,
         io: Rewind<BoxedStream>,
-        server: &Arc<Server>,
+        (server, roots): (&Arc<Server>, RootsDigest),
         mut connection: ConnectionInfo,
     ) -> Option<(TlsStream<Rewind<BoxedStream>>, ConnectionInfo)> {
         let tls = server.tls.as_ref()?;
@@ -191,6 +188,7 @@ impl Edge {
             connection.peer = Some(Arc::new(peer));
             connection.local_identity = self.credentials.svid().map(|svid| svid.id().clone());
         } else if let Some(leaf) = chain.first().filter(|_| self.tls.is_verified(tls, &self.view(), chain)) {
+            connection.verified = Some(Arc::new(VerifiedChain { chain: chain.to_vec(), roots }));
             connection.certificate = client_cert_header(leaf);
             connection.certificate_parts = client_certificate(leaf).map(Arc::new);
             connection.doubts.certificate =
@@ -201,15 +199,17 @@ impl Edge {
         Some((stream, connection))
     }
 
-    /// Serves the protocol inside TLS, for a mesh peer only as long as its identity is valid.
-    async fn serve_until_peer_expires(
+    /// Serves the protocol inside TLS, for a client with a certificate only as long as that is trusted.
+    async fn serve_while_trusted(
         self: &Arc<Self>,
         io: BoxedStream,
         protocol: ServerProtocol,
         connection: ConnectionInfo,
         life: &Lifecycle,
     ) {
-        let Some(peer) = connection.peer.clone() else {
+        // Each request of a client without a certificate is checked, and so is each of its WebSockets.
+        let is_watched = connection.peer.is_some() || connection.verified.is_some() || !protocol.is_http();
+        let Some(untrusted) = is_watched.then(|| self.until_untrusted(&connection)).flatten() else {
             return self.serve_protocol(io, protocol, connection, life).await;
         };
         let own = life.child();
@@ -217,10 +217,9 @@ impl Edge {
         tokio::pin!(serving);
         tokio::select! {
             () = serving.as_mut() => {}
-            reason = self.credentials.wait_for_expiry(&peer) => {
-                tracing::info!(peer = %peer.id, ?reason, "closing a peer connection");
+            grace = untrusted => {
                 own.draining.cancel();
-                let _ = tokio::time::timeout(reason.grace_period(EXPIRED_GRACE), serving).await;
+                let _ = tokio::time::timeout(grace, serving).await;
             }
         }
     }

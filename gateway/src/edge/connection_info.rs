@@ -9,6 +9,8 @@ use mesh::model::{ServerProtocol, ServerTls, SpiffeId, View};
 use mesh::request::{ClientCertificate, Doubts};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::DownstreamInfo;
+use proxy::tls::RootsDigest;
+use tokio_rustls::rustls::pki_types::CertificateDer;
 
 /// The properties of a connection.
 #[derive(Clone)]
@@ -28,6 +30,8 @@ pub(super) struct ConnectionInfo {
     pub(super) certificate: Option<HeaderValue>,
     /// The same certificate, for policies and external authorizers.
     pub(super) certificate_parts: Option<Arc<ClientCertificate>>,
+    /// The same with its issuers, to verify it again when the roots change.
+    pub(super) verified: Option<Arc<VerifiedChain>>,
     /// The gateway's identity, on a connection with mesh mTLS.
     pub(super) local_identity: Option<SpiffeId>,
     /// The SNI that a mesh peer would have sent in Istio.
@@ -44,6 +48,13 @@ pub(super) struct HandshakeServer {
     pub(super) tls: ServerTls,
 }
 
+/// The certificates of a client from outside the mesh.
+pub(super) struct VerifiedChain {
+    pub(super) chain: Vec<CertificateDer<'static>>,
+    /// Taken before the handshake, so that no change during it is missed.
+    pub(super) roots: RootsDigest,
+}
+
 impl ConnectionInfo {
     /// A client of which only the addresses are known.
     pub(super) fn new(port: u16, source: SocketAddr, destination_ip: Option<IpAddr>) -> Self {
@@ -57,6 +68,7 @@ impl ConnectionInfo {
             peer: None,
             certificate: None,
             certificate_parts: None,
+            verified: None,
             local_identity: None,
             reported_sni: None,
             doubts: Doubts::default(),

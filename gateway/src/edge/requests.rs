@@ -132,7 +132,7 @@ impl Edge {
         downstream.doubts.server_names = rules.server_names;
         let response = match self.guard.admit(&workload.config.inbound, &downstream, &mut request).await {
             Ok(Admission { is_edited, response_headers, claims, reasons, audit, uncounted }) => {
-                self.reauthorize_upgrade(&mut request, &view, &downstream, claims.as_ref());
+                self.reauthorize_upgrade(&mut request, &view, (connection, &downstream), claims.as_ref());
                 let verdict = PolicyVerdict { reasons, audit, limits: Some(self.guard.pending_limits(uncounted)) };
                 let context = RequestContext { claims, scheme, ..connection.request_context(Some(client), verdict) };
                 let mut response = self
@@ -175,18 +175,18 @@ impl Edge {
         }
     }
 
-    /// An upgraded connection outlives its request, so it must end when a policy no longer allows it.
+    /// An upgraded connection outlives its request, so it must end when a policy or the roots no longer allow it.
     fn reauthorize_upgrade(
         &self,
         request: &mut Request<Body>,
         view: &Arc<View>,
-        downstream: &DownstreamInfo,
+        (connection, downstream): (&ConnectionInfo, &DownstreamInfo),
         claims: Option<&Arc<Claims>>,
     ) {
         if request.headers().contains_key(http::header::UPGRADE) {
             let content = FlowContent::tunnel(request, claims.cloned());
             let flow = OpenFlow { downstream: downstream.clone(), port: None, content };
-            TunnelWatch::attach(request, self.reauthorizer.until_denied(view, flow));
+            TunnelWatch::attach(request, self.or_untrusted(connection, self.reauthorizer.until_denied(view, flow)));
         }
     }
 

@@ -90,7 +90,7 @@ fn configured(mut view: View, change: impl FnOnce(&mut WorkloadConfig)) -> View 
 
 /// Adds the service `reviews`, whose one server is at `at` and has no sidecar.
 fn with_reviews(view: View, at: SocketAddr) -> View {
-    let mut view = View { workload: view.workload, ..west_view() };
+    let mut view = View { workload: view.workload, secrets: view.secrets, ..west_view() };
     let endpoint = &mut Arc::make_mut(view.services.get_mut(&service("reviews")).unwrap()).endpoints[0];
     (endpoint.address, endpoint.ports, endpoint.identity) = (at.ip(), [(9080, at.port())].into(), None);
     view

@@ -1,5 +1,6 @@
 //! The listeners for gRPC and their limits.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use grpc_listener::{ClientAuth, ConnectionLimits, Incoming, ListenerConfig};
@@ -7,6 +8,7 @@ use identity::{HandshakeLimits, PeerPolicy, TlsConfigError};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 
+use super::revoked::RevokedOperators;
 use crate::node::Node;
 
 const ALPN: &[&[u8]] = &[b"h2"];
@@ -34,7 +36,11 @@ pub(super) fn accept_api(
     let config = ListenerConfig {
         name: "api",
         tls: credentials.server_config(PeerPolicy::AnyKnown, ALPN)?,
-        client_auth: ClientAuth::Certificate { credentials, untrusted_grace_period: UNTRUSTED_GRACE_PERIOD },
+        client_auth: ClientAuth::Certificate {
+            credentials,
+            untrusted_grace_period: UNTRUSTED_GRACE_PERIOD,
+            revocations: Some(Arc::new(RevokedOperators::new(node.clone()))),
+        },
         limits: API_LIMITS,
         refused: Some(node.inner.metrics.connections_refused.clone()),
         shutdown: draining.clone(),

@@ -5,6 +5,7 @@ use std::time::Duration;
 use api::hub as pb;
 use api::hub::hub_client::HubClient as Rpc;
 use hub_client::OperatorCredential;
+use tokio::io::AsyncReadExt;
 use tokio::time::{Instant, timeout_at};
 use tonic::transport::Channel;
 use tonic::{Code, Streaming};
@@ -58,6 +59,23 @@ async fn a_revocation_ends_open_connections_at_every_node() {
         let entry = admin.list_audit(1).await.unwrap().entries.remove(0);
         assert_eq!(entry.actor, "spiffe://hub.demo/ns/isthmus-operators/sa/on-call");
         assert_eq!(entry.action, format!("revoke credential {name}"));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_revoked_certificate_keeps_no_idle_connection() {
+    let hub = Hub::start(Setup { nodes: 1, ..Setup::default() }).await;
+    let reader = hub.operator.create_named("support", "read-only", HOUR).await.unwrap().to_credentials().unwrap();
+    let connect = async || {
+        let config = reader.client_config(identity::PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
+        let tcp = tokio::net::TcpStream::connect(hub.api(1)).await.unwrap();
+        identity::connect_tls(config, tcp, HOUR).await.unwrap().0
+    };
+    let earlier = connect().await;
+    hub.client.revoke_credential("support").await.unwrap();
+    let deadline = Instant::now() + 2 * REVOCATION_TIME;
+    for mut connection in [earlier, connect().await] {
+        let _reset = timeout_at(deadline, connection.read_to_end(&mut Vec::new())).await.expect("it is closed");
     }
 }
 

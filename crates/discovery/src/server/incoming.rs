@@ -27,7 +27,8 @@ pub fn accept_mtls(
     credentials: Credentials,
     shutdown: CancellationToken,
 ) -> Incoming {
-    let client_auth = ClientAuth::Certificate { credentials, untrusted_grace_period: Duration::ZERO };
+    let client_auth =
+        ClientAuth::Certificate { credentials, untrusted_grace_period: Duration::ZERO, revocations: None };
     let limits = DISCOVERY_LIMITS;
     let config = ListenerConfig { name: "discovery", tls, client_auth, limits, refused: None, shutdown };
     grpc_listener::accept(listener, config)

@@ -28,6 +28,9 @@ const CONFIGS_MAX: usize = 4096;
 #[derive(Clone)]
 pub struct ServerConfigs(Arc<ServerConfigCache>);
 
+/// The hashes of roots and of their revocation list. `None` if the roots are missing.
+pub type RootsDigest = Option<[[u8; 32]; 2]>;
+
 struct ServerConfigCache {
     credentials: Credentials,
     materials: MaterialLoader,
@@ -90,10 +93,18 @@ impl ServerConfigs {
     /// Whether the certificates that a client presented in a completed handshake are valid. Only with
     /// [`ServerTlsMode::InsecureFallback`] has the handshake not checked that.
     pub fn is_verified(&self, tls: &ServerTls, view: &View, chain: &[CertificateDer<'_>]) -> bool {
+        !chain.is_empty() && (tls.mode != ServerTlsMode::InsecureFallback || self.verifies(tls, view, chain))
+    }
+
+    /// Changes with the roots and the revocation list for a server's clients.
+    pub fn client_roots_digest(&self, tls: &ServerTls, view: &View) -> RootsDigest {
+        let roots = self.client_roots(tls, view).ok()?;
+        Some([&roots.ca, &roots.crl].map(|pem| identity::sha256(pem)))
+    }
+
+    /// Whether a new handshake would accept the certificates of a client.
+    pub fn verifies(&self, tls: &ServerTls, view: &View, chain: &[CertificateDer<'_>]) -> bool {
         let Some((leaf, intermediates)) = chain.split_first() else { return false };
-        if tls.mode != ServerTlsMode::InsecureFallback {
-            return true;
-        }
         let strict = ServerTls { mode: ServerTlsMode::Mutual, ..tls.clone() };
         let verifier = self.client_roots(tls, view).and_then(|roots| client_verifier::verifier(&strict, &roots));
         verifier.is_ok_and(|verifier| verifier.verify_client_cert(leaf, intermediates, UnixTime::now()).is_ok())

@@ -73,3 +73,37 @@ async fn only_a_server_that_switches_protocols_opens_a_tunnel() {
         assert_eq!(response.await.unwrap().status(), 405, "{protocol}");
     }
 }
+
+#[tokio::test]
+async fn websockets_and_idle_connections_end_with_the_root_of_their_client() {
+    let (ca, other) = (Ca::new(), Ca::new());
+    let app = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let route =
+        WeightedDestination { destination: reviews(), weight: 1, headers: HeaderOperations::default(), rewrite: None };
+    let mut routing = server(&["a.example"], tls("mutual", "ns/a"), "");
+    routing["routes"][0]["routes"]["http"][0]["action"] = json!(HttpAction::Route(vec![route]));
+    let listeners = [listener(443, &[routing])];
+    let trusting = |roots: String| {
+        let secret = Secret { ca: roots.into_bytes(), ..ca.secret("ns/a", "a.example") };
+        with_reviews(view(&listeners, &[secret]), app.local_addr().unwrap())
+    };
+    let world = World::new(&ca, trusting(ca.0.pem()));
+    let mut socket = world.dial(443, "a.example", true).await.unwrap();
+    let upgrade = "connection: upgrade\r\nupgrade: websocket\r\n\r\n";
+    socket.write_all(format!("GET / HTTP/1.1\r\nhost: a.example\r\n{upgrade}").as_bytes()).await.unwrap();
+    let (mut server, _) = accept_request(&app).await;
+    server.write_all(format!("HTTP/1.1 101 Switching Protocols\r\n{upgrade}\0").as_bytes()).await.unwrap();
+    while socket.read_u8().await.unwrap() != 0 {}
+
+    let mut roots = world.edge.client_roots.subscribe();
+    world.views.send_replace(Arc::new(trusting(other.0.pem() + &ca.0.pem())));
+    roots.changed().await.unwrap();
+    let idle = world.dial(443, "a.example", true).await.unwrap();
+    socket.write_u8(7).await.unwrap();
+    assert_eq!(server.read_u8().await.unwrap(), 7, "another root changes nothing");
+
+    world.views.send_replace(Arc::new(trusting(other.0.pem())));
+    for mut client in [socket, idle] {
+        tokio::time::timeout(PATIENCE, client.read_u8()).await.unwrap().unwrap_err();
+    }
+}
