@@ -7,6 +7,9 @@ use mesh::model::{ClusterExport, ServiceName, merge_exports};
 use super::signed_exports::SignedExports;
 use crate::imports::AcceptedFacts;
 
+const NO_SIDECAR: &str = "no other cluster can call the Service, because its pods have no sidecar; hint: inject sidecars, or \
+                          annotate the ServiceExport with isthmus.dev/unmeshed: allow";
+
 /// What a condition says, without its times.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ConditionState {
@@ -49,9 +52,17 @@ pub(crate) fn conditions(
     let valid = ConditionState::new("Valid", true, "Valid", "");
     let ready = match signed.refused.reasons.get(name) {
         Some(why) => ConditionState::new("Ready", false, "Refused", why),
+        None if lacks_sidecars(export) => ConditionState::new("Ready", false, "NoSidecar", NO_SIDECAR),
         None => ConditionState::new("Ready", true, "Exported", ""),
     };
     vec![valid, ready, conflict]
+}
+
+/// A group without an account has neither sidecars nor a gateway that serves it.
+fn lacks_sidecars(export: &Export) -> bool {
+    !export.groups.is_empty()
+        && export.network.is_empty()
+        && export.groups.iter().all(|it| it.service_account.is_empty())
 }
 
 /// The conditions of a ServiceExport that exports nothing.

@@ -156,6 +156,7 @@ impl Store {
 fn part_of(edge: &EdgeKey, plain_servers: &BTreeSet<Peer>) -> Part {
     match (edge.observer, edge.mtls) {
         (Observer::Gateway, _) => Part::Nothing,
+        (Observer::Client, true) if edge.plain_hop => Part::Plain,
         (Observer::Client, true) => Part::Mtls,
         (Observer::Client, false) if edge.unconnected => Part::Unconnected,
         (Observer::Client, false) if plain_servers.contains(&edge.destination) => Part::Nothing,

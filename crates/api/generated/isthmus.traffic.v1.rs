@@ -66,6 +66,9 @@ pub struct Edge {
     /// The version of the server, if it has such a label.
     #[prost(string, tag = "22")]
     pub version: ::prost::alloc::string::String,
+    /// A gateway served an end without a sidecar, so one hop was plain text despite `mtls`.
+    #[prost(bool, tag = "23")]
+    pub plain_hop: bool,
 }
 /// How many requests or connections ended in one way.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

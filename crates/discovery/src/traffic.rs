@@ -31,6 +31,7 @@ pub fn to_wire(EdgeCounts { edge, counts }: EdgeCounts) -> wire::Edge {
         reason: edge.reason.unwrap_or_default(),
         mtls: edge.mtls,
         unconnected: edge.unconnected,
+        plain_hop: edge.plain_hop,
         version: edge.version,
         requests: counts.requests,
         connections: counts.connections,
@@ -89,6 +90,7 @@ pub fn from_wire(edge: wire::Edge) -> Option<EdgeCounts> {
         reason: Some(edge.reason).filter(|reason| !reason.is_empty()),
         mtls: edge.mtls,
         unconnected: edge.unconnected,
+        plain_hop: edge.plain_hop,
         version: edge.version,
     };
     Some(EdgeCounts { edge, counts })
@@ -110,6 +112,7 @@ mod tests {
             reason: Some("retry".to_owned()),
             mtls: true,
             unconnected: true,
+            plain_hop: true,
             version: "v2".to_owned(),
         };
         let mut counts = Counts::default();

@@ -48,7 +48,11 @@ pub(crate) fn edges(reports: &[Report]) -> BTreeMap<Flow, Figures> {
     // Beyond its limit of edges, a proxy no longer names the service or the other end.
     let is_counted_by_client = |edge: &EdgeKey| {
         let is_called = |service| called.contains(&(&edge.source, service));
-        edge.mtls && (edge.service == OTHER || is_called(&edge.service) || is_called(OTHER))
+        // The gateway of a client without a sidecar counts connections, so only the server counts its requests.
+        let is_opaque_to_client = edge.plain_hop && edge.source.namespace.is_empty() && edge.protocol != Protocol::Tcp;
+        edge.mtls
+            && (!is_opaque_to_client || edge.service == OTHER)
+            && (edge.service == OTHER || is_called(&edge.service) || is_called(OTHER))
     };
     let mut edges: BTreeMap<Flow, Figures> = BTreeMap::new();
     for client in &clients {

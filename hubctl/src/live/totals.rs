@@ -27,7 +27,7 @@ impl Totals {
     /// The traffic of an edge that took so many seconds.
     pub(super) fn of_edge(edge: &EdgeKey, counts: &Counts, seconds: u64) -> Self {
         let totals = Self::of(counts, seconds);
-        match (edge.mtls, edge.unconnected) {
+        match (edge.mtls && !edge.plain_hop, edge.unconnected) {
             (true, _) => Self { mtls: counts.attempts(), ..totals },
             (false, false) => Self { plaintext: counts.attempts(), ..totals },
             (false, true) if edge.destination.workload.is_empty() => totals,

@@ -71,6 +71,17 @@ async fn unmeshed_pods_work_across_clusters_only_where_policy_allows_it() {
     a_server_without_a_sidecar_is_refused_with_the_reason(&scenario).await;
     gateways_speak_for_it_once_the_export_says_so(&scenario).await;
     a_client_without_a_sidecar_gets_a_port_once_the_policy_says_so(&scenario).await;
+
+    step("both count as plain text, and the client appears once");
+    let table = eventually("both ends have reported", SOON, async || {
+        let table = scenario.ok(&["stat", "edge", "--window", "10m"]).await;
+        let has = |protocol| table.lines().any(|row| row.starts_with("east/?/?") && row.contains(protocol));
+        if has(" tcp ") && has(" http ") && table.contains("west/default/legacy") { Ok(table) } else { Err(table) }
+    })
+    .await;
+    let column = table.find("MTLS").unwrap();
+    let mut unmeshed = table.lines().filter(|row| row.starts_with("east/?/?") || row.contains("west/default/legacy"));
+    assert!(unmeshed.all(|row| row[column..].starts_with("0%")) && !table.contains("isthmus-system"), "{table}");
 }
 
 async fn a_server_without_a_sidecar_is_refused_with_the_reason(scenario: &Scenario) {
@@ -82,6 +93,7 @@ async fn a_server_without_a_sidecar_is_refused_with_the_reason(scenario: &Scenar
     let exports = scenario.ok(&["exports"]).await;
     let line = exports.lines().find(|line| line.contains("default/legacy")).unwrap_or_default();
     assert!(line.contains("denied"), "{exports}");
+    assert!(scenario.ok(&["exports", "-o", "json"]).await.contains("NoSidecar"));
 }
 
 async fn gateways_speak_for_it_once_the_export_says_so(scenario: &Scenario) {

@@ -127,6 +127,9 @@ pub struct EdgeKey {
     pub reason: Option<String>,
     /// Whether both ends authenticated with mutual TLS.
     pub mtls: bool,
+    /// Whether a gateway served an end without a sidecar, so that one hop was plain text despite `mtls`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub plain_hop: bool,
     /// Whether the client had no connection to a server, so that the traffic was neither encrypted nor plain text.
     #[serde(default)]
     pub unconnected: bool,

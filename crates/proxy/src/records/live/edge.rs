@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher, Hash, Hasher};
 
 use admin_api::live::{EdgeKey, Observer, Outcome, Peer, Protocol};
-use mesh::model::ServiceName;
+use mesh::model::{ServiceName, SpiffeId};
 
 use crate::error::flag;
 use crate::records::access::record::{Record, Reporter};
@@ -13,14 +13,18 @@ use crate::records::access::workload_metadata::{WorkloadMetadata, workload_of};
 const HOST_MAX: usize = 253;
 
 pub(super) fn key(record: &Record) -> EdgeKey {
+    let source = peer(record.reported_source());
+    let is_relayed = is_from_unmeshed_client(record);
     EdgeKey {
         observer: if record.reporter == Reporter::Source { Observer::Client } else { Observer::Server },
-        source: peer(record.reported_source()),
+        // The gateway, too, knows only the cluster of such a client.
+        source: if is_relayed { Peer { cluster: source.cluster, ..Peer::default() } } else { source },
         destination: peer(&record.destination),
         service: service(record),
         protocol: Protocol::from_name(record.protocol),
         reason: record.remote_reason().map(str::to_owned),
         mtls: record.mutual_tls,
+        plain_hop: is_relayed || has_unmeshed_end(record),
         unconnected: is_unconnected(record),
         version: version(&record.destination).to_owned(),
     }
@@ -31,6 +35,9 @@ pub(super) fn hash(record: &Record, hasher: &impl BuildHasher) -> u64 {
     let mut hasher = hasher.build_hasher();
     (record.reported_source().labels_hash(), record.destination.labels_hash()).hash(&mut hasher);
     (record.reporter == Reporter::Source, record.mutual_tls, is_unconnected(record), record.protocol).hash(&mut hasher);
+    if has_unmeshed_end(record) {
+        hasher.write_u8(1);
+    }
     if let Some(reason) = record.remote_reason() {
         reason.hash(&mut hasher);
     }
@@ -56,6 +63,16 @@ pub(super) fn peer(party: &WorkloadMetadata) -> Peer {
         namespace: party.namespace.clone(),
         workload: workload_of(&party.workload).to_owned(),
     }
+}
+
+fn has_unmeshed_end(record: &Record) -> bool {
+    record.unmeshed_client.is_some() || record.unmeshed_server.is_some()
+}
+
+/// An east-west gateway calls a server with its own identity only for a client without a sidecar.
+fn is_from_unmeshed_client(record: &Record) -> bool {
+    record.reporter == Reporter::Destination
+        && record.source.identity.parse::<SpiffeId>().is_ok_and(|id| id.is_system("gateway"))
 }
 
 /// The client's proxy could not connect, or it responded without a server.

@@ -132,7 +132,7 @@ fn reporter_of(record: &Record) -> live::Reporter {
 }
 
 fn event(record: &Record) -> Box<TapEvent> {
-    let EdgeKey { destination, service, protocol, reason, mtls, unconnected, .. } = edge::key(record);
+    let EdgeKey { destination, service, protocol, reason, mtls, plain_hop, unconnected, .. } = edge::key(record);
     let cut = |text: &str, most: usize| text.chars().take(most).collect::<String>();
     Box::new(TapEvent {
         time: String::from_utf8_lossy(&record.time.ascii()).into_owned(),
@@ -152,7 +152,7 @@ fn event(record: &Record) -> Box<TapEvent> {
         duration_ms: record.elapsed().as_micros() as f64 / 1000.0,
         request_bytes: record.bytes_received,
         response_bytes: record.bytes_sent,
-        mtls,
+        mtls: mtls && !plain_hop,
         unconnected,
         reason,
         denied_by: record.denied_by(),
