@@ -4,6 +4,7 @@ mod facts;
 
 use std::collections::BTreeMap;
 use std::future::ready;
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -34,6 +35,7 @@ use crate::trust::revocations;
 /// The state that `/debug` shows.
 #[derive(Clone)]
 pub(crate) struct DebugState {
+    pub(crate) data_dir: PathBuf,
     pub(crate) files: watch::Receiver<Arc<Files>>,
     pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
     pub(crate) findings: watch::Receiver<Arc<Vec<Finding>>>,
@@ -97,6 +99,7 @@ impl DebugState {
             lost_since_ms: lost_since.map(|since| since.as_millis() as u64),
             duplicates: files.duplicates(),
             lost: self.lost(),
+            unstored: crate::state::failures::below(&self.data_dir),
             problems: local.problems.clone(),
             in_force: BTreeMap::clone(&self.in_force.borrow()),
             generations: self.generations(),

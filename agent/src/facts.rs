@@ -6,6 +6,8 @@ mod history;
 mod importer;
 mod mirror;
 pub(crate) mod pods;
+mod unstored;
+mod versions;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -140,18 +142,18 @@ fn paths(data_dir: &Path) -> [PathBuf; 4] {
     [imports_path, hub_facts_path, history_path, unused_addresses_path].map(|path| path(data_dir))
 }
 
-/// Writes what changed. Blocking.
-pub(crate) fn save(data_dir: &Path, before: &RemoteFacts, facts: &RemoteFacts) -> Result<(), StateError> {
-    if facts.history != before.history {
+/// Writes what changed, or everything if it is not known what the files have. Blocking.
+pub(crate) fn save(data_dir: &Path, before: Option<&RemoteFacts>, facts: &RemoteFacts) -> Result<(), StateError> {
+    if before.is_none_or(|before| facts.history != before.history) {
         state::write(&history_path(data_dir), &facts.history)?;
     }
-    if facts.accepted != before.accepted {
+    if before.is_none_or(|before| facts.accepted != before.accepted) {
         store::save(&imports_path(data_dir), &facts.accepted)?;
     }
-    if facts.hub_facts != before.hub_facts {
+    if before.is_none_or(|before| facts.hub_facts != before.hub_facts) {
         state::write(&hub_facts_path(data_dir), &facts.hub_facts)?;
     }
-    if facts.unused_addresses != before.unused_addresses {
+    if before.is_none_or(|before| facts.unused_addresses != before.unused_addresses) {
         state::write(&unused_addresses_path(data_dir), &facts.unused_addresses)?;
     }
     Ok(())

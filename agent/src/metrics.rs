@@ -36,6 +36,7 @@ pub(crate) struct Metrics {
     published: Counter,
     refused_exports: Gauge<u64, AtomicU64>,
     lost_objects: Gauge<u64, AtomicU64>,
+    store_failures: Gauge<u64, AtomicU64>,
     source_age: Gauge<u64, AtomicU64>,
     source_failures: Counter,
 }
@@ -59,6 +60,8 @@ impl Metrics {
                 .make("isthmus_agent_refused_exports", "Exports of this cluster whose latest version was rejected"),
             lost_objects: registry
                 .make("isthmus_agent_lost_objects", "Objects that were in effect and have become unreadable"),
+            store_failures: registry
+                .make("isthmus_agent_unstored_files", "State files whose latest content cannot be stored"),
             source_age: registry.make(
                 "isthmus_agent_source_age_seconds",
                 "Seconds for which the agent has been unable to watch part of the Kubernetes API; 0 while all \
@@ -109,6 +112,10 @@ impl Metrics {
 
     pub(crate) fn lost_objects(&self, count: usize) {
         self.lost_objects.set(count as u64);
+    }
+
+    pub(crate) fn store_failures(&self, count: usize) {
+        self.store_failures.set(count as u64);
     }
 
     /// `None`: the agent sees the whole cluster.

@@ -210,6 +210,10 @@ pub(crate) async fn follow(
 pub(crate) fn poll(directory: &Path, state_path: &Path, current: &Files) -> Option<Files> {
     let scan = scan(directory);
     if current.is_current(&scan) {
+        if !current.is_record_damaged && !state::failures::below(state_path).is_empty() {
+            // The first failure is in the log, and `state` reports later ones.
+            let _failed = state::write(state_path, &current.texts());
+        }
         return None;
     }
     let mut files = current.clone();

@@ -3,6 +3,8 @@
 //! Where the machine's disk does not outlive the agent, the directory has a [`Replica`]: [`write`] stores there first, so
 //! whatever is on disk, and so may be used, is stored.
 
+pub(crate) mod failures;
+
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
@@ -138,6 +140,13 @@ fn unusable(path: &Path, error: FormatError) -> StateError {
 
 /// Replaces a JSON file, and keeps what a newer release added to it. Blocking.
 pub(crate) fn write<T: Serialize + DeserializeOwned>(path: &Path, value: &T) -> Result<(), StateError> {
+    let outcome = replace(path, value);
+    let failure = outcome.as_ref().err().filter(|error| !error.is_superseded());
+    failures::record(path, failure.map(|error| telemetry::with_causes(error)));
+    outcome
+}
+
+fn replace<T: Serialize + DeserializeOwned>(path: &Path, value: &T) -> Result<(), StateError> {
     let json = versioned::encode(value, read_bytes(path)?.as_deref()).map_err(|error| unusable(path, error))?;
     let bytes = json.to_string().into_bytes();
     if let Some(replica) = replica(path) {

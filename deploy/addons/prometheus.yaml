@@ -196,6 +196,13 @@ data:
             annotations:
               summary: An unreadable object blocks configuration changes.
               runbook: docs/troubleshooting/alerts.md#isthmusconfigurationfrozen
+          - alert: IsthmusAgentCannotStore
+            expr: max by (mesh_cluster) (isthmus_agent_unstored_files) > 0
+            for: 2m
+            labels: {severity: critical}
+            annotations:
+              summary: An agent cannot store its state.
+              runbook: docs/troubleshooting/alerts.md#isthmusagentcannotstore
           - alert: IsthmusExportRejected
             expr: max by (mesh_cluster) (isthmus_agent_refused_exports) > 0
             for: 5m

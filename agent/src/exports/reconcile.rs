@@ -10,7 +10,7 @@ use hub_client::{HubClient, HubError};
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, ServiceName};
 use rand::RngExt;
-use tokio::sync::watch;
+use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -33,6 +33,7 @@ use config::local::LocalCluster;
 const COUNT_UPDATE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the hub's watch may take to contain a transaction before the state is compared again.
 const WATCH_TIMEOUT: Duration = Duration::from_secs(5);
+const SAVE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The task that keeps the hub in sync.
 pub(crate) struct Exporter {
@@ -59,6 +60,7 @@ impl Exporter {
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let (mut outbox, mut quota) = (Outbox::default(), None);
         let mut backoff = BACKOFF;
+        let saving = Arc::default();
         // The timer runs only while something is left to do: a round costs as much as there are exports.
         let mut is_settled = false;
         loop {
@@ -82,7 +84,7 @@ impl Exporter {
                 if !leads {
                     return Ok(true);
                 }
-                let unsigned = self.sign(&mut published, quota.as_ref()).await?;
+                let unsigned = self.sign(&mut published, quota.as_ref(), &saving).await?;
                 // Changes are held back only for exports in `published`.
                 self.write(&mut outbox, &mut quota, unsigned).await.map(|in_sync| in_sync && published.is_empty())
             };
@@ -91,7 +93,7 @@ impl Exporter {
                 outcome = round => outcome,
             };
             self.metrics.refused_exports(self.signed_exports.borrow().refused.reasons.len());
-            is_settled = matches!(outcome, Ok(true));
+            is_settled = matches!(outcome, Ok(true)) && !self.signed_exports.borrow().is_unstored;
             match outcome {
                 Ok(_) => backoff.reset(),
                 Err(error) => {
@@ -119,6 +121,7 @@ impl Exporter {
         &self,
         published: &mut BTreeMap<ServiceName, Instant>,
         quota: Option<&ClusterQuota>,
+        saving: &Arc<Mutex<()>>,
     ) -> Result<Reasons, ReconcileError> {
         let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
@@ -145,13 +148,11 @@ impl Exporter {
             .set_gateways(&ca, &content.gateways, &self.connectivity, revoked, now_ms())
             .map_err(SignedExportsError::Sign)?;
         signed_exports.sign_anew(&ca, now_ms()).map_err(SignedExportsError::Sign)?;
-        if signed_exports == **self.signed_exports.borrow() {
+        if !signed_exports.is_unstored && signed_exports == **self.signed_exports.borrow() {
             return Ok(unsigned);
         }
-        // A task that cannot finish means that the runtime ends.
-        if let Ok(outcome) = tokio::task::spawn_blocking(move || signed_exports.save_or_reload()).await {
-            self.signed_exports.send_replace(Arc::new(outcome.map_err(SignedExportsError::State)?));
-        }
+        self.signed_exports
+            .send_replace(Arc::new(save(signed_exports, saving).await.map_err(SignedExportsError::State)?));
         Ok(unsigned)
     }
 
@@ -239,6 +240,21 @@ impl Exporter {
         }
         Ok(())
     }
+}
+
+/// Waits for the store only briefly, because the facts may revoke an identity. `saving` is locked while a write runs.
+async fn save(mut signed: SignedExports, saving: &Arc<Mutex<()>>) -> Result<SignedExports, state::StateError> {
+    if let Ok(turn) = Arc::clone(saving).try_lock_owned() {
+        let copy = signed.clone();
+        let write = tokio::task::spawn_blocking(move || (copy.save_or_reload(), turn));
+        // A slow store must get the time to finish a repeated attempt.
+        let patience = if signed.is_unstored { 3 * SAVE_TIMEOUT } else { SAVE_TIMEOUT };
+        if let Ok(Ok((outcome, _turn))) = tokio::time::timeout(patience, write).await {
+            return outcome;
+        }
+    }
+    signed.is_unstored = true;
+    Ok(signed)
 }
 
 /// Why the hub is not in sync.

@@ -42,11 +42,13 @@ pub(crate) struct SignedFact<T> {
 pub(crate) struct SignedExports {
     path: PathBuf,
     cluster: ClusterName,
-    /// The last allocated serial; it is on disk before anything signed with it is published.
+    /// The last allocated serial.
     serial: u64,
     exports: BTreeMap<ServiceName, SignedFact<Export>>,
     gateways: Option<SignedFact<GatewaySet>>,
     pub(crate) refused: RefusedExports,
+    /// The last attempt to store them has failed.
+    pub(crate) is_unstored: bool,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -67,7 +69,15 @@ impl SignedExports {
         let gateways = stored.gateways.map(|text| decode_signed_fact(&text)).transpose();
         let gateways = gateways.map_err(|why| state::damaged(path, &why))?;
         let refused = state::read(&RefusedExports::path(path))?.unwrap_or_default();
-        Ok(Self { path: path.to_owned(), cluster, serial: stored.serial, exports, gateways, refused })
+        Ok(Self {
+            path: path.to_owned(),
+            cluster,
+            serial: stored.serial,
+            exports,
+            gateways,
+            refused,
+            is_unstored: false,
+        })
     }
 
     /// The exports as signed, for planning.
@@ -253,11 +263,19 @@ impl SignedExports {
 
     /// Writes the state to disk and returns it. If another agent of the cluster has signed meanwhile, nothing is written:
     /// the result is what that one signed, with higher serials. Blocking.
+    ///
+    /// Facts that cannot be written are used too, because they may revoke an identity or withdraw an export. After a restart,
+    /// the clock and the hub keep their serials from being used again.
     pub(crate) fn save_or_reload(self) -> Result<Self, StateError> {
         match self.save() {
-            Ok(()) => Ok(self),
+            Ok(()) => Ok(Self { is_unstored: false, ..self }),
             Err(error) if error.is_superseded() => Self::load(&self.path, self.cluster),
-            Err(error) => Err(error),
+            Err(error) => {
+                if !self.is_unstored {
+                    tracing::error!(error = &error as &dyn std::error::Error, "cannot store the signed exports");
+                }
+                Ok(Self { is_unstored: true, ..self })
+            }
         }
     }
 }

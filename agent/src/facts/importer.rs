@@ -3,20 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, TrustDomain};
 use tokio::sync::watch;
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use super::draining::now_ms;
+use super::versions::Versions;
 use super::{HubMirror, RefusedFact, RemoteFacts, drains, import, load, paths, save};
 use crate::config::Acceptance;
 use crate::imports::AcceptancePolicy;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
-use crate::state::StateError;
+use crate::state::{StateError, failures};
 use crate::trust::peer_trust::PeerTrust;
 
 /// How often files that operators write (acceptance) are read.
@@ -52,85 +54,121 @@ impl Imported {
     }
 }
 
+/// Stores facts beside the importer's loop, so that a store that hangs delays no removal.
+#[derive(Default)]
+struct Writer {
+    running: JoinSet<Result<Arc<RemoteFacts>, StateError>>,
+    /// When the last attempt failed. It may have replaced some of the files.
+    failed_at: Option<Instant>,
+}
+
+impl Writer {
+    fn start_if_due(&mut self, data_dir: &Path, versions: &Versions) {
+        let is_paused = self.failed_at.is_some_and(|at| at.elapsed() < POLL_INTERVAL / 2);
+        if versions.is_stored() || is_paused || !self.running.is_empty() {
+            return;
+        }
+        let data_dir = data_dir.to_owned();
+        let before = self.failed_at.is_none().then(|| versions.stored());
+        let facts = versions.newest();
+        self.running.spawn_blocking(move || save(&data_dir, before.as_deref(), &facts).map(|()| facts));
+    }
+
+    fn finish(&mut self, outcome: Result<Arc<RemoteFacts>, StateError>, versions: &mut Versions) {
+        let has_failed_before = std::mem::replace(&mut self.failed_at, outcome.is_err().then(Instant::now)).is_some();
+        match outcome {
+            Ok(saved) => versions.handle_save(saved, Instant::now()),
+            // If another agent has written, the next round reads what it stored.
+            Err(error) if has_failed_before || error.is_superseded() => {}
+            Err(error) => tracing::error!(
+                error = &error as &dyn std::error::Error,
+                "cannot store the imports; removals apply from memory, and new clusters and exports wait"
+            ),
+        }
+    }
+}
+
 impl Importer {
     pub(crate) async fn run(mut self, shutdown: CancellationToken) {
         let mut timer = tokio::time::interval(POLL_INTERVAL);
+        let mut versions = Versions::new(Arc::clone(&self.facts.borrow()), Instant::now());
+        let mut writer = Writer::default();
         let mut imported: Option<Imported> = None;
         let mut led = self.leadership.leads();
         loop {
+            let mut has_changed = false;
             tokio::select! {
                 () = shutdown.cancelled() => return,
                 _ = timer.tick() => {}
                 changed = self.mirror.changed() => if changed.is_err() { return },
                 () = self.leadership.changed() => {}
+                Some(Ok(outcome)) = writer.running.join_next() => {
+                    writer.finish(outcome, &mut versions);
+                    has_changed = true;
+                }
             }
             let leads = self.leadership.leads();
-            let has_news = paths(&self.data_dir).map(|file| self.leadership.take_news(&file)).contains(&true);
-            if std::mem::replace(&mut led, leads) != leads || has_news {
-                self.reload().await;
-                imported = None;
+            if writer.running.is_empty() {
+                let has_news = paths(&self.data_dir).map(|file| self.leadership.take_news(&file)).contains(&true);
+                if has_news || (leads && !led) {
+                    self.reload(&mut versions).await;
+                    imported = imported.filter(|_| !leads);
+                    has_changed = true;
+                }
+                led = leads;
             }
-            let Some(mirror) = self.mirror.borrow_and_update().clone() else { continue };
-            let policy = self.policy();
-            let current = |known: &Imported| known.is_current(&self.facts.borrow(), &policy, &mirror, now_ms());
-            if !imported.as_ref().is_some_and(current) {
-                imported = self.reconcile(Imported { mirror, policy }, leads).await;
+            has_changed |= self.import(&mut versions, &mut imported, leads).await;
+            if leads {
+                writer.start_if_due(&self.data_dir, &versions);
             }
+            if has_changed || versions.is_behind() {
+                self.publish(versions.in_effect(Instant::now()));
+            }
+            self.report_store(versions.is_overdue(Instant::now()));
         }
     }
 
-    /// Brings the facts in sync with the mirror. Accepted facts are on disk before they are published. Returns what is in
-    /// force now; `None` if it must be tried again. An agent that does not lead only finds out what is rejected.
-    async fn reconcile(&self, imported: Imported, leads: bool) -> Option<Imported> {
-        let previous = Arc::clone(&self.facts.borrow());
-        let data_dir = self.data_dir.clone();
-        let before = Arc::clone(&previous);
-        let stored = tokio::task::spawn_blocking(move || {
-            let mut facts = import(&before, &imported.policy, &imported.mirror, now_ms());
-            if !leads && !facts.configures_like(&before) {
-                facts = RemoteFacts { refused: facts.refused, ..RemoteFacts::clone(&before) };
-            }
-            if leads {
-                save(&data_dir, &before, &facts)?;
-            }
-            let changed = (facts != *before).then(|| Arc::new(facts));
-            Ok::<_, StateError>((imported, changed))
-        });
-        match stored.await {
-            Ok(Ok((imported, changed))) => {
-                if let Some(facts) = changed {
-                    self.report(&previous, &facts);
-                    self.facts.send_replace(facts);
-                }
-                Some(imported)
-            }
-            // The next round reads what the other agent stored.
-            Ok(Err(error)) if error.is_superseded() => None,
-            Ok(Err(error)) => {
-                tracing::error!(
-                    error = &error as &dyn std::error::Error,
-                    "cannot store the imports; they take effect only after they are stored"
-                );
-                None
-            }
-            Err(_) => None,
+    /// Reads the mirror, unless that would change nothing. Returns whether it did.
+    async fn import(&mut self, versions: &mut Versions, imported: &mut Option<Imported>, leads: bool) -> bool {
+        let Some(mirror) = self.mirror.borrow_and_update().clone() else { return false };
+        let policy = self.policy();
+        let before = versions.newest();
+        let is_known = |known: &Imported| match leads {
+            true => known.is_current(&before, &policy, &mirror, now_ms()),
+            // A follower without the hub would withdraw what the leader has stored since.
+            false => Arc::ptr_eq(&known.mirror, &mirror) && known.policy == policy,
+        };
+        if imported.as_ref().is_some_and(is_known) {
+            return false;
         }
+        *imported = Some(Imported { mirror: Arc::clone(&mirror), policy: policy.clone() });
+        let facts = tokio::task::spawn_blocking(move || import(&before, &policy, &mirror, now_ms())).await;
+        facts.map(|facts| versions.handle_import(facts)).is_ok()
     }
 
     /// Another agent of the cluster has accepted facts: they count, so that no serial goes back.
-    async fn reload(&self) {
+    async fn reload(&self, versions: &mut Versions) {
         let data_dir = self.data_dir.clone();
         match tokio::task::spawn_blocking(move || load(&data_dir)).await {
-            Ok(Ok(stored)) => self.facts.send_modify(|facts| {
-                *facts = Arc::new(RemoteFacts {
-                    refused: facts.refused.clone(),
-                    hub_revision: facts.hub_revision,
-                    ..stored
-                });
-            }),
+            Ok(Ok(stored)) => versions.handle_reload(stored, Instant::now()),
             Ok(Err(error)) => tracing::error!(error = &error as &dyn std::error::Error, "the imports cannot be read"),
             Err(_) => {}
         }
+    }
+
+    fn publish(&self, facts: Arc<RemoteFacts>) {
+        let previous = Arc::clone(&self.facts.borrow());
+        if facts != previous {
+            self.report(&previous, &facts);
+            self.facts.send_replace(facts);
+        }
+    }
+
+    /// No write fails if it hangs, or if an API server that rejects writes has also taken the Lease away.
+    fn report_store(&self, is_overdue: bool) {
+        let why = "no agent of the cluster has stored the latest changes of other clusters";
+        failures::record(&self.data_dir, is_overdue.then(|| why.to_owned()));
+        self.metrics.store_failures(failures::below(&self.data_dir).len());
     }
 
     fn report(&self, previous: &RemoteFacts, facts: &RemoteFacts) {

@@ -34,6 +34,12 @@ enum UpdateError {
     Task(#[from] tokio::task::JoinError),
 }
 
+/// A root that the hub has retired loses trust even if the file cannot be written. Both fields are PEM.
+struct RootRemoval {
+    stored: String,
+    remaining: String,
+}
+
 /// The cluster's membership, once it has joined.
 pub(super) struct Membership {
     pub(super) path: PathBuf,
@@ -74,29 +80,46 @@ impl Membership {
 
     async fn follow_file(&self, mut announced: watch::Receiver<Option<HubRoots>>) {
         let mut addresses = self.stored_addresses.clone();
+        let mut removal = None;
         loop {
             // Each answer counts once, or an old one would bring back a root that a new join has replaced.
             let answered = timeout(SHORT_INTERVAL, announced.changed()).await.is_ok();
             let roots = announced.borrow().clone().filter(|_| answered);
-            if let Err(error) = self.update(roots, &mut addresses).await {
+            if let Err(error) = self.update(roots, &mut addresses, &mut removal).await {
                 tracing::warn!(error = &error as &dyn std::error::Error, "failed to update hub.json");
             }
         }
     }
 
     /// `addresses` are those that the file had last time. Others come from a new join or another agent, and count.
-    async fn update(&self, announced: Option<HubRoots>, addresses: &mut Vec<String>) -> Result<(), UpdateError> {
+    async fn update(
+        &self,
+        announced: Option<HubRoots>,
+        addresses: &mut Vec<String>,
+        removal: &mut Option<RootRemoval>,
+    ) -> Result<(), UpdateError> {
         let (leads, path) = (self.leadership.leads(), self.path.clone());
         let stored = tokio::task::spawn_blocking(move || state::read::<MemberFile>(&path)).await??;
         let Some(stored) = stored else { return Ok(()) };
-        self.trust(&stored)?;
+        let mut next = stored.clone();
+        removal.take_if(|it| it.stored != stored.hub_roots_pem);
+        if let Some(removal) = removal {
+            next.hub_roots_pem.clone_from(&removal.remaining);
+        }
+        self.trust(&next)?;
         if stored.hub_addresses != *addresses {
             addresses.clone_from(&stored.hub_addresses);
             self.client.set_addresses(addresses.clone())?;
         }
-        let mut next = MemberFile { hub_addresses: self.client.addresses(), ..stored.clone() };
+        next.hub_addresses = self.client.addresses();
         if let Some(announced) = announced {
             next.learn_roots(&announced)?;
+            let known = stored.hub_bundle()?;
+            if next.hub_bundle()?.roots().iter().all(|root| known.roots().contains(root)) {
+                *removal =
+                    Some(RootRemoval { stored: stored.hub_roots_pem.clone(), remaining: next.hub_roots_pem.clone() });
+                self.trust(&next)?;
+            }
         }
         if leads && next != stored {
             let path = self.path.clone();

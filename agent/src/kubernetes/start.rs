@@ -8,6 +8,7 @@ use std::sync::Arc;
 use config::{LocalCluster, SharedInventory};
 use discovery::server::{BucketHolder, Snapshot};
 use futures_util::FutureExt as _;
+use identity::revocation_list::RevocationList;
 use kube::Client;
 use mesh::model::{ClusterName, MeshId, TrustDomain};
 use telemetry::Shutdown;
@@ -70,6 +71,7 @@ pub(crate) struct Cluster {
     /// Ends with the agent, so that whatever is written before is stored.
     _state: Replicated,
     replica: AgentReplica,
+    revoked: watch::Receiver<RevocationList>,
     objects: watch::Sender<Arc<Objects>>,
 }
 
@@ -100,7 +102,7 @@ impl Cluster {
         if config.join.is_none() && !hub_client::MemberFile::path(&config.data_dir).exists() {
             return Err(ClusterError::NoJoin);
         }
-        let Some(()) = super::revoked::start(client.clone(), &config.data_dir, stop).await else { return Ok(None) };
+        let Some(revoked) = super::revoked::start(client.clone(), stop).await else { return Ok(None) };
         let name = std::env::var("POD_NAME").unwrap_or_else(|_| format!("agent-{:016x}", rand::random::<u64>()));
         // What a version on trial wrote, the other one might not read.
         let role = if config.revision.is_some() { LeaseRole::Observer } else { LeaseRole::Candidate };
@@ -111,7 +113,14 @@ impl Cluster {
         let joiner = Joiner { cluster, file: config.join.clone().unwrap_or_default(), data_dir, secrets };
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
         replica.health.send_modify(|health| health.phase = Phase::Starting(Instant::now()));
-        Ok(joined.map(|()| Self { client, name, _state: state, replica, objects: watch::Sender::new(Arc::default()) }))
+        Ok(joined.map(|()| Self {
+            client,
+            name,
+            _state: state,
+            replica,
+            revoked,
+            objects: watch::Sender::new(Arc::default()),
+        }))
     }
 
     /// Whether this agent writes, and what the others wrote.
@@ -122,6 +131,11 @@ impl Cluster {
     /// The agent that has the buckets of shared rate limits.
     pub(crate) fn bucket_holder(&self) -> watch::Receiver<BucketHolder> {
         self.replica.bucket_holder.clone()
+    }
+
+    /// The revocations in the cluster's Secret.
+    pub(crate) fn revoked(&self) -> watch::Receiver<RevocationList> {
+        self.revoked.clone()
     }
 
     /// The objects as they are read.

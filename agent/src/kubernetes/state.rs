@@ -26,7 +26,7 @@ use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::leadership::FileVersions;
-use crate::state::{Replica, ReplicaError};
+use crate::state::{Replica, ReplicaError, failures};
 use content::MAX_FILE;
 pub(crate) use error::SecretsError;
 use error::within;
@@ -225,7 +225,9 @@ impl StateSecrets {
             Some(same) if same.index.digest == found.index.digest => same.is_unread,
             _ => {
                 let path = self.data_dir.join(&file);
-                tokio::task::block_in_place(|| files::write_private(&path, &found.content))?;
+                let written = tokio::task::block_in_place(|| files::write_private(&path, &found.content));
+                failures::record(&path, written.as_ref().err().map(|error| telemetry::with_causes(error)));
+                written?;
                 self.versions.send_modify(|versions| *versions.entry(path).or_default() += 1);
                 true
             }

@@ -86,6 +86,7 @@ pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, al
 pub(super) fn debug_state(wiring: &Wiring<'_>, server: &Server) -> DebugState {
     let receivers = &wiring.receivers;
     DebugState {
+        data_dir: wiring.config.data_dir.clone(),
         files: receivers.files.clone(),
         local: receivers.local.clone(),
         findings: receivers.findings.clone(),

@@ -50,7 +50,10 @@ pub(super) fn start_peer_trust(
     credentials: &Credentials,
 ) -> Result<Federation, RunError> {
     let Wiring { config, receivers, stop, .. } = wiring;
-    revocations::start(&config.data_dir, &trust, stop)?;
+    match wiring.cluster {
+        Some(cluster) => revocations::start_from_secret(cluster.revoked(), &trust, stop)?,
+        None => revocations::start(&config.data_dir, &trust, stop)?,
+    }
     let context = FederationContext {
         mesh_id: wiring.mesh_id.clone(),
         own: wiring.trust_domain.clone(),

@@ -48,7 +48,7 @@ fn rewrite(directory: &TempDir, between: impl FnOnce()) -> Result<(), StateError
     let ports: PortAssignments = read(&at("listeners"))?.expect("there");
     let revision: u64 = read(&at("revision"))?.expect("there");
     between();
-    facts::save(directory.path(), &Default::default(), &facts)?;
+    facts::save(directory.path(), Some(&Default::default()), &facts)?;
     exports.save()?;
     write(&at("refused-exports"), &exports.refused)?;
     write(&at("manifests"), &files.texts())?;

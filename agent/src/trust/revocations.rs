@@ -9,7 +9,7 @@ use discovery::Kind;
 use discovery::server::Snapshot;
 use discovery::types::REVOCATIONS_NAME;
 use identity::files::FileError;
-use identity::revocation_list::{DIRECTORY, RevocationList};
+use identity::revocation_list::{DIRECTORY, RevocationList, SECRET};
 use identity::{Credentials, TrustBundles};
 use mesh::CollectTree as _;
 use mesh::model::Revocations;
@@ -39,12 +39,32 @@ pub(crate) fn start(
     trust: &watch::Sender<Arc<PeerTrust>>,
     stop: &CancellationToken,
 ) -> Result<(), RevocationsError> {
-    let list = RevocationList::read(data_dir)?;
+    begin(RevocationList::read(data_dir)?, &data_dir.join(DIRECTORY), trust)?;
+    telemetry::spawn(stop.clone().run_until_cancelled_owned(follow(data_dir.to_owned(), trust.clone())));
+    Ok(())
+}
+
+/// The same on Kubernetes.
+pub(crate) fn start_from_secret(
+    mut list: watch::Receiver<RevocationList>,
+    trust: &watch::Sender<Arc<PeerTrust>>,
+    stop: &CancellationToken,
+) -> Result<(), RevocationsError> {
+    begin(list.borrow_and_update().clone(), &Path::new("secret").join(SECRET), trust)?;
+    let trust = trust.clone();
+    telemetry::spawn(stop.clone().run_until_cancelled_owned(async move {
+        while list.changed().await.is_ok() {
+            trust.send_if_modified(|trust| update(trust, list.borrow().clone()));
+        }
+    }));
+    Ok(())
+}
+
+fn begin(list: RevocationList, place: &Path, trust: &watch::Sender<Arc<PeerTrust>>) -> Result<(), RevocationsError> {
     if let Some(name) = list.damaged.first() {
-        return Err(RevocationsError::Damaged(data_dir.join(DIRECTORY).join(name)));
+        return Err(RevocationsError::Damaged(place.join(name)));
     }
     trust.send_if_modified(|trust| update(trust, list));
-    telemetry::spawn(stop.clone().run_until_cancelled_owned(follow(data_dir.to_owned(), trust.clone())));
     Ok(())
 }
 

@@ -44,6 +44,7 @@ tests:
       - {series: 'isthmus_agent_ca_expiry_timestamp_seconds{pod="agent-2"}', values: '0x30'}
       - {series: 'isthmus_agent_source_age_seconds{pod="agent-1"}', values: '0x30'}
       - {series: 'isthmus_agent_lost_objects{pod="agent-1"}', values: '0x30'}
+      - {series: 'isthmus_agent_unstored_files{pod="agent-1"}', values: '0x30'}
       - {series: 'isthmus_agent_refused_exports{pod="agent-1"}', values: '0x30'}
       - {series: 'isthmus_hub_has_quorum{pod="hub-0"}', values: '1x30'}
       - {series: 'isthmus_hub_disk_free_bytes{pod="hub-0"}', values: '2000000000x30'}
@@ -66,6 +67,7 @@ tests:
       - {alertname: IsthmusAgentDisconnected, eval_time: 25m}
       - {alertname: IsthmusAgentWatchFailing, eval_time: 25m}
       - {alertname: IsthmusConfigurationFrozen, eval_time: 25m}
+      - {alertname: IsthmusAgentCannotStore, eval_time: 25m}
       - {alertname: IsthmusExportRejected, eval_time: 25m}
       - {alertname: IsthmusClusterCaExpiring, eval_time: 25m}
       - {alertname: IsthmusHubNoQuorum, eval_time: 25m}
@@ -306,6 +308,20 @@ tests:
             exp_annotations:
               summary: An unreadable object blocks configuration changes.
               runbook: docs/troubleshooting/alerts.md#isthmusconfigurationfrozen
+
+  - name: IsthmusAgentCannotStore
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_agent_unstored_files{pod="agent-1"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: IsthmusAgentCannotStore, eval_time: 1m}
+      - alertname: IsthmusAgentCannotStore
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: An agent cannot store its state.
+              runbook: docs/troubleshooting/alerts.md#isthmusagentcannotstore
 
   - name: IsthmusExportRejected
     interval: 1m

@@ -56,7 +56,7 @@ impl Importer {
     fn restart(&mut self) {
         let directory = tempfile::tempdir().expect("directory");
         std::fs::create_dir(directory.path().join("state")).expect("made");
-        save(directory.path(), &RemoteFacts::default(), &self.facts).expect("saved");
+        save(directory.path(), None, &self.facts).expect("saved");
         self.facts = load(directory.path()).expect("loaded");
     }
 }

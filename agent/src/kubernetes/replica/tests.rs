@@ -109,12 +109,14 @@ async fn leader_and_follower() -> (ApiServer, Agent, Agent) {
 async fn a_follower_serves_what_the_leader_accepted_and_goes_on_from_there() {
     let (_server, leader, follower) = leader_and_follower().await;
     let (mut led, mut followed, west) = (leader.import(), follower.import(), Signer::new("west"));
-    leader.mirror.send_replace(Some(Arc::new(good(&west))));
+    let hub = Arc::new(good(&west));
+    leader.mirror.send_replace(Some(Arc::clone(&hub)));
     let accepted = reached(&mut led, |facts| facts.hub_revision > 0).await;
     reached(&mut followed, |facts| facts.configures_like(&accepted)).await;
 
-    // Only the follower hears of a newer export, and of replayed gateways.
-    let news = vec![west.bundle(1), west.gateways(4, "127.6.6.6:1"), west.export(7)];
+    // Only the follower hears of another export, and of replayed gateways.
+    let news =
+        hub.resources.values().cloned().chain(west.exports(1)).chain([west.gateways(4, "127.6.6.6:1")]).collect();
     follower.mirror.send_replace(Some(Arc::new(mirror(11, news))));
     assert!(reached(&mut followed, |facts| facts.refused.len() == 1).await.configures_like(&accepted));
 
@@ -122,6 +124,40 @@ async fn a_follower_serves_what_the_leader_accepted_and_goes_on_from_there() {
     let newer = reached(&mut followed, |facts| facts.accepted != accepted.accepted).await;
     assert_eq!(newer.refused[0].refusal.reason.as_str(), "replayed");
     reached(&mut led, |facts| facts.configures_like(&newer)).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_removal_applies_while_the_api_server_refuses_writes_and_is_stored_later() {
+    let trusts = |facts: &RemoteFacts| facts.accepted.members.values().any(|it| it.bundle.present);
+    let (server, leader, mut follower) = leader_and_follower().await;
+    let mut imports = [leader.import(), follower.import()];
+    leader.mirror.send_replace(Some(Arc::new(good(&Signer::new("west")))));
+    for imported in &mut imports {
+        reached(imported, |facts| trusts(facts) && !facts.hub_facts.addresses.is_empty()).await;
+    }
+
+    server.fail_with(403);
+    for (agent, imported) in [&leader, &follower].into_iter().zip(&mut imports) {
+        agent.mirror.send_replace(Some(Arc::new(mirror(11, Vec::new()))));
+        reached(imported, |facts| !trusts(facts)).await;
+    }
+    assert!(crate::state::failures::below(leader.disk.path())[0].contains("in the cluster"));
+
+    server.recover();
+    while trusts(&tokio::task::block_in_place(|| crate::facts::load(follower.disk.path())).expect("readable")) {
+        tokio::time::timeout(Duration::from_secs(60), follower.replica.leadership.changed()).await.expect("stored");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_leader_signs_while_it_cannot_store() {
+    let (server, leader, follower) = leader_and_follower().await;
+    let directory = tempfile::tempdir().expect("a directory");
+    let ca = Arc::new(ClusterCa::create(directory.path(), &"east.demo".parse().expect("valid")).expect("a CA"));
+    server.fail_with(403);
+    reached(&mut leader.export(&ca, "of-a"), |signed| signed.gateways().is_some()).await;
+    server.recover();
+    reached(&mut follower.export(&ca, "of-b"), |signed| signed.gateways().is_some()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

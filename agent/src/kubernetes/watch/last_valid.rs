@@ -75,7 +75,9 @@ fn name(key: &ManifestKey) -> String {
 
 /// Reads the file. Without it rejected objects are lost, which is no reason not to start.
 pub(crate) fn load(path: &Path) -> LastValid {
-    let warn = |error: &StateError| tracing::error!(%error, "cannot load the last valid versions of objects");
+    let warn = |error: &StateError| {
+        tracing::error!(error = error as &dyn std::error::Error, "cannot load the last valid versions of objects")
+    };
     state::read(path).inspect_err(warn).ok().flatten().unwrap_or_default()
 }
 

@@ -120,6 +120,7 @@ impl Refresher {
         self.stored.trust_domains.insert(name.clone(), fetched.clone());
         let data_dir = self.context.data_dir.clone();
         // It is used even if it cannot be stored: it may withdraw a root. The next answer is stored again.
+        self.publish();
         if self.context.leadership.leads()
             && let Ok(Err(error)) = tokio::task::spawn_blocking(move || store::save(&data_dir, name, &fetched)).await
         {

@@ -19,6 +19,9 @@ pub struct Source {
     pub duplicates: Vec<String>,
     /// The objects that were in effect, or may have been, and cannot be read.
     pub lost: Vec<LostObject>,
+    /// Why state files cannot be stored.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unstored: Vec<String>,
     /// The objects that were left out, with the reason.
     pub problems: Vec<String>,
     /// The digest of each file that the newest snapshot was compiled from.
