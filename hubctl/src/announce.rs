@@ -41,6 +41,11 @@ pub(crate) fn mesh(context: &Context, command: &Command) {
     }
 }
 
+/// Whether the command writes to the hub of the operator's credential.
+pub(crate) fn changes_hub(command: &Command) -> bool {
+    target_of(command) == Some(Target::Hub)
+}
+
 fn describe(context: &Context, target: &Target<'_>) -> Option<String> {
     let all = |each: Vec<String>| (!each.is_empty()).then(|| each.join("; "));
     match target {

@@ -31,6 +31,8 @@ pub(crate) use certificates::*;
 pub(crate) use credential::{CreateCredential, CredentialCommand};
 pub(crate) use dashboard::{Addon, Dashboard};
 use duration::parse_duration;
+#[cfg(test)]
+pub(crate) use examples::EXAMPLES;
 pub(crate) use explain::Explain;
 pub(crate) use fleets::*;
 pub(crate) use hub::*;
@@ -51,6 +53,15 @@ pub struct Cli {
     pub(crate) context: Context,
     #[command(subcommand)]
     pub(crate) command: Command,
+}
+
+/// A file to write, for a command whose standard output has other data.
+fn output_file(text: &str) -> Result<PathBuf, &'static str> {
+    if text == "-" {
+        Err("this command cannot write it to standard output\nhint: name a file")
+    } else {
+        Ok(text.into())
+    }
 }
 
 impl Cli {
@@ -238,7 +249,7 @@ pub(crate) struct Demo {
     #[arg(long)]
     pub(crate) console: bool,
     /// Write the measurements to this file as JSON
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = output_file)]
     pub(crate) json: Option<PathBuf>,
     /// Requests per second during the failure tests
     #[arg(long, default_value_t = 200)]

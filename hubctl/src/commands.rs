@@ -41,7 +41,7 @@ mod version;
 use anyhow::Result;
 
 use crate::cli::{Cli, ClusterCommand, Command, Install, InstallCommand};
-use crate::{announce, credential, os};
+use crate::{announce, credential, os, targets};
 
 /// Runs a command, and then sees to the operator's credential if the command used it.
 pub(crate) async fn run(cli: Cli) -> Result<u8> {
@@ -56,6 +56,7 @@ pub(crate) async fn run(cli: Cli) -> Result<u8> {
 async fn dispatch(cli: Cli) -> Result<u8> {
     let context = &cli.context;
     os::clean_no_proxy()?;
+    targets::check(context, &cli.command).await?;
     #[cfg(fleets)]
     crate::reexec::enter_fleet_network(&cli)?;
     announce::mesh(context, &cli.command);

@@ -2,7 +2,7 @@
 //! environment, or the only ones that there are.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
@@ -52,9 +52,24 @@ pub(crate) struct Context {
     /// The file that [`Context::operator`] has read.
     #[arg(skip)]
     pub(crate) used_credential: Arc<OnceLock<PathBuf>>,
+    /// Whether `fleet` is from the command line, and not from the environment.
+    #[arg(skip)]
+    pub(crate) is_fleet_option: bool,
 }
 
 impl Context {
+    /// The directory after `--fleet`.
+    pub(crate) fn fleet_option(&self) -> Option<&Path> {
+        self.fleet.as_deref().filter(|_| self.is_fleet_option)
+    }
+
+    /// The credential of the one hub that was installed from here on a context after `--context`.
+    pub(crate) fn operator_of_contexts(&self) -> Option<PathBuf> {
+        let files = self.contexts.iter().filter_map(|name| Some(home::Home::of_context(name).ok()?.operator()));
+        let [only] = <[_; 1]>::try_from(Vec::from_iter(files.filter(|file| file.exists()))).ok()?;
+        Some(only)
+    }
+
     /// The fleet that was named, or the only one that runs.
     #[cfg(fleets)]
     pub(crate) fn fleet(&self) -> Result<::fleet::Fleet> {
@@ -196,6 +211,9 @@ impl Context {
         }
         if let Some(fleet) = self.selected_fleet()? {
             return Ok(operator_of(&fleet));
+        }
+        if let Some(path) = self.operator_of_contexts() {
+            return Ok(path);
         }
         home::operator()?.ok_or_else(|| {
             let hint = format!(

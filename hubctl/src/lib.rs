@@ -30,16 +30,20 @@ mod output;
 #[cfg(fleets)]
 mod reexec;
 mod reference;
+mod targets;
 
 pub use reference::reference;
 
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
+use clap::parser::ValueSource;
 
 /// Parses the command line, runs the command, prints what failed.
 pub fn main() -> ExitCode {
-    let cli = cli::Cli::from_arg_matches(&cli::Cli::with_help().get_matches()).unwrap_or_else(|error| error.exit());
+    let matches = cli::Cli::with_help().get_matches();
+    let mut cli = cli::Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    cli.context.is_fleet_option = matches.value_source("fleet") == Some(ValueSource::CommandLine);
     identity::install_crypto();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
     let outcome = match runtime {

@@ -38,7 +38,7 @@ pub(crate) enum CertificateCommand {
         #[arg(long, value_name = "ID", conflicts_with = "out", value_parser = clap::value_parser!(u64).range(1..))]
         node: Option<u64>,
         /// Write the credential to this new file, for another operator
-        #[arg(long, value_name = "FILE")]
+        #[arg(long, value_name = "FILE", value_parser = super::output_file)]
         out: Option<PathBuf>,
     },
 }

@@ -32,7 +32,7 @@ pub(crate) struct CreateCredential {
     /// How long the credential is valid, up to 365d
     #[arg(long, default_value = "90d", value_name = "DURATION", value_parser = parse_lifetime)]
     pub(crate) ttl: u64,
-    /// New file for the credential
+    /// New file for the credential, or - for standard output
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
 }

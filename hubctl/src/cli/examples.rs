@@ -1,7 +1,7 @@
 //! The examples in the help. Each shows under the command that it calls; a test parses them all.
 
 /// Command lines without `hubctl`.
-pub(super) const EXAMPLES: &[&str] = &[
+pub(crate) const EXAMPLES: &[&str] = &[
     "demo --keep",
     "demo --console",
     "sample",

@@ -58,6 +58,7 @@ pub(crate) struct ReplaceNode {
 #[derive(Debug, Args)]
 pub(crate) struct TakeBackup {
     /// Backup file to write
+    #[arg(value_parser = super::output_file)]
     pub(crate) file: PathBuf,
     /// Back up the most up-to-date node without requiring quorum; the latest writes may be missing
     #[arg(long)]

@@ -294,7 +294,7 @@ pub(crate) struct BugReport {
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
     /// Archive to write [default: isthmus-<context>.tar.gz]
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = super::output_file)]
     pub(crate) file: Option<std::path::PathBuf>,
     /// Also collect the logs and metrics of the sidecars in this namespace, or of one pod
     #[arg(long, value_name = "NAMESPACE[/POD]", value_delimiter = ',')]

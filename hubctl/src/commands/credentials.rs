@@ -29,20 +29,30 @@ pub(super) async fn run(context: &Context, command: CredentialCommand) -> Result
 
 async fn create(context: &Context, CreateCredential { name, role, ttl, out }: CreateCredential) -> Result<()> {
     let own = context.operator()?;
-    // Tried first, so that the hub does not count on an administrator whose key nobody has.
-    files::write_private_new(&out, b"").map_err(|error| {
-        let message = format!("--out: cannot create {}: {}", out.display(), error.source);
-        Hint::error(message, "choose a new file in a directory that you can write to")
-    })?;
-    std::fs::remove_file(&out)?;
+    let is_printed = out.as_os_str() == "-";
+    if !is_printed {
+        // Tried first, so that the hub does not count on an administrator whose key nobody has.
+        files::write_private_new(&out, b"").map_err(|error| {
+            let message = format!("--out: cannot create {}: {}", out.display(), error.source);
+            Hint::error(message, "choose a new file in a directory that you can write to")
+        })?;
+        std::fs::remove_file(&out)?;
+    }
     let created = match own.create_named(name.as_str(), role.as_str(), Duration::from_secs(ttl)).await {
         Err(OperatorClientError::Hub(error)) => return Err(explain_old_node(error)),
         created => created?,
     };
-    created.save(&out).context(Hint {
+    let saved = match is_printed {
+        true => output::document(output::Format::Json, &created),
+        false => created.save(&out).map_err(Into::into),
+    };
+    saved.context(Hint {
         message: format!("--out: the credential {name} was created, but not saved"),
         hint: format!("run `hubctl credential revoke {name}`, and create it again"),
     })?;
+    if is_printed {
+        return Ok(());
+    }
     let info = CredentialInfo {
         name: name.to_string(),
         role: role.as_str().to_owned(),

@@ -33,7 +33,7 @@ pub(super) async fn run(context: &Context, command: FleetCommand) -> Result<u8> 
         return Ok(code);
     }
     match command {
-        FleetCommand::Up(options) => bring_up(options).await,
+        FleetCommand::Up(options) => bring_up(context, options).await,
         FleetCommand::Down { directory } => take_down(context, directory).await,
         FleetCommand::List => list(context),
         FleetCommand::Status => status(context).await,
@@ -75,7 +75,7 @@ fn read_fleet_file(path: &Path) -> Result<FleetFile> {
     Ok(FleetFile::load(path)?)
 }
 
-async fn bring_up(options: Up) -> Result<u8> {
+async fn bring_up(context: &Context, options: Up) -> Result<u8> {
     let mut file = read_fleet_file(&options.file)?;
     file.ground = options.ground.map_or(file.ground, Into::into);
     if file.ground != NetworkMode::Kind && (options.equal_cidrs || options.no_install) {
@@ -83,7 +83,8 @@ async fn bring_up(options: Up) -> Result<u8> {
         return Err(Hint::error(message, "add --ground kind"));
     }
     let binaries = handle::find_binaries()?;
-    let directory = std::path::absolute(options.dir.unwrap_or_else(|| default_directory(&file.name)))?;
+    let named = options.dir.or_else(|| context.fleet_option().map(Path::to_owned));
+    let directory = std::path::absolute(named.unwrap_or_else(|| default_directory(&file.name)))?;
     let place = format!("new fleet {} in {}", file.name, directory.display());
     // Empty clusters have no mesh until `install hub` names one.
     note(&if options.no_install {

@@ -47,6 +47,11 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
         [one] => one.clone(),
         _ => return Err(Hint::error("--context names several clusters", "install on one cluster at a time")),
     };
+    let named = context.named_contexts();
+    if !named.is_empty() && !named.contains(&name) {
+        let message = format!("ISTHMUS_CONTEXT does not name the current context {name}");
+        return Err(Hint::error(message, "select the cluster with --context"));
+    }
     let client = connect(&name).await?;
     neighbours::refuse_helm(&client, "agent", "change it with `helm upgrade`").await?;
     keep_unmanaged_mesh_config(&client, &mut request).await?;

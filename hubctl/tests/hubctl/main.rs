@@ -5,3 +5,4 @@
 mod backup_files;
 mod command_line;
 mod contexts;
+mod targets;
