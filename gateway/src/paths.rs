@@ -230,6 +230,17 @@ impl Paths {
         }
     }
 
+    /// Connects the relayed paths, and waits as long as a flow would. While idle, they know only the state of their relays.
+    pub(crate) async fn connect_idle(&self) {
+        let mut states = self.context.reports.states();
+        let relayed = self.peers.matching(Target::is_relayed);
+        relayed.iter().for_each(|peer| peer.demand(Instant::now()));
+        let is_known =
+            |peer: &Arc<Peer>| peer.slots().any(|slot| slot.current().is_some() || slot.last_error().is_some());
+        let known = async { while !relayed.iter().all(is_known) && states.changed().await.is_ok() {} };
+        let _late = tokio::time::timeout(FLOW_WAIT, known).await;
+    }
+
     /// What `/debug/paths` shows.
     pub(crate) fn rows(&self) -> Vec<PathRow> {
         let now = Instant::now();

@@ -134,12 +134,15 @@ impl Installation {
 
     /// Every import that the exports of the clusters imply.
     pub(crate) async fn imports(&self) -> Vec<Import> {
+        let mut imports = kubernetes::imports(&self.clusters).await;
         if let Backend::Fleet(fleet) = &self.backend
-            && let Some(imports) = fleet.imports()
+            && let Some(planned) = fleet.imports()
         {
-            return imports;
+            // Only the agents know of machines, and of other members that are not in the fleet file.
+            imports.retain(|import| self.clusters.iter().all(|cluster| cluster.name != import.from));
+            imports.splice(..0, planned);
         }
-        kubernetes::imports(&self.clusters).await
+        imports
     }
 
     /// What the agents of all clusters read, with `newer` on top of what one of them has, or each.

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use admin_api::Route;
-use admin_api::gateway::GetPaths;
+use admin_api::gateway::{GetClusters, GetPaths, PathRow};
 use admin_api::live::{
     Edge, GetHistory, GetTraffic, HISTORY_SECONDS, History, Links, Point, Problem, REPORT_SECONDS, STEP_SECONDS,
     Traffic,
@@ -88,7 +88,7 @@ pub(crate) async fn history(installation: &Installation, service: Option<&str>) 
 pub(crate) async fn links(installation: &Installation, window: Duration) -> Links {
     let gateways = installation.clusters.iter().flat_map(|it| it.gateways.iter().map(move |gateway| (it, gateway)));
     let gateways: Vec<_> = gateways.collect();
-    let asked: Vec<_> = gateways.iter().map(|(_, gateway)| ask(&gateway.admin, &GetPaths)).collect();
+    let asked: Vec<_> = gateways.iter().map(|(_, gateway)| paths_of(&gateway.admin)).collect();
     let (mut measured, answers) = tokio::join!(Box::pin(measure(installation, window)), join_all(asked));
     let mut paths = Vec::new();
     for ((cluster, gateway), answer) in gateways.into_iter().zip(answers) {
@@ -100,6 +100,17 @@ pub(crate) async fn links(installation: &Installation, window: Duration) -> Link
         }
     }
     Links { links: links::of(paths, &measured), problems: measured.problems }
+}
+
+/// A gateway's paths, and a broken one for each cluster that it imports from but has no way to reach.
+async fn paths_of(gateway: &Listener) -> Result<Vec<PathRow>, String> {
+    let (paths, clusters) = tokio::join!(ask(gateway, &GetPaths { probe: true }), ask(gateway, &GetClusters));
+    let mut paths = paths?;
+    for row in clusters.unwrap_or_default().into_iter().filter(|it| it.lacks_relay && it.reachable.is_some()) {
+        let last_error = Some("both clusters are outbound-only, and they have no common relay".to_owned());
+        paths.push(PathRow { cluster: row.cluster, last_error, ..PathRow::default() });
+    }
+    Ok(paths)
 }
 
 /// The answers of each cluster's agents. Each agent has only what its own proxies reported.

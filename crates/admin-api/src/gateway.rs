@@ -9,10 +9,26 @@ use crate::raw::Raw;
 use crate::route::route;
 use crate::view::View;
 
-route! {
-    /// The paths to the gateways of other clusters.
-    GetPaths, "/debug/paths", Vec<PathRow>
+/// The paths to the gateways of other clusters.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct GetPaths {
+    /// Connects the idle relayed paths first, which shows whether their other end is up. It can take three seconds.
+    pub probe: bool,
 }
+
+impl crate::route::Route for GetPaths {
+    const PATH: &'static str = "/debug/paths";
+    type Document = Vec<PathRow>;
+
+    fn from_parameters<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Self {
+        Self { probe: parameter("probe") == Some("true") }
+    }
+
+    fn parameters(&self) -> Vec<(&'static str, String)> {
+        Vec::from_iter(self.probe.then(|| ("probe", "true".to_owned())))
+    }
+}
+
 route! {
     /// The connections that an outbound-only gateway dials for the flows of other clusters.
     GetReverseConnections, "/debug/reverse-connections", Vec<ReverseRow>

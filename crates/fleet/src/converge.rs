@@ -78,7 +78,8 @@ pub async fn is_visible(import: Import<'_>) -> Result<(), String> {
     }
     for gateway in &import.to.gateways {
         let admin = at(gateway.ip, plan::port::ADMIN);
-        let paths = get_document(admin, &GetPaths, REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
+        let paths =
+            get_document(admin, &GetPaths::default(), REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
         if !paths.iter().any(|path| path.usable && path.cluster == import.from.name.as_str()) {
             return Err(format!("{}/{} has no usable path to {}", import.to.name, gateway.name, import.from.name));
         }

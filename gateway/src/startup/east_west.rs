@@ -285,7 +285,15 @@ impl RunningGateway {
         let reverse = self.reverse.clone();
         admin
             .document(move |GetReverseConnections| ready(reverse.rows()))
-            .document(move |GetPaths| ready(paths.paths.rows()))
+            .document(move |GetPaths { probe }| {
+                let paths = Arc::clone(&paths.paths);
+                async move {
+                    if probe {
+                        paths.connect_idle().await;
+                    }
+                    paths.rows()
+                }
+            })
             .document(move |GetListeners| ready(listeners.rows()))
             .document(move |GetClusters| {
                 ready(cluster_states::rows(&context.current_view(), &context.paths.rows(), cluster_states::now_ms()))

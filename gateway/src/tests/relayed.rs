@@ -158,3 +158,19 @@ async fn a_relay_cannot_speak_for_its_client_and_a_workload_gets_no_tunnel() {
     let own_tunnel = opener(connector.handshake(io, north.quic()).await).await;
     assert_eq!(send(&own_tunnel, &Header::from(&request("reviews"))).await.err().unwrap(), "source-mismatch");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_probe_shows_whether_an_idle_path_reaches_its_far_end() {
+    for is_reachable in [true, false] {
+        let Triangle { east, west, north: _north, .. } = Box::pin(triangle()).await;
+        west.view.send_modify(|view| {
+            Arc::make_mut(Arc::make_mut(view).clusters.get_mut(&cluster("north")).unwrap()).peering.is_relay =
+                is_reachable;
+        });
+        let paths = &east.running.context.paths;
+        paths.connect_idle().await;
+        until_usable(&east, 1 + usize::from(is_reachable)).await;
+        let path = paths.rows().pop().unwrap();
+        assert!(!path.idle && path.usable == is_reachable, "{path:?}");
+    }
+}

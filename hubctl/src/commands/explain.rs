@@ -186,7 +186,7 @@ fn headers_after_gateway(request: &RequestQuery) -> String {
 async fn gateways(cluster: &Cluster) -> GatewayPaths {
     let mut gateways = Vec::new();
     for gateway in &cluster.gateways {
-        let paths = match gateway.admin.get_raw(&GetPaths, ADMIN_TIMEOUT).await {
+        let paths = match gateway.admin.get_raw(&GetPaths::default(), ADMIN_TIMEOUT).await {
             Ok(paths) => paths.into_answer(),
             Err(error) => Raw::new(&Answer::Failure(Failure { error: format!("{error:#}"), hint: None })),
         };

@@ -128,7 +128,9 @@ async fn idle_sites(scenario: &Scenario, arguments: &Arguments) -> Table {
 
 async fn until_all_are_connected(admin: SocketAddr) {
     eventually("every site is connected", PATIENCE * 3, async || {
-        let paths = fleet::http::get_document(admin, &GetPaths, PATIENCE).await.map_err(|error| error.to_string())?;
+        let paths = fleet::http::get_document(admin, &GetPaths::default(), PATIENCE)
+            .await
+            .map_err(|error| error.to_string())?;
         let usable = paths.iter().filter(|path| path.usable).count();
         (usable == SITES).then_some(()).ok_or_else(|| format!("{usable} are"))
     })

@@ -16,6 +16,7 @@ mod differential;
 mod docs_examples;
 mod envoy_edges;
 mod exported_routing;
+mod failing_store;
 mod foreign;
 mod gateway_api;
 mod gateway_api_auth;

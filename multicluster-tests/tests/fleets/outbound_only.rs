@@ -60,6 +60,7 @@ async fn sites_call_each_other_through_a_relay_that_agrees() {
     assert!(has_row(&checked, &["ok", "east/gateway-1 -> west", "via north"]), "{checked}");
     assert!(has_row(&checked, &["FAIL", "south/gateway-1 -> west", "no common relay"]), "{checked}");
     assert!(has_row(&links, &["east", "west", "both, via north"]), "{links}");
+    assert!(has_row(&links.to_lowercase(), &["south", "west", "down"]), "{links}");
     assert!(!(scenario.ok(&["services"]).await + &scenario.ok(&["exports"]).await).contains("relay-request"));
 
     step("the server sees the client's identity, and a connection outlives the rotation of two CAs");

@@ -5,6 +5,7 @@
 #![expect(clippy::expect_used, clippy::unwrap_used, reason = "helpers of a test fail the test by panicking")]
 
 mod addresses;
+mod check_faults;
 mod churn;
 mod cluster_policy;
 mod failover;

@@ -33,7 +33,7 @@ pub(super) fn check(
     let remote = remote.to_owned();
     let of_remote = of_remote.to_vec();
     Check::judged(hop, async move {
-        let mut paths = match gateway.admin.get_document(&GetPaths, PROBE_TIMEOUT).await {
+        let mut paths = match gateway.admin.get_document(&GetPaths { probe: true }, PROBE_TIMEOUT).await {
             Ok(paths) => paths,
             Err(error) => return unanswered(&error),
         };

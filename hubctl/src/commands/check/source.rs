@@ -1,14 +1,15 @@
-//! What of a cluster's own objects is not in effect.
+//! What of a cluster's own objects is not in effect, and what its agents cannot store.
 
-use admin_api::agent::{GetExports, GetSource};
+use admin_api::agent::{GetExports, GetSource, Source};
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
 use crate::installation::{Cluster, Listener};
 
-pub(super) fn checks(cluster: &Cluster) -> [Check; 2] {
-    let agents = cluster.agents.iter().map(|agent| agent.admin.clone()).collect();
+pub(super) fn checks(cluster: &Cluster) -> [Check; 3] {
+    let agents: Vec<_> = cluster.agents.iter().map(|agent| agent.admin.clone()).collect();
     [
-        Check { hop: format!("{}: manifests", cluster.name), run: Box::pin(manifests(agents)) },
+        Check { hop: format!("{}: manifests", cluster.name), run: Box::pin(manifests(agents.clone())) },
+        Check::judged(format!("{}: storage", cluster.name), storage(agents)),
         Check::optional(format!("{}: exports", cluster.name), exports(cluster.agent.clone())),
     ]
 }
@@ -35,10 +36,28 @@ async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
     found
 }
 
+async fn storage(agents: Vec<Listener>) -> (Verdict, String) {
+    let mut found = (Verdict::Ok, "no write is failing".to_owned());
+    for agent in agents {
+        match agent.get_document(&GetSource, PROBE_TIMEOUT).await.map(|source| storage_problem(&source)) {
+            Ok(Some(problem)) => return (Verdict::Fail, problem),
+            Ok(None) => {}
+            Err(error) => found = (Verdict::Warn, unanswered(&error).1),
+        }
+    }
+    found
+}
+
+/// Why an agent has changes only in its memory.
+pub(crate) fn storage_problem(source: &Source) -> Option<String> {
+    let hint = "free disk space, or let the agent write its Secrets; a restart before that forgets recent removals";
+    source.unstored.first().map(|why| format!("{}; hint: {hint}", why.replace('\n', "; ")))
+}
+
 async fn exports(agent: Listener) -> Result<String, String> {
     let exports = agent.get_document(&GetExports, PROBE_TIMEOUT).await.map_err(|error| unanswered(&error).1)?;
     let refused = exports.exports.iter().find_map(|export| {
-        let ready = export.conditions.iter().find(|it| it.reason == "Refused")?;
+        let ready = export.conditions.iter().find(|it| ["Refused", "NoSidecar"].contains(&it.reason.as_str()))?;
         Some(format!("{}: {}", export.service, ready.message.replace('\n', "; ")))
     });
     refused.map_or_else(|| Ok("none rejected".to_owned()), Err)

@@ -17,6 +17,7 @@ use crate::context::Context;
 use crate::output::{self, Table, note};
 
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(2);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// An earlier sidecar may have to drain first.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long the hub may take to tell the agent about other clusters.
@@ -106,6 +107,7 @@ pub(super) async fn show(context: &Context, directory: &Directory) -> Result<u8>
             rows.extend([
                 Row::new("hub", hub(process.admin).await),
                 Row::new("manifests", manifests(directory, &settings, process.admin).await),
+                Row::new("storage", storage(process.admin).await),
             ]);
         }
         for port in &process.ports {
@@ -144,6 +146,11 @@ async fn hub(agent: SocketAddr) -> Result<String, String> {
     is_connected.then(|| "connected".to_owned()).ok_or_else(|| format!("not connected; hint: {SEE_LOG}"))
 }
 
+async fn storage(agent: SocketAddr) -> Result<String, String> {
+    let source = get_document(agent, &GetSource, ADMIN_TIMEOUT).await.map_err(|error| error.to_string())?;
+    crate::commands::check::storage_problem(&source).map_or_else(|| Ok("no write is failing".to_owned()), Err)
+}
+
 /// What the agent has read, if that includes the current exports.
 async fn applied_source(directory: &Directory, agent: SocketAddr) -> Result<Source, String> {
     let source = get_document(agent, &GetSource, ADMIN_TIMEOUT).await;
@@ -180,7 +187,7 @@ impl Reports {
         let Some((agent, gateway)) = admin(plan::AGENT).zip(admin(plan::GATEWAY)) else { return Self::default() };
         Self {
             imports: get_document(agent, &GetImports, ADMIN_TIMEOUT).await.unwrap_or_default(),
-            paths: get_document(gateway, &GetPaths, ADMIN_TIMEOUT).await.unwrap_or_default(),
+            paths: get_document(gateway, &GetPaths { probe: true }, PROBE_TIMEOUT).await.unwrap_or_default(),
             reverse: get_document(gateway, &GetReverseConnections, ADMIN_TIMEOUT).await.unwrap_or_default(),
         }
     }

@@ -26,7 +26,8 @@ fn on_site(test: impl AsyncFnOnce(&Scenario) + Send) {
 async fn until_paths(scenario: &Scenario, transport: Option<&str>) {
     for gateway in &scenario.fleet.cluster("east").unwrap().gateways {
         eventually(&format!("paths over {transport:?}"), PATIENCE, async || {
-            let paths = fleet::http::get_document(at(gateway.ip, port::ADMIN), &GetPaths, PATIENCE).await.unwrap();
+            let paths =
+                fleet::http::get_document(at(gateway.ip, port::ADMIN), &GetPaths::default(), PATIENCE).await.unwrap();
             let is_wanted = |it: &&admin_api::gateway::PathRow| match transport {
                 Some("any") => it.usable,
                 Some(name) => it.usable && it.transport.to_string() == name,
