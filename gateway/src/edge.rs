@@ -71,7 +71,7 @@ pub(crate) struct Edge {
     reauthorizer: Reauthorizer,
     responses: responses::ResponseEditor,
     tls: ServerConfigs,
-    client_roots: watch::Sender<client_trust::ClientRoots>,
+    client_roots: watch::Sender<connection_info::ClientRoots>,
     pub(crate) recorder: Recorder,
     life: Lifecycle,
     limits: ListenerLimits,

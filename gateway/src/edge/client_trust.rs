@@ -1,25 +1,21 @@
 //! When the certificate of a client with an open connection or WebSocket is no longer trusted.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use mesh::model::{Denial, Reason, ServerTls, ServerTlsMode, View};
 use proxy::policy::open_flow::{FlowDenial, UntilDenied};
-use proxy::tls::{RootsDigest, ServerConfigs};
+use proxy::tls::ServerConfigs;
 
 use super::Edge;
-use super::connection_info::ConnectionInfo;
+use super::connection_info::{ClientRoots, ConnectionInfo};
 use super::servers::{listener, select_server};
 
 /// Roots can be in files, whose changes nothing announces.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long requests in flight may take afterwards. A connection must be closed within 5 s.
 const GRACE: Duration = Duration::from_secs(3);
-
-/// The digest of the roots of each server that asks for client certificates.
-pub(super) type ClientRoots = HashMap<ServerTls, RootsDigest>;
 
 pub(super) fn asks_for_certificate(tls: &ServerTls) -> bool {
     matches!(tls.mode, ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual | ServerTlsMode::InsecureFallback)

@@ -1,5 +1,6 @@
 //! What an edge gateway knows about a client's connection.
 
+use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
@@ -47,6 +48,9 @@ pub(super) struct HandshakeServer {
     pub(super) protocol: ServerProtocol,
     pub(super) tls: ServerTls,
 }
+
+/// The digest of the roots of each server that asks for client certificates.
+pub(super) type ClientRoots = HashMap<ServerTls, RootsDigest>;
 
 /// The certificates of a client from outside the mesh.
 pub(super) struct VerifiedChain {

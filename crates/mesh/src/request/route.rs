@@ -16,6 +16,7 @@ mod destination;
 mod draw;
 mod edits;
 mod entries;
+mod entry_names;
 mod gateway;
 mod host_routes;
 mod index;

@@ -124,6 +124,19 @@ impl<'a> Context<'a> {
         self.outbound().is_some_and(|outbound| outbound.unknown != UnknownHosts::Allow)
     }
 
+    /// Selects the rules for a client: those of its own namespace, or else the first in the compiler's order.
+    ///
+    /// A rule that the root namespace exports is a default for the mesh, also for the gateways in that namespace.
+    pub(super) fn destination_rules<'s>(&self, service: &'s Service) -> Option<&'s DestinationRules> {
+        let is_override = |rules: &DestinationRules| {
+            let namespace = rules.origin.namespace.as_str();
+            (!rules.of_service || (rules.is_private() && namespace != service.name.namespace().as_str()))
+                && self.workload().is_some_and(|workload| workload.namespace.as_str() == namespace)
+        };
+        let rules = service.config.destinations.iter().map(Arc::as_ref).filter(|rules| self.applies(rules));
+        rules.min_by_key(|rules| !is_override(rules))
+    }
+
     pub(super) fn applies(&self, rules: &DestinationRules) -> bool {
         let is_trusted = |call: CallScope<'_>| rules.of_service || call.owner == Some(rules.origin.namespace.as_str());
         if self.call.is_some_and(|call| call.https || !is_trusted(call)) {

@@ -11,8 +11,8 @@ use super::passthrough::passthrough;
 use super::tier::Tier;
 use super::{scope, targets};
 use crate::model::{
-    Balancer, ClientTls, ClusterName, ConnectionMatch, Denial, Destination, DestinationRules, Host, Labels, Protocol,
-    Reason, Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy, UnknownHosts,
+    Balancer, ClientTls, ClusterName, ConnectionMatch, Denial, Destination, Host, Labels, Protocol, Reason, Resolution,
+    Service, ServiceEntryConfig, ServiceName, TrafficPolicy, UnknownHosts,
 };
 
 /// Decides for a destination of a rule. `requested_service` is the service that the client requested: a rule for a
@@ -173,7 +173,7 @@ pub(super) fn route_to_service(
         return decision.refuse(Reason::UnknownPort { port });
     };
     decision.protocol = protocol;
-    let rules = select_destination_rules(context, service);
+    let rules = context.destination_rules(service);
     let chosen = match (rules, subset) {
         (rules, None) => rules.map(|rules| (&rules.policy, None)),
         (rules, Some(name)) => match rules.and_then(|rules| rules.subsets.get(name)) {
@@ -198,22 +198,6 @@ pub(super) fn route_to_service(
     }
     let labels = chosen.and_then(|(_, labels)| labels).unwrap_or(&targets::NO_LABELS);
     select_endpoints(context, resolved, (labels, configured.map(Arc::as_ref)), decision);
-}
-
-/// Selects the rules for a client: those of its own namespace, or else the first in the compiler's order.
-///
-/// A rule that the root namespace exports is a default for the mesh, also for the gateways in that namespace.
-pub(super) fn select_destination_rules<'a>(
-    context: &Context<'_>,
-    service: &'a Service,
-) -> Option<&'a DestinationRules> {
-    let is_override = |rules: &DestinationRules| {
-        let namespace = rules.origin.namespace.as_str();
-        (!rules.of_service || (rules.is_private() && namespace != service.name.namespace().as_str()))
-            && context.workload().is_some_and(|workload| workload.namespace.as_str() == namespace)
-    };
-    let rules = service.config.destinations.iter().map(Arc::as_ref).filter(|rules| context.applies(rules));
-    rules.min_by_key(|rules| !is_override(rules))
 }
 
 /// The names that a ServiceEntry requires of a server's certificate apply where the policy has none.

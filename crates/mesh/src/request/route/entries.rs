@@ -4,10 +4,9 @@ use std::cmp::Reverse;
 use std::net::IpAddr;
 
 use super::context::Context;
-use super::{destination, host_routes, index, scope};
-use crate::model::{
-    CLUSTER_ZONE, ClientTls, ConnectionMatch, Host, Namespace, Resolution, Service, ServiceName, UnknownHosts,
-};
+use super::entry_names::{has_name, matching, offers_port, precedence, specificity};
+use super::host_routes::{self, is_protected};
+use crate::model::{CLUSTER_ZONE, ConnectionMatch, Host, Namespace, Resolution, Service, ServiceName, UnknownHosts};
 use crate::request::facts::lower_case;
 
 /// Who named the host that is looked up.
@@ -46,11 +45,6 @@ pub(super) fn by_name<'a>(context: &Context<'a>, host: &str, by: NamedBy) -> Opt
     matching.max_by(|one, other| rank(one).cmp(&rank(other)))
 }
 
-/// The entry that serves a host without an entry of its own at the requested port.
-pub(super) fn wildcard_for<'a>(context: &Context<'a>, host: &str) -> Option<&'a Service> {
-    matching(context, host).filter(|entry| offers_port(context, entry)).max_by_key(|entry| specificity(entry))
-}
-
 /// The entry of a connection or request to an address. `owner` is the namespace of the meshed pod that has the address.
 pub(super) fn by_address<'a>(context: &Context<'a>, address: IpAddr, owner: Option<&Namespace>) -> Option<&'a Service> {
     // A third namespace must not redirect the connections between a client and a meshed pod, or remove their mTLS.
@@ -84,59 +78,6 @@ pub(super) fn closeness(entry: &Service, address: IpAddr) -> Option<u8> {
 pub(super) fn serves(context: &Context<'_>, entry: &Service) -> bool {
     offers_port(context, entry)
         || (host_routes::apply_by_name(context, entry) && host_routes::concern_request(context, entry))
-}
-
-fn offers_port(context: &Context<'_>, entry: &Service) -> bool {
-    let port = context.request.port;
-    entry.port(port).is_some() && context.sees_port(entry, port) && scope::reaches(context, entry, false)
-}
-
-/// Whether a request that bypasses the entry would lose its TLS, or a route such as that to an egress gateway.
-pub(super) fn is_protected(context: &Context<'_>, entry: &Service) -> bool {
-    let rules = destination::select_destination_rules(context, entry);
-    let has_tls = match rules.map(|rules| &rules.policy.of_port(context.request.port).tls) {
-        Some(ClientTls::Mutual | ClientTls::Originate(_)) => true,
-        Some(ClientTls::Disable) => false,
-        Some(ClientTls::Auto) | None => entry.endpoints.iter().any(|endpoint| endpoint.identity.is_some()),
-    };
-    has_tls || host_routes::concern_request(context, entry)
-}
-
-/// The entries that match a name, one for each host or wildcard.
-fn matching<'a>(context: &Context<'a>, host: &str) -> impl Iterator<Item = &'a Service> {
-    let hosts = index::entries_by_host(context.view, host).filter(move |same| has_name(&same[0], host));
-    hosts.filter_map(|same| preferred(context, same.iter().map(AsRef::as_ref)))
-}
-
-/// Of the entries that namespaces have for one host, a client uses only one, at every port.
-fn preferred<'a>(context: &Context<'_>, same_host: impl Iterator<Item = &'a Service>) -> Option<&'a Service> {
-    let visible = same_host.filter(|entry| context.sees_service(entry) && context.may_use_entry(entry));
-    visible.min_by(|one, other| precedence(context, one).cmp(&precedence(context, other)))
-}
-
-/// Lowest first: an entry that the Sidecar lists, one of the client's namespace, one that is exported to it by name, the
-/// oldest.
-fn precedence(context: &Context<'_>, entry: &Service) -> impl Ord + use<> {
-    let config = entry.config.entry.as_ref();
-    (
-        host_routes::has_only_routes(entry),
-        !scope::reaches(context, entry, false),
-        !context.is_in(entry.name.namespace()),
-        config.is_some_and(|config| config.visible_to.is_everywhere()),
-        config.and_then(|config| config.created).unwrap_or(i64::MAX),
-    )
-}
-
-fn has_name(entry: &Service, host: &str) -> bool {
-    match entry.name.name().strip_prefix('*') {
-        Some(suffix) => host.len() > suffix.len() && host.ends_with(suffix),
-        None => entry.name.name() == host,
-    }
-}
-
-fn specificity(entry: &Service) -> (bool, usize) {
-    let name = entry.name.name();
-    (!name.starts_with('*'), name.len())
 }
 
 /// Entries may share addresses and differ in ports or names. Smaller networks win over larger ones.

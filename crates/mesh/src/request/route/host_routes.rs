@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use super::context::Context;
+use super::entry_names::{has_only_routes, wildcard_for};
 use super::matching::is_for_client;
-use super::{entries, index, opaque_match, scope};
-use crate::model::{HostRoutes, HttpRule, MESH_GATEWAY, Service};
+use super::{index, opaque_match, scope};
+use crate::model::{ClientTls, HostRoutes, HttpRule, MESH_GATEWAY, Service};
 
 /// The only port at which Istio applies the HTTP rules of a host that the client does not know at that port.
 pub(super) const DEFAULT_HTTP_PORT: u16 = 80;
@@ -35,13 +36,8 @@ fn bypass_wildcard(context: &Context<'_>, routes: &HostRoutes, host: &Service) -
     }
     let is_authors = |entry: &Service| entry.name.namespace().as_str() == author;
     let has_routes = |entry: &Service| entry.config.routes.iter().any(|it| it.origin == routes.origin);
-    entries::wildcard_for(context, host.name.name())
-        .is_some_and(|entry| !is_authors(entry) && !has_routes(entry) && entries::is_protected(context, entry))
-}
-
-/// Whether only VirtualServices define the host.
-pub(super) fn has_only_routes(service: &Service) -> bool {
-    service.name.is_service_entry() && service.ports.is_empty()
+    wildcard_for(context, host.name.name())
+        .is_some_and(|entry| !is_authors(entry) && !has_routes(entry) && is_protected(context, entry))
 }
 
 /// Whether no namespace has a ServiceEntry for the host. Its routes then apply at every port.
@@ -98,4 +94,15 @@ pub(super) fn has_http_rule(context: &Context<'_>, routes: &HostRoutes) -> bool 
 pub(super) fn has_tls_rule(context: &Context<'_>, routes: &HostRoutes) -> bool {
     let mut conditions = routes.tls.iter().flat_map(|rule| &rule.matches);
     conditions.any(|condition| opaque_match::tls_is_for_client(context, MESH_GATEWAY, condition))
+}
+
+/// Whether a request that bypasses the entry would lose its TLS, or a route such as that to an egress gateway.
+pub(super) fn is_protected(context: &Context<'_>, entry: &Service) -> bool {
+    let rules = context.destination_rules(entry);
+    let has_tls = match rules.map(|rules| &rules.policy.of_port(context.request.port).tls) {
+        Some(ClientTls::Mutual | ClientTls::Originate(_)) => true,
+        Some(ClientTls::Disable) => false,
+        Some(ClientTls::Auto) | None => entry.endpoints.iter().any(|endpoint| endpoint.identity.is_some()),
+    };
+    has_tls || concern_request(context, entry)
 }

@@ -1,42 +1,25 @@
 //! DestinationRule: those for one host are merged, then bound to the services and ServiceEntries of their hosts.
 
 mod exports;
+mod group;
 mod precedence;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::istio::DestinationRule;
-use federation_crds::istio::destination_rule as crd;
 use federation_crds::{Kind, Manifest};
-use mesh::CollectTree as _;
-use mesh::model::{DestinationRules, HostPattern, Labels, PortPolicies, ServiceName, Subset, Visibility};
+use mesh::model::{DestinationRules, HostPattern, PortPolicies, ServiceName, Subset, Visibility};
 
-use super::objects::{Notes, Object, in_order};
+use super::objects::{Notes, in_order};
 use super::pool::UpstreamKind;
 use super::traffic_policy::{PolicyLevel, SecretResolver, nearest_first, policies};
 use crate::compile::compiled::Compiled;
 use crate::compile::secrets::share_material;
-use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
 use exports::{ExportIndex, note_replaced};
+use group::{MergeKey, RuleGroup};
 use precedence::BoundRule;
-
-/// The rules of one host and namespace before compilation: levels are merged uncompiled, so that a subset inherits the
-/// effective policy.
-#[derive(Clone)]
-struct RuleGroup<'a> {
-    /// The oldest DestinationRule in the group.
-    object: Object,
-    host: HostPattern,
-    visible_to: Visibility,
-    /// As written. Istio does not merge a rule that has `*` with one that has the default.
-    export_to: BTreeSet<String>,
-    selector: Labels,
-    policy: Option<(Object, PolicyLevel<'a>)>,
-    subsets: Vec<(Object, String, &'a crd::Subset)>,
-}
 
 pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     let all = in_order(&resolved.manifests, |manifest| match manifest {
@@ -82,62 +65,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     precedence::bind(resolved, bound, compiled);
 }
 
-/// Namespace, host, `exportTo` and selector: rules are merged when all of these are equal.
-type MergeKey = (String, HostPattern, BTreeSet<String>, Labels);
-
-impl<'a> RuleGroup<'a> {
-    fn of(object: Object, host: HostPattern, visible_to: Visibility, rule: &'a DestinationRule) -> Self {
-        let spec = &rule.spec;
-        let level = spec.traffic_policy.as_ref().map(|it| (it, "spec.trafficPolicy".to_owned()));
-        let subset = |(index, it)| (object.clone(), format!("spec.subsets[{index}]"), it);
-        let namespace = |name: &String| if name == "." { object.namespace.to_string() } else { name.clone() };
-        Self {
-            host,
-            export_to: spec.export_to.iter().filter(|_| spec.workload_selector.is_none()).map(namespace).collect_tree(),
-            visible_to,
-            selector: spec.workload_selector.as_ref().map(|it| it.match_labels.clone()).unwrap_or_default(),
-            policy: level.map(|level| (object.clone(), level)),
-            subsets: spec.subsets.iter().enumerate().map(subset).collect(),
-            object,
-        }
-    }
-
-    fn key(&self) -> MergeKey {
-        (self.object.namespace.to_string(), self.host.clone(), self.export_to.clone(), self.selector.clone())
-    }
-
-    /// A newer rule that lists more namespaces is merged for the namespaces of this one, and stands alone for the others.
-    fn merge_wider(&mut self, newer: &mut Self, notes: &mut Notes<'_>) {
-        if !newer.export_to.is_superset(&self.export_to) {
-            return;
-        }
-        self.merge(newer.clone(), notes);
-        if let Visibility::Namespaces(others) = &mut newer.visible_to {
-            others.retain(|namespace| !self.visible_to.includes(namespace));
-        }
-    }
-
-    /// A newer rule adds subsets that the older ones do not have, and its policy if they have none.
-    fn merge(&mut self, newer: Self, notes: &mut Notes<'_>) {
-        let hint = format!("move all settings for the host into {}", self.object.reference);
-        if let Some((owner, _)) = &self.policy
-            && newer.policy.is_some()
-        {
-            let message = format!("{} is older and already has a traffic policy for the same host", owner.reference);
-            notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.trafficPolicy", message, hint.clone());
-        }
-        self.policy = self.policy.take().or(newer.policy);
-        for (owner, path, subset) in newer.subsets {
-            match self.subsets.iter().find(|(_, _, known)| known.name == subset.name) {
-                Some((older, ..)) => {
-                    let message = format!("{} is older and already defines subset {:?}", older.reference, subset.name);
-                    notes.add(codes::OBJECT_WITHOUT_EFFECT, format!("{path}.name"), message, hint.clone());
-                }
-                None => self.subsets.push((owner, path, subset)),
-            }
-        }
-    }
-
+impl RuleGroup<'_> {
     /// `needs_nearest`: a service has a `trafficDistribution`, so the rules are compiled for such services too.
     fn compile(self, resolved: &Resolved<'_>, needs_nearest: bool, compiled: &mut Compiled) -> BoundRule {
         let mut secrets = SecretResolver {

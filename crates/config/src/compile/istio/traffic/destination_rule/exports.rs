@@ -6,7 +6,7 @@ use std::sync::Arc;
 use mesh::model::{HostPattern, Namespace, Visibility};
 
 use super::super::objects::Notes;
-use super::RuleGroup;
+use super::group::RuleGroup;
 use crate::compile::compiled::Compiled;
 use crate::finding::codes;
 
