@@ -9,6 +9,7 @@
 //! * A backend with an invalid BackendTLSPolicy gets no traffic.
 
 mod attach;
+mod attachment;
 mod backend_tls;
 mod backends;
 mod certificate_status;
@@ -18,6 +19,7 @@ mod closed;
 mod conflicts;
 mod external_auth;
 mod filters;
+mod gaps;
 mod gateway;
 mod hidden;
 mod hostnames;

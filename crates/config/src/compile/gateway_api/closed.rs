@@ -15,7 +15,8 @@ pub(super) fn widen_http(spec: &HttpRouteMatch, has_login: bool) -> (Rank, HttpM
     let value = spec.path.as_ref().and_then(|it| it.value.as_deref()).unwrap_or("/");
     let is_expression = spec.path.as_ref().is_some_and(|it| it.kind.as_deref() == Some("RegularExpression"));
     let (class, length, uri) = if is_expression {
-        let start = literal_start(value);
+        let unescaped = value.replace("\\/", "/");
+        let start = literal_start(&unescaped);
         let (class, length) =
             if has_login { (PREFIX, start.trim_end_matches('/').len()) } else { (EXPRESSION, value.len()) };
         (class, length, Some(StringMatch::Prefix(start.to_owned())))
@@ -48,12 +49,16 @@ pub(super) fn widen_grpc(spec: &GrpcRouteMatch) -> (Rank, HttpMatch) {
     ([lengths[0], lengths[1], spec.headers.len() + 1, 0, 0], condition)
 }
 
-/// The host names without a scheme, port or path. One that is still invalid may mean any host, which only a login justifies.
+/// The host names without a scheme, port, path or misplaced punctuation. One that is still invalid may mean any host,
+/// which only a login justifies.
 pub(super) fn hosts(written: &[String], has_login: bool) -> Vec<HostPattern> {
     let repair = |text: &String| {
         let authority = text.trim().rsplit("://").next().unwrap_or_default();
         let name = authority.split([':', '/']).next().unwrap_or_default();
-        matches::hostname(name, "").ok().or_else(|| has_login.then(HostPattern::any))
+        let labels = Vec::from_iter(name.split(['.', ',', ' ']).filter(|label| !label.is_empty())).join(".");
+        let name =
+            labels.rsplit_once('*').map_or(labels.clone(), |(_, rest)| format!("*.{}", rest.trim_start_matches('.')));
+        matches::hostname(&name, "").ok().or_else(|| has_login.then(HostPattern::any))
     };
     if written.is_empty() { vec![HostPattern::any()] } else { written.iter().filter_map(repair).collect() }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::gateway_api::{GROUP, GatewayListener, ListenerTls};
+use federation_crds::gateway_api::{GROUP, GatewayListener, ListenerTls, ParentReference};
 use federation_crds::{Kind, Manifest};
 use mesh::model::{HostPattern, ServerTlsMode};
 use serde_json::Value;
@@ -104,6 +104,11 @@ impl<'a> Listener<'a> {
             listener
         };
         specs.iter().enumerate().map(read).collect()
+    }
+
+    pub(super) fn is_selected_by(&self, ParentReference { section_name, port, .. }: &ParentReference) -> bool {
+        section_name.as_ref().is_none_or(|name| *name == self.spec.name)
+            && port.is_none_or(|port| port == self.spec.port)
     }
 
     fn read(&mut self, resolved: &'a Resolved<'a>, gateway: &ServedGateway<'_>) -> Result<(), Problem> {

@@ -21,6 +21,7 @@ use crate::finding::Finding;
 use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
 use crate::object::reference_of;
 use crate::resolve::Resolved;
+use crate::resolve::hosts::intersection;
 
 /// What a virtual host takes in the proxy's configuration besides its rules, in bytes.
 const HOST_BYTES: usize = 256;
@@ -150,6 +151,12 @@ impl<'a> Route<'a> {
 }
 
 impl CompiledRoute {
+    /// The same rules, for only the hosts within a pattern.
+    pub(super) fn narrowed_to(&self, pattern: &HostPattern) -> Self {
+        let hosts = self.hosts.iter().filter_map(|host| intersection(host, pattern)).cloned().collect();
+        Self { hosts, rules: self.rules.clone(), bytes: self.bytes, ..Self::default() }
+    }
+
     fn take(&mut self, read: ReadRules) -> Result<(), Problem> {
         self.closed = (!read.closed.is_empty()).then(|| {
             let bytes = read.closed.iter().map(|it| json_size(&it.rule)).sum::<usize>() + HOST_BYTES;

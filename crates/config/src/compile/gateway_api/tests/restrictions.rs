@@ -66,6 +66,8 @@ fn mistakes() -> Vec<(String, Value)> {
     let others = [
         ("/hostnames/0", "x.test:80"),
         ("/hostnames/0", "https://x.test/"),
+        ("/hostnames/0", "x..test"),
+        ("/hostnames/0", "x,test"),
         ("/hostnames/1", "y*.test"),
         ("/hostnames/1", "192.0.2.1"),
         ("/rules/0/filters/0/type", "ExternalAuht"),
@@ -163,5 +165,24 @@ fn an_open_rule_of_the_same_route_does_not_take_the_requests_of_an_invalid_one()
         let cluster = Cluster::with(&[PLAIN, &format!("{kind} shop/r {{rules: [{rules}]}}")]);
         let answers = paths.map(|path| cluster.answer(&format!("POST http://x/{path} content-type=application/grpc")));
         assert_eq!(answers, ["500", "a"], "{kind}");
+    }
+}
+
+#[test]
+fn an_invalid_listener_does_not_pass_a_login_to_a_wider_one() {
+    let mut spec = spec();
+    spec["parentRefs"] = json!([{"name": "edge", "namespace": "infra", "sectionName": "own"}]);
+    let catch_all = "HTTPRoute infra/all {rules: [{backendRefs: [{name: c, port: 80}]}]}";
+    for listener in ["HTPP, hostname: x.test", "HTTPS, hostname: x.test", "HTTP, hostname: 'x.test:80'"] {
+        let own = format!(
+            "listeners: [{{name: own, port: 80, protocol: {listener}, allowedRoutes: {{namespaces: {{from: All}}}}}}, "
+        );
+        let cluster =
+            Cluster::with(&[&PLAIN.replace("listeners: [", &own), catch_all, &format!("HTTPRoute shop/r {spec}")]);
+        assert_eq!(
+            [cluster.answer(ADMIN), cluster.answer(&ADMIN.replace("x.test", "y.test"))],
+            ["500", "c"],
+            "{listener}"
+        );
     }
 }

@@ -102,6 +102,10 @@ fn read(
                 let message = format!("{older} is older and applies to the same services");
                 let hint = "merge the policies: only the oldest policy for a service applies";
                 findings.push(object::finding(&origin, path, codes::OBJECT_WITHOUT_EFFECT, message).hint(hint));
+                // The older policy may be about something else, so the restriction still counts.
+                if let Some(older) = policies.get_mut(&scope).filter(|it| it.import_from.is_none()) {
+                    Arc::make_mut(older).import_from.clone_from(&rules.import_from);
+                }
                 continue;
             }
             policies.insert(scope, Arc::clone(&rules));

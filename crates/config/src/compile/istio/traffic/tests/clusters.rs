@@ -72,6 +72,13 @@ fn import_from_is_inherited_and_a_wider_list_is_reported() {
 }
 
 #[test]
+fn an_older_policy_of_the_same_scope_does_not_hide_import_from() {
+    let both = [policy("{name: a}", "{mode: weighted}"), policy("{name: b}", "{importFrom: [west]}")];
+    let rules = rules(&compiled(&both.concat()), "default/reviews").unwrap();
+    assert!(rules.mode == ClusterMode::Weighted && !rules.imports_from(&"south".parse().unwrap()));
+}
+
+#[test]
 fn what_has_no_effect_is_found() {
     let twice =
         [policy("{name: a}", "{services: [reviews], mode: weighted}"), policy("{name: b}", "{services: [reviews]}")];
