@@ -91,6 +91,10 @@ fn of_fleet(fleet: &Fleet) -> String {
 }
 
 fn of_operator(file: &Path) -> Option<String> {
+    // A pipe can be read only once, and the command needs it.
+    if file.exists() && !file.is_file() {
+        return Some(format!("the mesh of the credential in {}", file.display()));
+    }
     let OperatorCredential { mesh_id, api_addresses, .. } = OperatorCredential::load(file).ok()?;
     let place = home::installation_of(file).map(|hub| format!("on context {}", hub.context));
     let place = place.unwrap_or_else(|| format!("at {}", api_addresses.join(",")));

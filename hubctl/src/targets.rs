@@ -68,6 +68,7 @@ pub(crate) async fn check(context: &Context, command: &Command) -> Result<()> {
             if matches!(scope(command), Scope::HubNodes) {
                 check_hub_context(context)?;
             }
+            context.fleet_option().map(|directory| fleet::open(Some(directory))).transpose()?;
             check_credential(context)?;
             Box::pin(check_members(context)).await
         }
@@ -109,10 +110,15 @@ fn check_hub_context(context: &Context) -> Result<()> {
     refuse(&[("--context", !context.contexts.contains(&hub.context))], &format!("the hub on context {}", hub.context))
 }
 
+/// A pipe can be read only once, and the command needs it.
+fn peek_credential(context: &Context) -> Option<OperatorCredential> {
+    OperatorCredential::load(&context.operator_file().ok().filter(|path| path.is_file())?).ok()
+}
+
 /// A hub keeps its roots when it moves, and its addresses when it rotates its root.
 fn check_credential(context: &Context) -> Result<()> {
     let load = |file: std::path::PathBuf| OperatorCredential::load(&file).ok();
-    let Some(own) = context.operator.as_ref().and_then(|_| load(context.operator_file().ok()?)) else { return Ok(()) };
+    let Some(own) = context.operator.as_ref().and_then(|_| peek_credential(context)) else { return Ok(()) };
     let is_other = |named: OperatorCredential| {
         named.hub_roots_pem != own.hub_roots_pem && named.api_addresses.iter().all(|it| !own.api_addresses.contains(it))
     };
@@ -129,7 +135,7 @@ async fn check_members(context: &Context) -> Result<()> {
     if !has_members && context.installation_file.is_none() {
         return Ok(());
     }
-    let Ok(operator) = context.read_operator() else { return Ok(()) };
+    let Some(operator) = peek_credential(context) else { return Ok(()) };
     let target = &format!("the hub of mesh {}", operator.mesh_id);
     let is_other = |found: Installation| {
         found.clusters.iter().any(|it| !["", operator.mesh_id.as_str()].contains(&it.mesh_id.as_str()))

@@ -1,6 +1,6 @@
 //! The status of a ServiceExport: shown under `/debug/exports`, and on Kubernetes written to the object.
 
-use api::trust::Export;
+use api::trust::{Export, Group};
 use config::InvalidExport;
 use mesh::model::{ClusterExport, ServiceName, merge_exports};
 
@@ -8,7 +8,8 @@ use super::signed_exports::SignedExports;
 use crate::imports::AcceptedFacts;
 
 const NO_SIDECAR: &str = "no other cluster can call the Service, because its pods have no sidecar; hint: inject sidecars, or \
-                          annotate the ServiceExport with isthmus.dev/unmeshed: allow";
+                          annotate the ServiceExport with isthmus.dev/unmeshed: allow; a headless Service then \
+                          also needs isthmus.network in MeshConfig";
 
 /// What a condition says, without its times.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,11 +59,10 @@ pub(crate) fn conditions(
     vec![valid, ready, conflict]
 }
 
-/// A group without an account has neither sidecars nor a gateway that serves it.
+/// Gateways serve an unmeshed group that has an account, but not the single pods of a headless Service.
 fn lacks_sidecars(export: &Export) -> bool {
-    !export.groups.is_empty()
-        && export.network.is_empty()
-        && export.groups.iter().all(|it| it.service_account.is_empty())
+    let is_callable = |group: &Group| group.meshed || !(export.headless || group.service_account.is_empty());
+    !export.groups.is_empty() && export.network.is_empty() && !export.groups.iter().any(is_callable)
 }
 
 /// The conditions of a ServiceExport that exports nothing.

@@ -429,3 +429,13 @@ async fn a_command_that_changes_something_says_which_mesh_it_acts_on() {
     let printed = stderr(&format!("token create --cluster d --fleet {}", scenario.path().display())).await;
     assert!(printed.starts_with(&acting) && !printed.contains("warning"), "{printed}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_printed_credential_works_through_a_pipe() {
+    let scenario = Scenario::up(SMALL).await;
+    let line = r#""$0" credential create ci --role admin --out - | "$0" --operator /dev/stdin drain west"#;
+    let mut shell = tokio::process::Command::new("sh");
+    shell.args(["-c", line]).arg(multicluster_tests::binaries().join("hubctl")).env("ISTHMUS_FLEET", scenario.path());
+    let output = shell.current_dir(scenario.path()).output().await.unwrap();
+    assert!(output.status.success() && !scenario.path().join("-").exists(), "{output:?}");
+}
