@@ -9,6 +9,7 @@ requests:
 - {situation: seed-180, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
 - {situation: seed-229, request: 1, isthmus: {status: 200, backends: "plain:8080"}} # web http://plain.legacy/; Istio: 503
 - {situation: seed-229, request: 5, isthmus: {tls: b.test}} # web tcp://plain.legacy:9000/; Istio: omitted
+- {situation: seed-229, request: 6, isthmus: {status: closed, backends: null}} # web https://plain.legacy.svc.cluster.local/; Istio: 200 plain:8443
 - {situation: seed-282, request: 2, isthmus: {tls: d.test}} # other http://plain.legacy/; Istio: omitted
 - {situation: seed-282, request: 3, isthmus: {tls: d.test}} # other http://plain.legacy/a; Istio: omitted
 - {situation: seed-282, request: 7, isthmus: {tls: d.test}} # other http://x.ext.test/; Istio: omitted

@@ -53,8 +53,8 @@ class Fleet:
         clients: set[str] = set()
         if "outlierDetection" in objects:
             clients |= {request.by for request in situation.requests if request.server}
-        # STRICT closes a new plain connection to a host outside the Sidecar, but responds with 403 on a pooled one.
-        if "STRICT" in objects and '"Sidecar"' in objects:
+        # STRICT closes a new plain connection, but responds with 403 on a pooled one.
+        if "STRICT" in objects and ('"Sidecar"' in objects or "DISABLE" in objects):
             clients |= {request.by for request in situation.requests}
         for pod in self.pods:
             if pod.proxy and pod.name in clients:
