@@ -17,3 +17,22 @@ requests:
 - {situation: seed-703, request: 10, isthmus: {status: 200, backends: "v2:8080"}} # out2 http://a.site.test/a; Istio: 503
 - {situation: seed-728, request: 1, isthmus: {mtls: true}} # web http://x.ext.test/; Istio: omitted
 - {situation: seed-728, request: 2, isthmus: {mtls: true}} # other http://x.ext.test/; Istio: omitted
+- {situation: seed-909, request: 9, isthmus: {mtls: true}} # out2 http://a.site.test/; Istio: omitted
+- {situation: seed-909, request: 10, isthmus: {mtls: true}} # out2 http://a.site.test/a; Istio: omitted
+- {situation: seed-1054, request: 1, isthmus: {mtls: true}} # web http://one.shop/; Istio: omitted
+- {situation: seed-1054, request: 2, isthmus: {mtls: true}} # other http://one.shop/; Istio: omitted
+- {situation: seed-1054, request: 4, isthmus: {mtls: true}} # web http://one.shop:8081/; Istio: omitted
+- {situation: seed-1054, request: 9, isthmus: {mtls: true}} # web http://one.shop/a; Istio: omitted
+- {situation: seed-1095, request: 1, isthmus: {status: 200, backends: "v2:8080"}} # web http://one.shop/; Istio: 503
+- {situation: seed-1095, request: 2, isthmus: {status: 200, backends: "v2:8080"}} # other http://one.shop/; Istio: 503
+- {situation: seed-1095, request: 3, isthmus: {status: 200, backends: "v2:8080"}} # other http://one.shop/a; Istio: 503
+- {situation: seed-1095, request: 4, isthmus: {status: 200, backends: "v2:8080"}} # web http://one.shop:8081/; Istio: 503
+- {situation: seed-1095, request: 9, isthmus: {status: 200, backends: "v2:8080"}} # web http://one.shop/a; Istio: 503
+- {situation: seed-1221, request: 1, isthmus: {status: 200, backends: "v1:8080"}} # web http://one.shop/; Istio: 503
+- {situation: seed-1221, request: 2, isthmus: {status: 200, backends: "v1:8080"}} # other http://one.shop/; Istio: 503
+- {situation: seed-1221, request: 3, isthmus: {status: 200, backends: "v1:8080"}} # other http://one.shop/a; Istio: 503
+- {situation: seed-1221, request: 9, isthmus: {status: 200, backends: "v1:8080"}} # web http://one.shop/a; Istio: 503
+- {situation: seed-1268, request: 2, isthmus: {status: 403, backends: null}} # other http://one.shop/; Istio: 503
+- {situation: seed-1268, request: 3, isthmus: {status: 403, backends: null}} # other http://one.shop/a; Istio: 503
+- {situation: seed-1268, request: 4, isthmus: {status: 403, backends: null}} # other http://one.shop:8081/; Istio: 503
+- {situation: seed-1268, request: 9, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/; Istio: 503

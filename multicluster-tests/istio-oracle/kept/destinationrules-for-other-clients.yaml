@@ -41,3 +41,16 @@ requests:
 - {situation: seed-847, request: 5, isthmus: {status: pong, backends: "plain:9000"}} # other tcp://one.shop:9000/; Istio: closed
 - {situation: seed-867, request: 9, isthmus: {tls: c.test}} # out2 http://a.site.test/; Istio: omitted
 - {situation: seed-867, request: 10, isthmus: {tls: c.test}} # out2 http://a.site.test/a; Istio: omitted
+- {situation: seed-1003, request: 8, isthmus: {status: 200, backends: "plain:8080"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-1036, request: 2, isthmus: {tls: c.test}} # other http://plain.legacy/; Istio: omitted
+- {situation: seed-1036, request: 3, isthmus: {tls: c.test}} # other http://plain.legacy/a; Istio: omitted
+- {situation: seed-1060, request: 5, isthmus: {status: pong, backends: "v1:9000"}} # web tcp://one.shop:9000/; Istio: closed
+- {situation: seed-1083, request: 9, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-1083, request: 10, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-1173, request: 1, isthmus: {tls: a.test}} # web http://plain.legacy/; Istio: omitted
+- {situation: seed-1173, request: 8, isthmus: {tls: a.test}} # web http://plain.legacy/a; Istio: omitted
+- {situation: seed-1179, request: 8, isthmus: {tls: e.test}} # out2 http://a.site.test/; Istio: omitted
+- {situation: seed-1179, request: 9, isthmus: {tls: e.test}} # out2 http://a.site.test/a; Istio: omitted
+- {situation: seed-1228, request: 1, isthmus: {status: 200, backends: "v2:8080"}} # web http://one.shop/; Istio: 503
+- {situation: seed-1228, request: 7, isthmus: {status: 200, backends: "v2:8080"}} # web http://two.shop/; Istio: 503
+- {situation: seed-1228, request: 9, isthmus: {status: 200, backends: "v2:8080"}} # web http://one.shop/a; Istio: 503

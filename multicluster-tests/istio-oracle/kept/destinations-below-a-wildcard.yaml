@@ -31,3 +31,14 @@ requests:
 - {situation: seed-587, request: 9, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/; Istio: 503
 - {situation: seed-743, request: 2, isthmus: {status: 200, backends: "out2:8090"}} # other http://x.ext.test/; Istio: 503
 - {situation: seed-743, request: 3, isthmus: {status: 200, backends: "out2:8090"}} # other http://x.ext.test/a; Istio: 503
+- {situation: seed-1086, request: 3, isthmus: {status: 200, backends: "out2:8081"}} # other http://x.ext.test/a; Istio: 503
+- {situation: seed-1086, request: 9, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-1086, request: 10, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-1102, request: 1, isthmus: {status: 200, backends: "out2:8888"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-1102, request: 2, isthmus: {status: 200, backends: "out2:8888"}} # other http://x.ext.test/; Istio: 503
+- {situation: seed-1102, request: 3, isthmus: {status: 200, backends: "out2:8888"}} # other http://x.ext.test/a; Istio: 503
+- {situation: seed-1102, request: 9, isthmus: {status: 200, backends: "out2:8888"}} # out2 http://a.site.test/; Istio: 503
+- {situation: seed-1140, request: 10, isthmus: {status: 200, backends: "out2:8090"}} # out2 http://a.site.test/a; Istio: 503
+- {situation: seed-1200, request: 1, isthmus: {status: 200, backends: "out2:8080"}} # web http://x.ext.test/; Istio: 503
+- {situation: seed-1200, request: 9, isthmus: {status: 200, backends: "out2:8080"}} # web http://x.ext.test/a; Istio: 503
+- {situation: seed-1243, request: 10, isthmus: {status: 200, backends: "out2:8081"}} # out2 http://a.site.test/a; Istio: 503

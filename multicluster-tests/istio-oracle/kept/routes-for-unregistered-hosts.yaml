@@ -36,5 +36,28 @@ requests:
 - {situation: seed-857, request: 8, isthmus: {status: 200, backends: "v1:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
 - {situation: seed-882, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
 - {situation: seed-891, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-916, request: 2, isthmus: {status: 503, backends: null}} # other http://plain.legacy/; Istio: closed
+- {situation: seed-916, request: 3, isthmus: {status: 503, backends: null}} # other http://plain.legacy/a; Istio: closed
+- {situation: seed-921, request: 8, isthmus: {status: 200, backends: "v1:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-923, request: 4, isthmus: {status: closed, backends: null}} # web https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-923, request: 5, isthmus: {status: closed, backends: null}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-925, request: 8, isthmus: {status: 503, backends: null}} # other http://y.ext.test/; Istio: 502
+- {situation: seed-1031, request: 4, isthmus: {status: closed, backends: null}} # web https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-1031, request: 5, isthmus: {status: closed, backends: null}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-1045, request: 4, isthmus: {status: 200, backends: "v1:8443"}} # web https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-1045, request: 5, isthmus: {status: 200, backends: "v1:8443"}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-1045, request: 8, isthmus: {status: 200, backends: "v1:8080"}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-1069, request: 4, isthmus: {status: 200, backends: "v1:8443"}} # web https://x.ext.test/; Istio: closed
+- {situation: seed-1069, request: 5, isthmus: {status: 200, backends: "v1:8443"}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-1147, request: 8, isthmus: {status: 503, backends: null}} # web http://y.ext.test/; Istio: 200 out1:80
+- {situation: seed-1197, request: 5, isthmus: {status: 200, backends: "v1:8443"}} # other https://x.ext.test/; Istio: 200 out1:443
+- {situation: seed-1209, request: 8, isthmus: {status: 200, backends: "out2:8081"}} # web http://y.ext.test/; Istio: 502
+- {situation: seed-1211, request: 1, isthmus: {status: 200, backends: "v2:8080"}} # web http://one.shop/; Istio: 200 v1:8080
+- {situation: seed-1211, request: 9, isthmus: {request.x-mark: c0}} # web http://one.shop/a; Istio: omitted
+- {situation: seed-1247, request: 1, isthmus: {status: 503, backends: null}} # web http://x.ext.test/; Istio: closed
+- {situation: seed-1247, request: 2, isthmus: {status: 503, backends: null}} # other http://x.ext.test/; Istio: closed
+- {situation: seed-1247, request: 3, isthmus: {status: 503, backends: null}} # other http://x.ext.test/a; Istio: closed
+- {situation: seed-1247, request: 9, isthmus: {status: 503, backends: null}} # web http://x.ext.test/a; Istio: closed
+- {situation: seed-1258, request: 3, isthmus: {request.x-mark: e0}} # other http://one.shop/a; Istio: omitted
 - {situation: teams-wildcard-vs-8080, request: 2, isthmus: {status: 200, backends: "other:8080"}} # other http://pay.ext.test:8080/; Istio: 200 out1:443
 - {situation: vs-unregistered-host, request: 2, isthmus: {status: 200, backends: "v2:8080"}} # web http://x.ext.test:8080/; Istio: 200 out1:8080

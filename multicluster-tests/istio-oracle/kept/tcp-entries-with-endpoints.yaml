@@ -98,3 +98,42 @@ requests:
 - {situation: seed-878, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
 - {situation: seed-891, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
 - {situation: seed-900, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-964, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-972, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-988, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-988, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1007, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-1013, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1030, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8888
+- {situation: seed-1030, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8888
+- {situation: seed-1045, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1049, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-1053, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1086, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1134, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-1140, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-1140, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-1146, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1147, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1165, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-1167, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1169, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1169, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1171, request: 7, isthmus: {status: pong, backends: "out2:8081"}} # other tcp://x.ext.test:5432/; Istio: closed
+- {situation: seed-1187, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1200, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1223, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1223, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1234, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1234, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1243, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1252, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1252, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1266, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8888
+- {situation: seed-1269, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1269, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1273, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081
+- {situation: seed-1279, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1288, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8080
+- {situation: seed-1298, request: 6, isthmus: {status: pong, backends: "out1:5432"}} # web tcp://x.ext.test:5432/; Istio: pong out2:8090
+- {situation: seed-1298, request: 7, isthmus: {status: pong, backends: "out1:5432"}} # other tcp://x.ext.test:5432/; Istio: pong out2:8081

@@ -17,6 +17,7 @@ use crate::resolve::routes::Route;
 
 pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], compiled: &Compiled, findings: &mut Findings) {
     hiding_rules(compiled, findings);
+    wildcard_routes(resolved, routes, findings);
     for route in routes {
         Check { resolved, manifest: route.manifest, namespace: &route.namespace, findings }.virtual_service(route);
     }
@@ -53,6 +54,37 @@ fn hiding_rules(compiled: &Compiled, findings: &mut Findings) {
     }
 }
 
+/// Istio gives each host of a wildcard to one VirtualService, and matches other hosts by name only in some cases.
+fn wildcard_routes(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
+    let for_sidecars = routes.iter().filter(|route| is_for_sidecars(route));
+    let (without_http, with_http): (Vec<_>, Vec<_>) = for_sidecars.partition(|it| it.object.spec.http.is_empty());
+    let contested: BTreeSet<&String> = without_http.iter().flat_map(|it| &it.object.spec.hosts).collect_tree();
+    let hides_services = resolved.manifests.iter().any(|it| matches!(it, Manifest::Sidecar(_)))
+        || resolved
+            .hosts
+            .services()
+            .into_iter()
+            .any(|it| resolved.hosts.visibility(it).is_some_and(|to| !to.is_everywhere()));
+    for route in with_http {
+        let mut check = Check { resolved, manifest: route.manifest, namespace: &route.namespace, findings };
+        for (index, host) in route.object.spec.hosts.iter().enumerate().filter(|(_, host)| host.starts_with('*')) {
+            let path = &format!("spec.hosts[{index}]");
+            if contested.contains(host) {
+                let message = format!("in Istio, a VirtualService for {host:?} without HTTP rules can hide these");
+                check.add(path, message, "merge the VirtualServices");
+            } else if hides_services && host.ends_with(".local") {
+                let message = "can apply to other hidden Services than in Istio".to_owned();
+                check.add(path, message, "name the Services that a Sidecar or exportTo hides from their clients");
+            }
+        }
+    }
+}
+
+fn is_for_sidecars(route: &Route<'_, '_>) -> bool {
+    let gateways = &route.object.spec.gateways;
+    gateways.is_empty() || gateways.iter().any(|it| it == MESH_GATEWAY)
+}
+
 /// The check of one object.
 struct Check<'r, 'a> {
     resolved: &'r Resolved<'a>,
@@ -76,7 +108,7 @@ impl Check<'_, '_> {
             }
         }
         let spec = &route.object.spec;
-        if !spec.gateways.is_empty() && !spec.gateways.iter().any(|it| it == MESH_GATEWAY) {
+        if !is_for_sidecars(route) {
             return;
         }
         self.implied_ports(route);

@@ -55,3 +55,13 @@ fn mesh_tls_to_a_dns_name_is_reported() {
     check(&with("ISTIO_MUTUAL"), &["IST0113 DestinationRule default/dr spec.trafficPolicy.tls"]);
     check(&with("SIMPLE"), &[]);
 }
+
+#[test]
+fn a_wildcard_whose_http_rules_istio_can_hide_is_reported() {
+    let route = |kind: &str| {
+        virtual_service(&format!("{{hosts: ['*.local'], {kind}: [{{route: [{{destination: {{host: reviews}}}}]}}]}}"))
+    };
+    check(&route("http"), &[]);
+    let older = route("tcp").replace("name: vs", "name: older");
+    check(&format!("{}\n---\n{older}", route("http")), &["ISM0026 VirtualService default/vs spec.hosts[0]"]);
+}

@@ -56,7 +56,9 @@ pub(super) fn apply_by_name(context: &Context<'_>, service: &Service) -> bool {
         || (request.http.is_none() && has_port_by_wildcard(context, service))
         || (request.port == DEFAULT_HTTP_PORT
             && request.http.is_some_and(|http| has_full_name(&http.host()))
-            && of_client(context, service, false).any(|routes| routes.wildcard.is_none()))
+            && of_client(context, service, false).any(|routes| {
+                routes.wildcard.as_ref().is_none_or(|wildcard| scope::hides_all_services(context, wildcard, service))
+            }))
 }
 
 /// Whether a wildcard entry opens the requested port for the host. Its connections must not bypass the host's routes.

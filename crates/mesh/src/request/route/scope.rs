@@ -1,7 +1,7 @@
 //! What a client may reach: the egress hosts of its Sidecar.
 
 use super::context::Context;
-use crate::model::{EgressHost, HostPattern, HostRoutes, Service};
+use crate::model::{EgressHost, HostPattern, HostRoutes, Namespace, Service};
 
 /// Whether the client's Sidecar lists the host. Without a list everything that is visible can be reached.
 pub(super) fn reaches(context: &Context<'_>, service: &Service, is_clusterset: bool) -> bool {
@@ -23,6 +23,25 @@ pub(super) fn imports(context: &Context<'_>, routes: &HostRoutes, service: &Serv
     hosts.any(|egress| {
         let is_host = |it: &HostPattern| it.matches(&host) || (*it == egress.host && is_covered(it));
         includes(egress, &routes.origin.namespace, is_host)
+    })
+}
+
+/// Whether the client probably reaches none of the Services of a wildcard, of which one is hidden. Only then does Istio match
+/// the wildcard by name. A sidecar knows only the Services that it calls, so this goes by what the Sidecar lists.
+pub(super) fn hides_all_services(context: &Context<'_>, wildcard: &HostPattern, hidden: &Service) -> bool {
+    if hidden.name.is_service_entry() {
+        return false;
+    }
+    let all_of = |namespace: &Namespace| format!("*.{namespace}.svc.cluster.local");
+    if reaches(context, hidden, false) {
+        return wildcard.as_str() == all_of(hidden.name.namespace());
+    }
+    let covers = |one: &str, other: &str| one.strip_prefix('*').is_some_and(|end| other.ends_with(end));
+    let overlap = |one: &str, other: &str| covers(one, other) || covers(other, one);
+    !egress_hosts(context).into_iter().flatten().any(|egress| {
+        let listed = egress.host.as_str();
+        let services = egress.namespace.as_ref().map_or_else(|| "*.svc.cluster.local".to_owned(), all_of);
+        overlap(listed, &services) && overlap(listed, wildcard.as_str()) && overlap(&services, wildcard.as_str())
     })
 }
 
