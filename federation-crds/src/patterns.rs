@@ -6,9 +6,9 @@ use mesh::model::{Expression, Pattern, PatternCost, PatternError};
 
 use crate::gateway_api::{GrpcRouteRule, HttpRouteRule, ValueMatch};
 use crate::istio::telemetry::TelemetrySpec;
-use crate::istio::virtual_service::{StringMatch, VirtualServiceSpec};
+use crate::istio::virtual_service::{HttpRoute, StringMatch, VirtualServiceSpec};
 use crate::manifest::Manifest;
-use crate::rate_limit_policy::RateLimitPolicySpec;
+use crate::rate_limit_policy::{Limit, RateLimitPolicySpec};
 
 /// The highest total cost of the regular expressions of one object with rules.
 const OBJECT_COST_MAX: u64 = 10 * mesh::model::PATTERN_COST_MAX;
@@ -38,7 +38,7 @@ const IN_EXPRESSION: &str = "the regular expression is too costly to compile or 
 
 /// The first field of an object that exceeds the limit of one regular expression, or of all of the object's together.
 pub fn costly_pattern(manifest: &Manifest) -> Option<CostlyPattern> {
-    let mut budget = Budget { used: PatternCost::default() };
+    let mut budget = Budget::default();
     match manifest {
         Manifest::VirtualService(object) => budget.virtual_service(&object.spec).err(),
         Manifest::RateLimitPolicy(object) => budget.rate_limit_policy(&object.spec).err(),
@@ -49,44 +49,76 @@ pub fn costly_pattern(manifest: &Manifest) -> Option<CostlyPattern> {
     }
 }
 
+impl VirtualServiceSpec {
+    /// The positions of the HTTP rules without whose expressions the others stay within the limits.
+    pub fn costly_rules(&self) -> Vec<usize> {
+        over_budget(&self.http, Budget::route)
+    }
+}
+
+impl RateLimitPolicySpec {
+    /// Like [`VirtualServiceSpec::costly_rules`].
+    pub fn costly_limits(&self) -> Vec<usize> {
+        over_budget(&self.limits, Budget::limit)
+    }
+}
+
+fn over_budget<T>(rules: &[T], charge: fn(&mut Budget, usize, &T) -> Checked) -> Vec<usize> {
+    let mut budget = Budget::default();
+    let mut costly = Vec::new();
+    for (position, rule) in rules.iter().enumerate() {
+        let before = budget.used;
+        if charge(&mut budget, position, rule).is_err() {
+            budget.used = before;
+            costly.push(position);
+        }
+    }
+    costly
+}
+
 fn is_expression(kind: Option<&str>) -> bool {
     kind == Some("RegularExpression")
 }
 
 type Checked = Result<(), CostlyPattern>;
 
+#[derive(Default)]
 struct Budget {
     used: PatternCost,
 }
 
 impl Budget {
     fn virtual_service(&mut self, spec: &VirtualServiceSpec) -> Checked {
-        for (rule, route) in spec.http.iter().enumerate() {
-            for (index, it) in route.matches.iter().enumerate() {
-                let fields =
-                    [("uri", &it.uri), ("scheme", &it.scheme), ("method", &it.method), ("authority", &it.authority)];
-                let maps = [&it.headers, &it.without_headers, &it.query_params];
-                self.conditions(&fields, maps, || format!("spec.http[{rule}].match[{index}]"))?;
-            }
-            if let Some(rewrite) = route.rewrite.as_ref().and_then(|rewrite| rewrite.uri_regex_rewrite.as_ref()) {
-                let cost = Pattern::new(rewrite.pattern.as_str()).and_then(|pattern| pattern.rewrite_cost());
-                self.add(cost, || format!("spec.http[{rule}].rewrite.uriRegexRewrite.match"))?;
-            }
-            for (index, origin) in route.cors_policy.iter().flat_map(|cors| &cors.allow_origins).enumerate() {
-                let path = || format!("spec.http[{rule}].corsPolicy.allowOrigins[{index}].regex");
-                self.charge(origin.regex.as_ref(), path)?;
-            }
+        spec.http.iter().enumerate().try_for_each(|(rule, it)| self.route(rule, it))
+    }
+
+    fn route(&mut self, rule: usize, route: &HttpRoute) -> Checked {
+        for (index, it) in route.matches.iter().enumerate() {
+            let fields =
+                [("uri", &it.uri), ("scheme", &it.scheme), ("method", &it.method), ("authority", &it.authority)];
+            let maps = [&it.headers, &it.without_headers, &it.query_params];
+            self.conditions(&fields, maps, || format!("spec.http[{rule}].match[{index}]"))?;
+        }
+        if let Some(rewrite) = route.rewrite.as_ref().and_then(|rewrite| rewrite.uri_regex_rewrite.as_ref()) {
+            let cost = Pattern::new(rewrite.pattern.as_str()).and_then(|pattern| pattern.rewrite_cost());
+            self.add(cost, || format!("spec.http[{rule}].rewrite.uriRegexRewrite.match"))?;
+        }
+        for (index, origin) in route.cors_policy.iter().flat_map(|cors| &cors.allow_origins).enumerate() {
+            let path = || format!("spec.http[{rule}].corsPolicy.allowOrigins[{index}].regex");
+            self.charge(origin.regex.as_ref(), path)?;
         }
         Ok(())
     }
 
     fn rate_limit_policy(&mut self, spec: &RateLimitPolicySpec) -> Checked {
-        for (rule, limit) in spec.limits.iter().enumerate() {
-            for (index, it) in limit.matches.iter().enumerate() {
-                let fields = [("uri", &it.uri), ("method", &it.method), ("authority", &it.authority)];
-                let maps = [&it.headers, &it.without_headers, &it.query_params];
-                self.conditions(&fields, maps, || format!("spec.limits[{rule}].match[{index}]"))?;
-            }
+        spec.limits.iter().enumerate().try_for_each(|(rule, it)| self.limit(rule, it))
+    }
+
+    fn limit(&mut self, rule: usize, limit: &Limit) -> Checked {
+        for (index, it) in limit.matches.iter().enumerate() {
+            let fields = [("uri", &it.uri), ("method", &it.method), ("authority", &it.authority)];
+            let maps = [&it.headers, &it.without_headers, &it.query_params];
+            self.conditions(&fields, maps, || format!("spec.limits[{rule}].match[{index}]"))?;
         }
         Ok(())
     }

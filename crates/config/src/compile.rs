@@ -16,6 +16,8 @@ mod request_limits;
 mod responses;
 pub(crate) mod secrets;
 mod size_limit;
+mod unprotected;
+mod widen;
 
 use crate::resolve::Resolved;
 use crate::resolve::input::Input;

@@ -89,12 +89,9 @@ impl<'a> Resolved<'a> {
         let mut mesh_config = MeshConfig::read(manifests, &mut findings);
         let root = &mesh_config.root_namespace.clone();
         let scoping = Scoping::new(manifests, &mesh_config);
-        let (ignored, mut manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
+        let (ignored, manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
         findings.extend(ignored.into_iter().map(not_discovered));
-        manifests.retain(|manifest| {
-            too_costly(manifest).map(|finding| findings.push(finding)).is_none()
-                || manifest.kind() == Kind::RateLimitPolicy
-        });
+        findings.extend(manifests.iter().copied().filter_map(too_costly));
         let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
         let gateway_api = GatewayApi::resolve(&manifests, &mesh_config, local.cluster_domain.as_deref());
         let gateways = Gateways::resolve(&manifests, &gateway_api, proxies, root);
@@ -151,15 +148,14 @@ impl<'a> Resolved<'a> {
     }
 }
 
-/// Such an object is stored only if it bypassed admission. Of a Telemetry, only the expression is left out, and a
-/// route stays for its status.
+/// Such an object is stored only if it bypassed admission. The compiler reports those of the other kinds.
 fn too_costly(manifest: &Manifest) -> Option<Finding> {
     let CostlyPattern { path, message } =
         (!matches!(manifest.kind(), Kind::Telemetry | Kind::HttpRoute | Kind::GrpcRoute))
             .then(|| costly_pattern(manifest))??;
     let message = match manifest.kind() {
-        Kind::RateLimitPolicy => format!("{message}, so this limit and later ones with an expression have no effect"),
-        _ => format!("{message}, so the object has no effect"),
+        Kind::RateLimitPolicy => format!("{message}, so the limit applies without its expressions"),
+        _ => format!("{message}, so the rule cannot use its expressions"),
     };
     let finding = object::finding(&object::reference_of(manifest.key()), path, codes::COSTLY_PATTERN, message);
     Some(finding.hint(CostlyPattern::HINT))

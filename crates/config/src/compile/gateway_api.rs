@@ -91,6 +91,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
     let policies = BackendPolicies::new(resolved, &mut compiled.findings);
     let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);
     routes.iter_mut().for_each(|route| parents.attach(route, &mut compiled.findings));
+    gateways.iter_mut().for_each(gaps::close_unknown_hosts);
     service_parents::attach(resolved, &mut routes, compiled);
     status.routes = routes.into_iter().filter_map(|route| route.finish(memo, &mut compiled.findings)).collect_tree();
     memo.finish();

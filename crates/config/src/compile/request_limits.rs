@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use federation_crds::Kind;
 use federation_crds::istio::parse_duration;
 use federation_crds::istio::virtual_service::StringMatch as RawMatch;
 use federation_crds::rate_limit_policy::{DescriptorKey, Limit, LimitMatch, RateLimitPolicy};
-use federation_crds::{Kind, Manifest, costly_pattern};
 use mesh::model::{BodyLimit, Descriptor, HttpMatch, ObjectRef, Origin, Pattern, RateLimit, SharedLimit, StringMatch};
 
+use super::widen::remove_expressions;
 use crate::finding::{Finding, codes};
 use crate::object;
 
@@ -18,23 +19,21 @@ const DEFAULT_TIMEOUT: &str = "20ms";
 /// Each rate limit, or why it has no effect.
 pub(super) fn rate_limits(policy: &RateLimitPolicy) -> impl Iterator<Item = Result<Arc<RateLimit>, Box<Finding>>> {
     let origin = reference(policy);
-    // Resolution reports the first costly expression.
-    let costly = costly_pattern(&Manifest::RateLimitPolicy(policy.clone().into()));
-    let mut is_spent = false;
-    let affordable = policy.spec.limits.iter().enumerate().filter(move |(index, limit)| {
-        is_spent |= costly.as_ref().is_some_and(|it| it.path.starts_with(&format!("spec.limits[{index}]")));
-        !(is_spent && limit.matches.iter().any(has_expression))
-    });
-    affordable.map(move |(index, limit)| {
+    // Resolution reports the first.
+    let costly = policy.spec.costly_limits();
+    policy.spec.limits.iter().enumerate().map(move |(index, limit)| {
         let path = format!("spec.limits[{index}]");
-        let compiled = rate_limit(&origin, &path, limit).map(Arc::new);
+        let widened = costly.binary_search(&index).is_ok().then(|| without_expressions(limit.clone()));
+        let compiled = rate_limit(&origin, &path, widened.as_ref().unwrap_or(limit)).map(Arc::new);
         compiled.map_err(|why| Box::new(object::finding(&origin, path, codes::NOT_COMPILED, why)))
     })
 }
 
-fn has_expression(raw: &LimitMatch) -> bool {
-    let named = [&raw.headers, &raw.without_headers, &raw.query_params].into_iter().flat_map(BTreeMap::values);
-    [&raw.uri, &raw.method, &raw.authority].into_iter().flatten().chain(named).any(|it| it.regex.is_some())
+fn without_expressions(mut limit: Limit) -> Limit {
+    for LimitMatch { uri, method, authority, headers, without_headers, query_params, .. } in &mut limit.matches {
+        remove_expressions(uri, &mut [method, authority], [headers, without_headers, query_params]);
+    }
+    limit
 }
 
 pub(super) fn body_limit(policy: &RateLimitPolicy) -> Option<Arc<BodyLimit>> {

@@ -5,13 +5,15 @@
 mod parts;
 mod rule_sizes;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use mesh::model::{GatewayConfig, HostRoutes, ObjectRef, ServiceConfig};
+use mesh::model::{ClientTls, DestinationRules, GatewayConfig, HostRoutes, ObjectRef, ServiceConfig, VirtualHost};
 
 use crate::compile::compiled::Compiled;
+use crate::compile::failing::{failing, failing_destination};
 use crate::compile::json_size::json_size;
+use crate::compile::unprotected::{Unprotected, is_restriction};
 use crate::finding::{Finding, codes};
 use crate::gateway_status::{Condition, Status};
 use crate::object::{self, key_of};
@@ -36,7 +38,7 @@ pub(crate) fn limit_routes(sizes: &mut RuleSizes, compiled: &mut Compiled) {
         let Some(gateway) = &mut config.gateway else { continue };
         let place = format!("a gateway pod in {}", object::namespace_of_key(pod));
         while let Some(excess) = usage_of_gateway(gateway).excess(GATEWAY_BYTES_MAX, sizes) {
-            remove_from_gateway(gateway, &excess);
+            remove_from_gateway(gateway, &excess, &mut compiled.findings);
             for part in &excess {
                 let finding = finding(part, &place);
                 reject_route(Arc::make_mut(&mut compiled.gateway_api), part, &finding);
@@ -49,7 +51,8 @@ pub(crate) fn limit_routes(sizes: &mut RuleSizes, compiled: &mut Compiled) {
         config.routes.iter().chain(config.clusterset_routes.iter().flatten()).for_each(|it| usage.add_routes(it, 1));
         let excess = usage.excess(ROUTES_BYTES_MAX, sizes)?;
         for routes in config.clusterset_routes.iter_mut().chain([&mut config.routes]) {
-            routes.retain_mut(|it| remove_rules(it, &excess));
+            let mut closed = BTreeSet::new();
+            routes.retain_mut(|it| close_if_restricted(it, &excess, &mut closed) || remove_rules(it, &excess));
         }
         Some(excess)
     });
@@ -66,9 +69,34 @@ pub(crate) fn limit_destination_rules(compiled: &mut Compiled) {
             .filter(|it| !it.of_service)
             .for_each(|it| usage.add_object(&it.origin, json_size(it)));
         let excess = usage.excess(CLIENT_RULES_BYTES_MAX, &mut RuleSizes::default())?;
-        config.destinations.retain(|it| !excess.contains(&Part::whole(&it.origin)));
+        let mut closed = BTreeSet::new();
+        config.destinations.retain_mut(|rules| {
+            let is_lost = excess.contains(&Part::whole(&rules.origin));
+            let closes = is_lost && requires_tls(rules) && closed.insert(rules.origin.namespace.clone());
+            if closes {
+                *rules = Arc::new(failing_destination(rules));
+            }
+            closes || !is_lost
+        });
         Some(excess)
     });
+}
+
+fn requires_tls(rules: &DestinationRules) -> bool {
+    let mut policies = rules.policy.ports.values().chain([&rules.policy.any]);
+    policies.any(|policy| matches!(policy.tls, ClientTls::Mutual | ClientTls::Originate(_)))
+}
+
+/// Makes the routes of a service answer 500 if they would lose a restriction. Only the first of each namespace in `closed`
+/// does, so that the replacements take little room.
+fn close_if_restricted(routes: &mut Arc<HostRoutes>, excess: &BTreeSet<Part>, closed: &mut BTreeSet<String>) -> bool {
+    let is_lost = |object: &ObjectRef| excess.contains(&Part::rules(&routes.origin, object));
+    let lost =
+        routes.http.iter().find(|it| is_restriction(it) && (is_lost(&it.origin.object) || is_lost(&routes.origin)));
+    let Some(rule) = lost.filter(|_| closed.insert(routes.origin.namespace.clone())) else { return false };
+    let http = vec![Arc::new(failing(rule.origin.clone(), "a restriction has no room"))];
+    *routes = Arc::new(HostRoutes { http, tls: Vec::new(), tcp: Vec::new(), ..HostRoutes::clone(routes) });
+    true
 }
 
 /// Reports what `limit` leaves out of services and of the hosts of ServiceEntries.
@@ -90,7 +118,8 @@ fn usage_of_gateway(gateway: &GatewayConfig) -> Usage<'_> {
     usage
 }
 
-fn remove_from_gateway(gateway: &mut GatewayConfig, excess: &BTreeSet<Part>) {
+fn remove_from_gateway(gateway: &mut GatewayConfig, excess: &BTreeSet<Part>, findings: &mut Vec<Finding>) {
+    let unprotected = lost_restrictions(gateway, excess);
     for listeners in [&mut gateway.listeners, &mut gateway.udp_listeners] {
         for listener in listeners.iter_mut() {
             listener.servers.retain(|it| !excess.contains(&Part::whole(&it.origin.object)));
@@ -108,8 +137,29 @@ fn remove_from_gateway(gateway: &mut GatewayConfig, excess: &BTreeSet<Part>) {
             });
             remainder.as_ref().map(|routes| host.routes = Arc::clone(routes)).is_some()
         });
+        unprotected.close(&mut hosts, findings);
         *server = Arc::new(server.with_routes(hosts));
     }
+}
+
+/// For the whole pod, because another server can get the requests of one that is removed.
+fn lost_restrictions(gateway: &GatewayConfig, excess: &BTreeSet<Part>) -> Unprotected {
+    let mut unprotected = Unprotected::default();
+    let mut known = HashMap::new();
+    for server in gateway.servers() {
+        let is_removed = excess.contains(&Part::whole(&server.origin.object));
+        for VirtualHost { host, routes } in &server.routes {
+            let namespaces = known.entry((Arc::as_ptr(routes), is_removed)).or_insert_with(|| {
+                let restrictions = routes.http.iter().filter(|rule| is_restriction(rule));
+                let parts = restrictions.map(|rule| Part::rules(&routes.origin, &rule.origin.object));
+                let is_whole = is_removed || excess.contains(&Part::rules(&routes.origin, &routes.origin));
+                let lost = parts.filter(|part| is_whole || excess.contains(part));
+                lost.map(|part| part.namespace().to_owned()).collect::<HashSet<_>>()
+            });
+            namespaces.iter().for_each(|namespace| unprotected.add(namespace, host));
+        }
+    }
+    unprotected
 }
 
 /// Returns whether anything remains.

@@ -131,7 +131,7 @@ codes! {
         "A CEL expression in a Telemetry is invalid or not supported, so the filter or label has no effect.";
     COSTLY_PATTERN = "ISM0015", "RegularExpressionTooCostly", Error:
         "A stored VirtualService or RateLimitPolicy has regular expressions that would take too long to compile or to \
-         match. The VirtualService has no effect, and the policy keeps only its other limits.";
+         match. Such a limit counts more requests, and such a rule can answer 500.";
     AMBIGUOUS_HOST = "ISM0016", "AmbiguousHost", Warning:
         "The host of a key URL or an extension provider can be both a Service of another namespace and a name \
          outside the cluster.";
@@ -146,7 +146,8 @@ codes! {
          listener takes precedence.";
     TOO_LARGE = "ISM0020", "ConfigurationTooLarge", Error:
         "An object is left out of the configuration of a gateway pod or a service, which would otherwise be too large to \
-         send. It is the largest object of the namespace that uses the most.";
+         send. It is the largest object of the namespace that uses the most. \
+         Traffic that it would have restricted or encrypted fails.";
     EXPIRES_SOON = "ISM0021", "CertificateExpiresSoon", Warning:
         "The certificate of a Gateway, ListenerSet or DestinationRule expires within 14 days.";
     GATEWAY_DOWN = "ISM0022", "GatewayNotServing", Error:

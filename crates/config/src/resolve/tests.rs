@@ -199,7 +199,7 @@ fn patterns_that_are_slow_to_match_are_rejected_at_admission() {
 }
 
 #[test]
-fn a_costly_pattern_leaves_the_other_limits_of_its_policy_in_effect() {
+fn a_costly_pattern_leaves_all_limits_of_its_policy_in_effect() {
     let costly = format!("(?i){}", r"[\s\S]{0}".repeat(9));
     let limits = format!(
         "{{name: a, requests: 1, per: 1s, match: [{{uri: {{regex: '{costly}'}}}}]}}, {{name: b, requests: 1, per: 1s}}"
@@ -208,5 +208,5 @@ fn a_costly_pattern_leaves_the_other_limits_of_its_policy_in_effect() {
     let manifests = federation_crds::read_manifests(&text, "a.yaml", federation_crds::Purpose::Run).manifests;
     let found = compiled(&Inventory { manifests, ..inventory(&[], &[pod("shop/a", &[], true)]) });
     let config = format!("{:?}", found.workloads);
-    assert!(config.contains("spec.limits[1]") && !config.contains("spec.limits[0]"), "{config}");
+    assert!(config.contains("spec.limits[1]") && config.contains("spec.limits[0]"), "{config}");
 }

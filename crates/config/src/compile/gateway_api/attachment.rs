@@ -59,9 +59,21 @@ impl<'a> Attachment<'a, '_> {
 
     /// Only at the listeners that allow the route.
     pub(super) fn close(&self, gateway: &mut Gateway<'a>, group: usize) {
+        let namespace = self.manifest.namespace();
+        let CompiledRoute { rules, bytes, has_unknown_host, .. } = self.compiled;
         for (index, hosts) in self.places(&gateway.groups[group]).unwrap_or_default() {
-            if gateway.closed_room.take(self.manifest.namespace(), self.compiled.bytes * hosts.len()) {
-                self.add_to(&mut gateway.groups[group].listeners[index], &hosts, &self.compiled.rules);
+            let listener = &mut gateway.groups[group].listeners[index];
+            if gateway.closed_room.take(namespace, bytes * hosts.len()) {
+                self.add_to(listener, &hosts, rules);
+            } else {
+                hosts.iter().for_each(|host| listener.unprotected.add(namespace, host));
+            }
+        }
+        if *has_unknown_host {
+            let anywhere = CompiledRoute::for_any_host();
+            let places = Attachment { compiled: &anywhere, ..*self }.places(&gateway.groups[group]);
+            for (index, _) in places.unwrap_or_default() {
+                gateway.groups[group].listeners[index].for_unknown_hosts.push((namespace, rules.clone(), *bytes));
             }
         }
     }

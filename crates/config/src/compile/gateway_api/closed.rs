@@ -6,6 +6,7 @@ use federation_crds::gateway_api::{GrpcRouteMatch, HttpRouteMatch, MethodMatch, 
 use mesh::model::{HostPattern, HttpMatch, StringMatch};
 
 use super::matches::{self, EXPRESSION, PREFIX, Rank};
+use crate::compile::widen::{is_plain, literal_start};
 
 /// An expression comes after all prefixes. With `has_login` it ranks as its literal start, so that no catch-all hides the
 /// mistake.
@@ -49,16 +50,15 @@ pub(super) fn widen_grpc(spec: &GrpcRouteMatch) -> (Rank, HttpMatch) {
     ([lengths[0], lengths[1], spec.headers.len() + 1, 0, 0], condition)
 }
 
-/// The host names without a scheme, port, path or misplaced punctuation. One that is still invalid may mean any host,
-/// which only a login justifies.
-pub(super) fn hosts(written: &[String], has_login: bool) -> Vec<HostPattern> {
+/// The host names without a scheme, port, path or misplaced punctuation. One that is still invalid is left out.
+pub(super) fn hosts(written: &[String]) -> Vec<HostPattern> {
     let repair = |text: &String| {
         let authority = text.trim().rsplit("://").next().unwrap_or_default();
         let name = authority.split([':', '/']).next().unwrap_or_default();
         let labels = Vec::from_iter(name.split(['.', ',', ' ']).filter(|label| !label.is_empty())).join(".");
         let name =
             labels.rsplit_once('*').map_or(labels.clone(), |(_, rest)| format!("*.{}", rest.trim_start_matches('.')));
-        matches::hostname(&name, "").ok().or_else(|| has_login.then(HostPattern::any))
+        matches::hostname(&name, "").ok()
     };
     if written.is_empty() { vec![HostPattern::any()] } else { written.iter().filter_map(repair).collect() }
 }
@@ -72,38 +72,6 @@ fn exact(all: &[ValueMatch]) -> Vec<ValueMatch> {
     let mut seen = std::collections::BTreeSet::new();
     let first = all.iter().filter(|it| matches::header_name(&it.name, "").is_ok_and(|name| seen.insert(name)));
     first.filter(|it| is_exact(it.kind.as_deref())).cloned().collect()
-}
-
-fn is_plain(letter: char) -> bool {
-    letter.is_ascii_alphanumeric() || "/-_~".contains(letter)
-}
-
-/// What every path that the expression matches starts with.
-fn literal_start(expression: &str) -> &str {
-    let text = expression.strip_prefix('^').unwrap_or(expression);
-    let (start, rest) = text.split_at(text.find(|letter| !is_plain(letter)).unwrap_or(text.len()));
-    if !start.starts_with('/') || may_have_alternative(rest) {
-        return "/";
-    }
-    let is_last_optional = rest.starts_with(['*', '?', '{']) && start.len() > 1;
-    &start[..start.len() - usize::from(is_last_optional)]
-}
-
-/// Whether a `|` may be outside of all groups.
-fn may_have_alternative(expression: &str) -> bool {
-    let mut depth = 0;
-    // After these, a parenthesis may be a literal.
-    let mut is_uncertain = false;
-    for letter in expression.chars() {
-        match letter {
-            '(' => depth += 1,
-            ')' => depth -= 1,
-            '[' | '\\' => is_uncertain = true,
-            '|' if depth <= 0 || is_uncertain => return true,
-            _ => {}
-        }
-    }
-    depth != 0 && expression.contains('|')
 }
 
 /// The segments of a path before the first one that is in doubt.

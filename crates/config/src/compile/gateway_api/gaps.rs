@@ -1,15 +1,17 @@
 //! Attaches the closed form of a route where its restricted requests would otherwise reach other routes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::gateway_api::ParentReference;
+use mesh::model::HostPattern;
 
 use super::attachment::Attachment;
 use super::closed;
 use super::gateway::Gateway;
 use super::listener::Listener;
 use super::route::{CompiledRoute, Route};
+use crate::compile::unprotected::open_namespaces;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::intersection;
 
@@ -64,13 +66,32 @@ fn fallbacks(
 ) -> Vec<(usize, CompiledRoute)> {
     let mut found = Vec::new();
     for invalid in listeners.iter().filter(|it| !it.serves() && it.is_selected_by(parent)) {
-        for host in &closed::hosts(invalid.spec.hostname.as_slice(), true) {
-            let covers = |it: &Listener<'_>| {
-                it.serves() && it.port == invalid.port && intersection(host, &it.host) == Some(host)
-            };
-            let wider = listeners.iter().enumerate().filter(|(_, it)| covers(it));
-            found.extend(wider.map(|(index, _)| (index, route.narrowed_to(host))));
-        }
+        let host = &closed::hosts(invalid.spec.hostname.as_slice()).pop().unwrap_or_else(HostPattern::any);
+        let covers =
+            |it: &Listener<'_>| it.serves() && it.port == invalid.port && intersection(host, &it.host) == Some(host);
+        let wider = listeners.iter().enumerate().filter(|(_, it)| covers(it));
+        found.extend(wider.map(|(index, _)| (index, route.narrowed_to(host))));
     }
     found
+}
+
+/// A host name that cannot be repaired may mean any host at which other routes reach the namespace's Services.
+pub(super) fn close_unknown_hosts(gateway: &mut Gateway<'_>) {
+    let listeners = gateway.groups.iter_mut().flat_map(|group| &mut group.listeners);
+    for listener in listeners.filter(|it| !it.for_unknown_hosts.is_empty()) {
+        let mut open: BTreeMap<String, BTreeSet<HostPattern>> = BTreeMap::new();
+        for (host, routes) in &listener.hosts {
+            for namespace in routes.iter().flat_map(|it| it.requests.iter()).flat_map(|it| open_namespaces(&it.rule)) {
+                open.entry(namespace.to_owned()).or_default().insert(host.clone());
+            }
+        }
+        for (namespace, rules, bytes) in std::mem::take(&mut listener.for_unknown_hosts) {
+            let Some(hosts) = open.get(namespace) else { continue };
+            if gateway.closed_room.take(namespace, bytes * hosts.len()) {
+                hosts.iter().for_each(|host| listener.hosts.entry(host.clone()).or_default().push(rules.clone()));
+            } else {
+                listener.unprotected.add(namespace, &HostPattern::any());
+            }
+        }
+    }
 }

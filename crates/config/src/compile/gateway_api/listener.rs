@@ -15,6 +15,7 @@ use super::material::roots_beside;
 use super::problem::{Problem, without_effect};
 use super::rules::Rules;
 use super::tls_options::TlsOptions;
+use crate::compile::unprotected::Unprotected;
 use crate::finding::Finding;
 use crate::gateway_status::{Condition, ListenerStatus, Port, Proxies};
 use crate::mesh_config::NamespaceSelector;
@@ -72,6 +73,9 @@ pub(super) struct Listener<'a> {
     pub(super) attached_routes: usize,
     /// The rules of the routes that share each host, oldest route first.
     pub(super) hosts: BTreeMap<HostPattern, Vec<Rules>>,
+    /// The closed rules of routes whose host name cannot be repaired, with their namespace and size.
+    pub(super) for_unknown_hosts: Vec<(&'a str, Rules, usize)>,
+    pub(super) unprotected: Unprotected,
 }
 
 impl<'a> Listener<'a> {
@@ -99,6 +103,8 @@ impl<'a> Listener<'a> {
                 unresolved: Vec::new(),
                 attached_routes: 0,
                 hosts: BTreeMap::new(),
+                for_unknown_hosts: Vec::new(),
+                unprotected: Unprotected::default(),
             };
             listener.rejection = listener.read(resolved, gateway).err();
             listener

@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use federation_crds::gateway_api::{ConnectionRule, ParentReference};
 use federation_crds::{Manifest, ManifestKey};
-use mesh::model::{HostPattern, Origin, RouteLimits};
+use mesh::model::{HostPattern, HttpRule, Origin, RouteLimits};
 
 use super::backends::{Backends, Caller};
 use super::hostnames::Entries;
-use super::matches::hostname;
+use super::matches::{every_request, hostname};
 use super::problem::{Problem, without_effect};
 use super::request_rules::{self, ReadRules};
 use super::route_limits::{RoutePolicies, UnclaimedPolicies};
-use super::rules::Rules;
+use super::rules::{RankedRule, Rules};
 use super::{closed, rule};
 use crate::compile::json_size::json_size;
 use crate::compile::memo::Memo;
@@ -47,6 +47,8 @@ pub(crate) struct Remembered(Vec<(Option<String>, Arc<CompiledRoute>)>);
 #[derive(Default)]
 pub(super) struct CompiledRoute {
     pub(super) hosts: Vec<HostPattern>,
+    /// Only in a closed form: it may be meant for more than `hosts`.
+    pub(super) has_unknown_host: bool,
     pub(super) rules: Rules,
     /// The size of the rules in a proxy's configuration.
     pub(super) bytes: usize,
@@ -151,6 +153,28 @@ impl<'a> Route<'a> {
 }
 
 impl CompiledRoute {
+    /// A route without rules.
+    pub(super) fn for_any_host() -> Self {
+        Self { hosts: vec![HostPattern::any()], ..Self::default() }
+    }
+
+    /// The same rules, before those of any kind of route.
+    pub(super) fn ranked_first(&self) -> Self {
+        let requests =
+            self.rules.requests.iter().map(|it| RankedRule { rank: [usize::MAX; 5], ..it.clone() }).collect();
+        Self { rules: Rules { requests, ..Rules::default() }, ..Self::default() }
+    }
+
+    /// In place of a closed form: one rule that comes before all others, and answers 500 for every request.
+    pub(super) fn widened_to_all(&self) -> Self {
+        let widen = |first: &RankedRule| {
+            let rule = Arc::new(HttpRule { matches: vec![every_request().1], ..HttpRule::clone(&first.rule) });
+            RankedRule { rank: [usize::MAX; 5], rule, has_login: false }
+        };
+        let requests = self.rules.requests.iter().take(1).map(widen).collect();
+        Self { rules: Rules { requests, ..Rules::default() }, ..Self::default() }
+    }
+
     /// The same rules, for only the hosts within a pattern.
     pub(super) fn narrowed_to(&self, pattern: &HostPattern) -> Self {
         let hosts = self.hosts.iter().filter_map(|host| intersection(host, pattern)).cloned().collect();
@@ -204,9 +228,18 @@ fn compile(mut backends: Backends<'_>, limits: Option<Arc<RouteLimits>>) -> Comp
     }
     let hosts = hostnames.iter().enumerate().map(|(index, text)| hostname(text, &format!("spec.hostnames[{index}]")));
     let hosts = if hostnames.is_empty() { Ok(vec![HostPattern::any()]) } else { hosts.collect() };
+    let hosts = hosts.or_else(|problem| match backends.caller {
+        Caller::Gateway(_) => Err(problem),
+        // Sidecars do not use host names.
+        Caller::Sidecars => {
+            route.ignored.push(problem.finding(manifest));
+            Ok(Vec::new())
+        }
+    });
     route.rejection = outcome.and(hosts.map(|hosts| route.hosts = hosts)).err();
     if let Some(closed) = &mut route.closed {
-        closed.hosts = closed::hosts(hostnames, closed.rules.has_login());
+        closed.hosts = closed::hosts(hostnames);
+        closed.has_unknown_host = closed.hosts.len() < hostnames.len();
     }
     CompiledRoute { unresolved: backends.unresolved, bytes: route.bytes + HOST_BYTES, ..route }
 }

@@ -34,10 +34,6 @@ pub(super) struct Rules {
 pub(super) type HostRank = Option<(bool, usize)>;
 
 impl Rules {
-    pub(super) fn has_login(&self) -> bool {
-        self.requests.iter().any(|it| it.has_login)
-    }
-
     /// Everything that gets traffic, including mirrors and authorizers.
     pub(super) fn destinations(&self) -> impl Iterator<Item = &Destination> {
         let rules = || self.requests.iter().map(|ranked| &ranked.rule);

@@ -23,7 +23,9 @@ pub(super) fn add(resolved: &Resolved<'_>, gateways: &[Gateway<'_>], compiled: &
     for gateway in gateways {
         prepare_pods(resolved, gateway, compiled);
         for listener in gateway.open_listeners() {
-            let server = Arc::new(server(&gateway.served.name, listener, virtual_hosts(gateway, listener)));
+            let mut hosts = virtual_hosts(gateway, listener);
+            listener.unprotected.close(&mut hosts, &mut compiled.findings);
+            let server = Arc::new(server(&gateway.served.name, listener, hosts));
             compiled.findings.extend(server.routes.iter().flat_map(|it| hidden::findings(&it.routes, &it.host)));
             for_each_port(resolved, gateway, listener, compiled, |port| {
                 prefer_service_port(port, listener.port.number);

@@ -47,6 +47,9 @@ struct Attachments<'a> {
     ports: BTreeMap<Audience, BTreeMap<u16, BTreeSet<usize>>>,
     /// The producer has a room of its own, which consumers cannot fill.
     rooms: BTreeMap<(ServiceName, bool), Room<'a>>,
+    closed_rooms: BTreeMap<(ServiceName, bool), Room<'a>>,
+    /// The ports at which every request gets 500.
+    closed_ports: BTreeSet<(Audience, u16)>,
 }
 
 /// `routes` must come oldest first.
@@ -54,6 +57,7 @@ pub(super) fn attach<'a>(resolved: &Resolved<'_>, routes: &mut [Route<'a>], comp
     let mut routes: Vec<&mut Route<'a>> = routes.iter_mut().filter(|it| parents_of(it).next().is_some()).collect();
     routes.sort_by_key(|route| KINDS.iter().position(|kind| *kind == route.manifest.kind()));
     let mut all = Attachments::default();
+    let mut too_large = Vec::new();
     for route in routes {
         let manifest = route.manifest;
         let rules = route.compiled(Caller::Sidecars);
@@ -68,23 +72,30 @@ pub(super) fn attach<'a>(resolved: &Resolved<'_>, routes: &mut [Route<'a>], comp
         }
         for (index, key) in parents {
             let path = format!("spec.parentRefs[{index}]");
-            let selected = rules
-                .rejection
-                .clone()
-                .map_or_else(|| select(resolved, manifest, (&key, &route.parents[index]), &path), Err);
-            let outcome = selected.and_then(|(audience, ports)| {
-                let mut findings = all.add(&audience, ports, &path)?;
-                findings.extend(
-                    compiled
-                        .services
-                        .get(&audience.service)
-                        .into_iter()
-                        .flat_map(|it| replaced(it, &audience, manifest, &path)),
-                );
-                compiled.findings.extend(findings);
-                Ok(())
-            });
+            let selected = select(resolved, manifest, (&key, &route.parents[index]), &path);
+            let outcome =
+                rules.rejection.clone().map_or_else(|| selected.clone(), Err).and_then(|(audience, ports)| {
+                    let mut findings = all.add(&audience, ports, &path)?;
+                    findings.extend(
+                        compiled
+                            .services
+                            .get(&audience.service)
+                            .into_iter()
+                            .flat_map(|it| replaced(it, &audience, manifest, &path)),
+                    );
+                    compiled.findings.extend(findings);
+                    Ok(())
+                });
+            if outcome.as_ref().is_err_and(|problem| problem.reason == "TooManyRules") {
+                too_large.extend(selected.map(|place| (manifest, Arc::clone(&rules), place)));
+            }
             route.set_status((index, CONTROLLER), &rules, outcome.err());
+        }
+    }
+    // Last, so that they take no port from a valid route of another kind.
+    for (manifest, rules, (audience, ports)) in too_large {
+        if let Some(closed) = &rules.closed {
+            all.close(manifest, closed, &audience, ports);
         }
     }
     all.write(compiled);
@@ -183,6 +194,22 @@ impl<'a> Attachments<'a> {
             taken.entry(port).or_default().insert(older.len());
         }
         Ok(lost.iter().map(|message| overridden(manifest, path.to_owned(), message, hint)).collect())
+    }
+
+    /// Attaches the closed form of a route. If that has no room either, the ports answer 500.
+    fn close(&mut self, manifest: &'a Manifest, closed: &CompiledRoute, audience: &Audience, mut ports: BTreeSet<u16>) {
+        let key = (audience.service.clone(), audience.is_producer);
+        let room = self.closed_rooms.entry(key).or_insert_with(Room::of_closed_routes);
+        let compiled = if room.take(manifest.namespace(), closed.bytes * ports.len()) {
+            closed.ranked_first()
+        } else {
+            ports.retain(|port| self.closed_ports.insert((audience.clone(), *port)));
+            closed.widened_to_all()
+        };
+        for port in ports {
+            self.ports.entry(audience.clone()).or_default().entry(port).or_default().insert(self.routes.len());
+        }
+        self.routes.push(Attached { manifest, compiled: Arc::new(compiled) });
     }
 
     /// Ports with the same routes share them.

@@ -71,8 +71,16 @@ impl Cluster {
         let services = ["infra/a", "infra/b", "infra/c", "shop/a", "shop/b", "shop/c"];
         let services = services.map(|key| manifest(&format!("Service {key} {{ports: [{{name: http, port: 80}}]}}")));
         let text = services.concat() + &objects.iter().map(|object| manifest(object)).collect::<String>();
-        let manifests =
-            federation_crds::parse_manifests(&text, "test.yaml").unwrap_or_else(|errors| panic!("{errors}"));
+        Self::of(federation_crds::parse_manifests(&text, "test.yaml").unwrap_or_else(|errors| panic!("{errors}")))
+    }
+
+    /// Adds an object that has bypassed admission.
+    fn and_stored(self, object: &str) -> Self {
+        let stored = federation_crds::read_manifests(&manifest(object), "test.yaml", federation_crds::Purpose::Run);
+        Self::of([self.inventory.manifests, stored.manifests].concat())
+    }
+
+    fn of(manifests: Vec<federation_crds::Manifest>) -> Self {
         let labels =
             [(super::GATEWAY_NAME_LABEL, "edge"), ("app", "edge")].map(|(key, value)| (key.into(), value.into()));
         let pod = Pod { labels: labels.into(), meshed: true, ..Pod::default() };

@@ -6,6 +6,7 @@
 mod balancer;
 mod bind;
 mod clusters;
+mod costly_rules;
 mod delegate;
 mod destination;
 mod destination_rule;

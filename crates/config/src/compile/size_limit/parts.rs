@@ -30,7 +30,7 @@ impl Part {
     }
 
     /// Any namespace can name a delegate and multiply it by many hosts, so it counts for the one that does.
-    fn namespace(&self) -> &str {
+    pub(super) fn namespace(&self) -> &str {
         &self.container.as_ref().filter(|it| is_virtual_service(it)).unwrap_or(&self.object).namespace
     }
 }

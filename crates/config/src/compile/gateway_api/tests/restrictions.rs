@@ -186,3 +186,63 @@ fn an_invalid_listener_does_not_pass_a_login_to_a_wider_one() {
         );
     }
 }
+
+const OWN_CATCH_ALL: &str =
+    "HTTPRoute shop/all {hostnames: [x.test, z.test], rules: [{backendRefs: [{name: c, port: 80}]}]}";
+const ISTIO_GATEWAY: &str = "IstioGateway infra/old {selector: {app: edge}, servers: [{port: {number: 80, name: a, protocol: HTTP}, hosts: ['*']}]}";
+
+#[test]
+fn a_host_name_beyond_repair_closes_the_login_only_where_its_namespace_is_reachable() {
+    let others = "HTTPRoute infra/all {rules: [{backendRefs: [{name: b, port: 80}]}]}";
+    for host in ["x!test", "192.0.2.1", "x.tést"] {
+        let route = format!("HTTPRoute shop/r {}", changed("/hostnames", json!([host])));
+        let cluster = Cluster::with(&[PLAIN, OWN_CATCH_ALL, others, &route]);
+        let answers = [ADMIN, "http://x.test/", &ADMIN.replace("x.test", "w.test")].map(|it| cluster.answer(it));
+        assert_eq!(answers, ["500", "c", "b"], "{host}");
+    }
+}
+
+#[test]
+fn without_room_for_closed_matches_only_the_namespaces_services_at_the_host_fail() {
+    let mut spec = changed("/hostnames", json!(["x.test:80"]));
+    let large = (0..40).map(|it| json!({"headers": [{"name": format!("h{it}"), "value": "x".repeat(4000)}]}));
+    spec["rules"][0]["matches"].as_array_mut().unwrap().extend(large);
+    let cluster = Cluster::with(&[PLAIN, OWN_CATCH_ALL, OTHER_TEAM, &format!("HTTPRoute shop/r {spec}")]);
+    assert_eq!([ADMIN, "http://x.test/blog", "http://z.test/"].map(|it| cluster.answer(it)), ["500", "b", "c"]);
+    assert_eq!(cluster.with_finding(crate::finding::codes::TOO_LARGE), ["all"]);
+}
+
+#[test]
+fn a_block_that_the_pod_has_no_room_for_stays_closed() {
+    let routes = |name: &str, hosts: &str, rule: &str| {
+        format!("VirtualService {name} {{gateways: [infra/old], hosts: {hosts}, http: [{{{rule}}}]}}")
+    };
+    let hosts = format!("{:?}", Vec::from_iter((0..60).map(|it| format!("h{it}.test"))));
+    let block = format!("directResponse: {{status: 403, body: {{string: {}}}}}", "x".repeat(200_000));
+    let cluster = Cluster::with(&[
+        ISTIO_GATEWAY,
+        &routes("shop/a", &hosts, &format!("match: [{{uri: {{prefix: /admin}}}}], {block}")),
+        &routes("infra/b", "[h1.test]", "match: [{uri: {prefix: /blog}}], route: [{destination: {host: b}}]"),
+        &routes("shop/c", "[h1.test, z.test]", "route: [{destination: {host: c}}]"),
+    ]);
+    let requests = ["http://h1.test/admin", "http://h1.test/blog", "http://z.test/"];
+    assert_eq!(requests.map(|it| cluster.answer(it)), ["500", "b", "c"]);
+    assert_eq!(cluster.with_finding(crate::finding::codes::TOO_LARGE), ["a", "c"]);
+}
+
+#[test]
+fn a_costly_expression_in_a_stored_virtual_service_opens_nothing() {
+    let costly = |path: &str| format!("match: [{{uri: {{regex: '/{path}/(?i){}'}}}}]", r"[\s\S]{0}".repeat(9));
+    let block = "directResponse: {status: 403}";
+    let rules = format!(
+        "{{{}, route: [{{destination: {{host: a}}}}]}}, {{{}, {block}}}, {{match: [{{uri: {{prefix: /keys}}}}], {block}}}",
+        costly("reports"),
+        costly("admin")
+    );
+    let routes =
+        |name, rules| format!("VirtualService {name} {{gateways: [infra/old], hosts: [x.test], http: [{rules}]}}");
+    let cluster = Cluster::with(&[ISTIO_GATEWAY, &routes("shop/b", "{route: [{destination: {host: c}}]}")]);
+    let cluster = cluster.and_stored(&routes("shop/a", &rules));
+    let answers = ["admin/", "keys", "reports/", ""].map(|path| cluster.answer(&format!("http://x.test/{path}")));
+    assert_eq!(answers, ["500", "500", "500", "c"]);
+}

@@ -124,3 +124,33 @@ fn consumers_cannot_take_the_room_of_the_producer() {
     let cluster = Cluster::with(&objects.iter().map(String::as_str).collect::<Vec<_>>());
     assert_eq!(["r0", "r4", "own"].map(|it| cluster.route(it)), ["", "Accepted=TooManyRules", ""]);
 }
+
+#[test]
+fn a_mistake_in_a_route_does_not_open_the_path_that_it_blocks() {
+    let large = vec![format!("{{headers: [{{name: a, value: {}}}]}}", "x".repeat(4000)); 63].join(", ");
+    let open = format!("{{matches: [{large}], backendRefs: [{{name: b, port: 80}}]}}");
+    let admin = "{path: {value: /admin}}";
+    for (spec, others) in [
+        (format!("hostnames: ['web:80'], rules: [{{matches: [{admin}]}}]"), "a"),
+        (format!("rules: [{{matches: [{admin}]}}, {open}, {open}]"), "a"),
+        (format!("rules: [{{matches: [{admin}, {large}]}}, {open}]"), "500"),
+    ] {
+        let block = format!("HTTPRoute shop/r {{parentRefs: [{{group: '', kind: Service, name: web}}], {spec}}}");
+        let cluster = Cluster::with(&[WEB, &route("HTTPRoute shop/all", "", "", "a"), &block]);
+        assert_eq!(["web:80/admin", "web:80/"].map(|it| call(&cluster, "bank", it, None)), ["500", others]);
+        assert!(cluster.compiled.findings.iter().any(|it| it.object.name == "r"));
+    }
+}
+
+#[test]
+fn a_virtual_service_that_a_service_has_no_room_for_does_not_open_it() {
+    let block = format!("{{directResponse: {{status: 403, body: {{string: {}}}}}}}", "x".repeat(200_000));
+    let delegates = ["{delegate: {name: block}}"; 10].join(", ");
+    let cluster = Cluster::with(&[
+        WEB,
+        &format!("VirtualService shop/root {{hosts: [web], http: [{delegates}]}}"),
+        &format!("VirtualService shop/block {{http: [{block}]}}"),
+    ]);
+    assert_eq!(cluster.with_finding(codes::TOO_LARGE), ["block"]);
+    assert_eq!(call(&cluster, "bank", "web:80/", None), "500");
+}

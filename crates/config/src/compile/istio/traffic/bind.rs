@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use mesh::CollectTree as _;
 use mesh::model::{
-    HostPattern, HostRoutes, MESH_GATEWAY, Namespace, Resolution, SYSTEM_NAMESPACE, Service, ServiceConfig,
-    ServiceEntryConfig, ServiceName, Visibility,
+    HostPattern, HostRoutes, MESH_GATEWAY, Resolution, SYSTEM_NAMESPACE, Service, ServiceConfig, ServiceEntryConfig,
+    ServiceName, Visibility,
 };
 
 use super::objects::{Notes, overlap, union};
 use super::virtual_service::BoundRoutes;
-use super::wildcard_budget::WildcardBudget;
+use super::wildcard_budget::{WildcardBudget, smallest_first};
 use crate::compile::compiled::Compiled;
 use crate::finding::codes;
 use crate::resolve::Resolved;
@@ -55,20 +55,13 @@ pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: 
     bind_entries(&mesh, compiled);
 }
 
-/// The namespaces with the most covered hosts come last, so that only their hosts fail if a wildcard has too many copies.
 fn bind_entries(mesh: &MeshRoutes<'_>, compiled: &mut Compiled) {
-    let mut by_namespace: BTreeMap<&Namespace, Vec<&mut Service>> = BTreeMap::new();
-    for (name, entry) in &mut compiled.entries {
-        by_namespace.entry(name.namespace()).or_default().push(entry);
-    }
-    let mut groups = Vec::from_iter(by_namespace.into_values());
-    let is_covered = |entry: &Service| mesh.wildcards.iter().any(|(pattern, _)| covers(pattern, entry.name.name()));
-    groups.sort_by_cached_key(|group| group.iter().filter(|entry| is_covered(entry)).count());
+    let is_covered = |host: &str| mesh.wildcards.iter().any(|(pattern, _)| covers(pattern, host));
     let mut budget = WildcardBudget::default();
-    for entry in groups.into_iter().flatten() {
+    for entry in smallest_first(&mut compiled.entries, is_covered) {
         Arc::make_mut(&mut entry.config).routes = budget.limit(mesh.of_host(entry.name.name()), entry.name.namespace());
     }
-    compiled.findings.extend(budget.findings());
+    compiled.findings.extend(budget.findings("spec.hosts"));
 }
 
 /// The routes of sidecars by host.

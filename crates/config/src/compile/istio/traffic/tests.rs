@@ -109,7 +109,15 @@ fn only_hosts_of_the_largest_namespace_fail_if_a_wildcard_has_too_many_copies() 
     };
     let rule = format!("{{directResponse: {{status: 403, body: {{string: {}}}}}}}", "x".repeat(200_000));
     let routes = object("VirtualService", "ops", format!("{{hosts: ['*.test'], http: [{rule}]}}"));
-    let compiled = compiled(&[entry("big", 250), entry("small", 3), routes].concat());
+    let subsets = Vec::from_iter((0..1500).map(|it| format!("{{name: s{it}, labels: {{a: {}}}}}", "x".repeat(60))));
+    let rules = object("DestinationRule", "ops", format!("{{host: '*.test', subsets: [{}]}}", subsets.join(", ")));
+    let compiled = compiled(&[entry("big", 250), entry("small", 3), routes, rules].concat());
+    let failing = Vec::from_iter(compiled.entries.values().filter(|it| it.config.destinations[0].subsets.is_empty()));
+    assert!(!failing.is_empty() && found(&compiled).contains(&("ISM0020", "spec.host")));
+    for entry in failing {
+        assert_eq!(entry.name.namespace().as_str(), "big");
+        assert!(matches!(entry.config.destinations[0].policy.any.tls, mesh::model::ClientTls::Originate(_)));
+    }
     let routed = |namespace: &str| {
         compiled
             .entries

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::istio::VirtualService;
-use federation_crds::istio::virtual_service::{Destination, HttpRoute};
+use federation_crds::istio::virtual_service::{Destination, HttpRoute, VirtualServiceSpec};
 use federation_crds::{Kind, Manifest};
 use mesh::CollectTree as _;
 use mesh::model::{HostPattern, HostRoutes, HttpRule, MESH_GATEWAY, Namespace, Origin, Visibility};
 
+use super::costly_rules::affordable;
 use super::delegate;
 use super::destination::RuleContext;
 use super::http;
@@ -155,7 +156,7 @@ impl VirtualServiceCompiler<'_, '_> {
             origin: object.reference.as_ref().clone(),
             visible_to: self.scoping.visibility(Kind::VirtualService, &spec.export_to, namespace),
             gateways: gateways(&spec.gateways, namespace),
-            http: self.http(object, &spec.http),
+            http: self.http(object, spec),
             tls: opaque::tls(&spec.tls, &scope, self.notes),
             tcp: opaque::tcp(&spec.tcp, &scope, self.notes),
             wildcard: None,
@@ -166,10 +167,10 @@ impl VirtualServiceCompiler<'_, '_> {
         BoundRoutes { namespace: namespace.clone(), hosts, requested_hosts, routes: Arc::new(routes) }
     }
 
-    fn http(&mut self, object: &Object, routes: &[HttpRoute]) -> Vec<Arc<HttpRule>> {
+    fn http(&mut self, object: &Object, spec: &VirtualServiceSpec) -> Vec<Arc<HttpRule>> {
         let mut rules = Vec::new();
-        for (index, route) in routes.iter().enumerate() {
-            let route = with_full_names(route, self.hosts, &object.namespace);
+        for (index, route) in affordable(spec) {
+            let route = with_full_names(&route, self.hosts, &object.namespace);
             if let Some(target) = &route.delegate {
                 rules.extend(self.delegated(object, index, &route, target));
                 continue;
@@ -212,8 +213,8 @@ impl VirtualServiceCompiler<'_, '_> {
             return Vec::new();
         }
         let mut rules = Vec::new();
-        for (inner, route) in delegate.spec.http.iter().enumerate() {
-            let route = with_full_names(route, self.hosts, &owner.namespace);
+        for (inner, route) in affordable(&delegate.spec) {
+            let route = with_full_names(&route, self.hosts, &owner.namespace);
             let Some(merged) = delegate::merge(root, route) else {
                 let message = format!(
                     "the match conditions in spec.http[{inner}] of {} conflict with the match conditions of \

@@ -1,9 +1,10 @@
-//! Bounds the copies of wildcard VirtualServices. Each host outside the cluster that they cover gets one.
+//! Bounds the copies of wildcard VirtualServices and DestinationRules. Each external host that they cover gets one.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use mesh::model::{HostRoutes, Namespace, ObjectRef, Origin, TcpRule};
+use mesh::model::{HostRoutes, Namespace, ObjectRef, Origin, Service, ServiceName, TcpRule};
+use serde::Serialize;
 
 use super::objects::union;
 use crate::compile::failing::{failing, nowhere};
@@ -30,7 +31,7 @@ impl WildcardBudget {
         // One replacement for each namespace, or the replacements would be unbounded too.
         let mut replacements = BTreeMap::new();
         for routes in &all {
-            if routes.wildcard.is_none() || self.take(routes, of_host) {
+            if routes.wildcard.is_none() || self.take(&**routes, &routes.origin, of_host) {
                 kept.push(Arc::clone(routes));
                 continue;
             }
@@ -48,29 +49,44 @@ impl WildcardBudget {
         kept
     }
 
-    fn take(&mut self, routes: &Arc<HostRoutes>, of_host: &Namespace) -> bool {
-        let size = *self.sizes.entry(Arc::as_ptr(routes).addr()).or_insert_with(|| json_size(routes));
-        if self.left_out.get(&routes.origin).is_some_and(|namespaces| namespaces.contains(of_host)) {
+    /// Takes the room for one more copy.
+    pub(super) fn take(&mut self, rules: &impl Serialize, origin: &ObjectRef, of_host: &Namespace) -> bool {
+        let size = *self.sizes.entry(std::ptr::from_ref(rules).addr()).or_insert_with(|| json_size(rules));
+        if self.left_out.get(origin).is_some_and(|namespaces| namespaces.contains(of_host)) {
             return false;
         }
-        let used = self.used.entry(routes.origin.namespace.clone()).or_default();
+        let used = self.used.entry(origin.namespace.clone()).or_default();
         let fits = *used + size <= BYTES_MAX;
         if fits {
             *used += size;
         } else {
-            self.left_out.entry(routes.origin.clone()).or_default().insert(of_host.clone());
+            self.left_out.entry(origin.clone()).or_default().insert(of_host.clone());
         }
         fits
     }
 
-    pub(super) fn findings(self) -> impl Iterator<Item = Finding> {
-        self.left_out.into_iter().map(|(object, namespaces)| {
+    pub(super) fn findings(self, path: &'static str) -> impl Iterator<Item = Finding> {
+        self.left_out.into_iter().map(move |(object, namespaces)| {
             let namespaces = Vec::from_iter(namespaces.iter().take(5).map(Namespace::as_str)).join(", ");
             let message = format!("the wildcard covers too many hosts, so calls to some hosts of {namespaces} fail");
-            let finding = object::finding(&object, "spec.hosts", codes::TOO_LARGE, message);
+            let finding = object::finding(&object, path, codes::TOO_LARGE, message);
             finding.hint("use a narrower wildcard or fewer rules; a rule counts once for each host")
         })
     }
+}
+
+/// The namespaces with the most covered hosts come last, so that only their hosts fail if a wildcard has too many copies.
+pub(super) fn smallest_first(
+    entries: &mut BTreeMap<ServiceName, Service>,
+    is_covered: impl Fn(&str) -> bool,
+) -> Vec<&mut Service> {
+    let mut by_namespace: BTreeMap<&Namespace, Vec<&mut Service>> = BTreeMap::new();
+    for (name, entry) in entries {
+        by_namespace.entry(name.namespace()).or_default().push(entry);
+    }
+    let mut groups = Vec::from_iter(by_namespace.into_values());
+    groups.sort_by_cached_key(|group| group.iter().filter(|entry| is_covered(entry.name.name())).count());
+    groups.into_iter().flatten().collect()
 }
 
 /// Makes a replacement fail the clients and protocols of one more wildcard.

@@ -1,6 +1,6 @@
 //! The rules that apply to a service or ServiceEntry, in order of precedence.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::Kind;
@@ -9,8 +9,10 @@ use mesh::model::{
 };
 
 use crate::compile::compiled::Compiled;
-use crate::compile::istio::traffic::objects::Object;
+use crate::compile::failing::failing_destination;
+use crate::compile::istio::traffic::objects::{Object, union};
 use crate::compile::istio::traffic::traffic_policy::{self, of_mesh};
+use crate::compile::istio::traffic::wildcard_budget::{WildcardBudget, smallest_first};
 use crate::mesh_config::MeshConfig;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::{cluster_host, covers};
@@ -47,13 +49,31 @@ pub(super) fn bind(resolved: &Resolved<'_>, bound: Vec<BoundRule>, compiled: &mu
         }
     }
     let of_entries = traffic_policy::of_entries(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy)));
-    for (name, entry) in &mut compiled.entries {
+    let mut budget = WildcardBudget::default();
+    for entry in smallest_first(&mut compiled.entries, |host| wildcards.iter().any(|it| covers(&it.host, host))) {
+        let name = &entry.name;
+        let mut found = of_hosts(&[name.name().to_owned()]);
+        let mut is_copied = |bound: &BoundRule| budget.take(&bound.rules, &bound.rules.origin, name.namespace());
+        let mut replacements = BTreeMap::new();
+        for (_, lost) in found.extract_if(.., |(_, it)| it.host.as_str() != name.name() && !is_copied(it)) {
+            // One for each namespace, or the replacements would be unbounded too.
+            let rules = &mut replacements.entry(&lost.object.namespace).or_insert_with(|| failing(lost)).rules;
+            rules.visible_to = union(rules.visible_to.clone(), &lost.clients());
+        }
+        found.extend(replacements.values().map(|it| (0, it)));
         let names = entry.config.entry.as_ref().map(|it| it.subject_alt_names.clone()).unwrap_or_default();
         let requirements = ServiceRequirements { subject_alt_names: &names, nearest_first: false };
-        let mut rules = in_precedence(mesh_config, name, of_hosts(&[name.name().to_owned()]), requirements);
+        let mut rules = in_precedence(mesh_config, name, found, requirements);
         rules.extend(of_entries.clone());
         Arc::make_mut(&mut entry.config).destinations = rules;
     }
+    compiled.findings.extend(budget.findings("spec.host"));
+}
+
+/// In place of a wildcard, which may ask for TLS.
+fn failing(lost: &BoundRule) -> BoundRule {
+    let rules = DestinationRules { visible_to: lost.clients(), ..failing_destination(&lost.rules) };
+    BoundRule { object: lost.object.clone(), host: lost.host.clone(), rules, nearest_first: None }
 }
 
 /// MeshConfig's settings for destinations without a rule.
@@ -107,7 +127,7 @@ fn in_precedence(
         let unselective = bound.rules.workload_selector.is_empty().then(|| std::cmp::Reverse(bound.object.age()));
         (namespace, is_mesh_default, host, unselective, bound.object.age())
     });
-    let mut seen = std::collections::BTreeSet::new();
+    let mut seen = BTreeSet::new();
     found.retain(|(_, bound)| seen.insert((bound.object.age(), bound.host.clone())));
     let rules = found.into_iter().map(|(_, bound)| {
         let nearest = bound.nearest_first.as_ref().filter(|_| requirements.nearest_first);
@@ -145,4 +165,14 @@ pub(super) struct BoundRule {
     /// The rules for Services with `trafficDistribution`: they prefer the nearest endpoints unless localities are
     /// configured.
     pub(super) nearest_first: Option<DestinationRules>,
+}
+
+impl BoundRule {
+    /// A selector reaches only the rule's own namespace.
+    fn clients(&self) -> Visibility {
+        match self.rules.workload_selector.is_empty() {
+            true => self.rules.visible_to.clone(),
+            false => Visibility::Namespaces([self.object.namespace.clone()].into()),
+        }
+    }
 }
