@@ -19,7 +19,7 @@ pub use close::TlsClose;
 pub use material::MaterialError;
 pub(crate) use material::MaterialVersion;
 pub use origination::TlsOriginator;
-pub use server::{RootsDigest, ServerConfigs};
+pub use server::{ClientCheck, ServerConfigs};
 pub use subject_alt_names::{client_cert_header, client_certificate};
 
 use std::pin::Pin;

@@ -23,8 +23,8 @@ pub(super) fn asks_for_certificate(tls: &ServerTls) -> bool {
 
 fn client_roots(configs: &ServerConfigs, view: &View) -> ClientRoots {
     let servers = view.workload.iter().flat_map(|it| &it.config.gateway).flat_map(|gateway| gateway.servers());
-    let asking = servers.flat_map(|server| &server.tls).filter(|tls| asks_for_certificate(tls));
-    asking.map(|tls| (tls.clone(), configs.client_roots_digest(tls, view))).collect()
+    let asking = servers.filter_map(|it| Some((&it.hosts, it.tls.as_ref().filter(|tls| asks_for_certificate(tls))?)));
+    asking.map(|(hosts, tls)| (hosts.clone(), configs.client_check(tls, view))).collect()
 }
 
 impl Edge {
@@ -54,7 +54,7 @@ impl Edge {
 
     /// Resolves to the time that requests in flight may still take. `None` if no server of the gateway terminated TLS.
     pub(super) fn until_untrusted(&self, connection: &ConnectionInfo) -> Option<BoxFuture<'static, Duration>> {
-        let server = connection.server.as_ref()?;
+        connection.server.as_ref()?;
         if let Some(peer) = connection.peer.clone() {
             let credentials = self.credentials.clone();
             return Some(Box::pin(async move {
@@ -64,28 +64,24 @@ impl Edge {
             }));
         }
         let client = connection.verified.clone();
-        let mut verified = client.map(|client| Box::new((server.tls.clone(), client.roots, client)));
+        let mut verified = client.map(|client| Box::new((client.roots.clone(), client)));
         let mut roots = self.client_roots.subscribe();
         let configs = self.tls.clone();
         let directory = Arc::clone(&self.directory);
         let ConnectionInfo { port, source, sni, .. } = connection.clone();
-        let mut is_trusted = move |roots: &ClientRoots| {
+        let mut is_trusted = move || {
             let view = directory.view();
             let server = listener(&view, port).and_then(|it| select_server(it, sni.as_deref()));
-            // The connections of a removed server drain.
-            let Some((tls, digest)) = server.and_then(|it| roots.get_key_value(it.tls.as_ref()?)) else { return true };
-            let Some((known_tls, known_digest, client)) = verified.as_deref_mut() else {
-                return tls.mode != ServerTlsMode::Mutual;
+            let asking = server.and_then(|it| it.tls.as_ref()).filter(|tls| asks_for_certificate(tls));
+            let Some((known, client)) = verified.as_deref_mut() else {
+                return asking.is_none_or(|tls| tls.mode != ServerTlsMode::Mutual);
             };
-            if tls == known_tls && digest == known_digest {
-                return true;
-            }
-            known_tls.clone_from(tls);
-            *known_digest = *digest;
-            configs.verifies(tls, &view, &client.chain)
+            let Some(tls) = asking else { return false };
+            let check = configs.client_check(tls, &view);
+            known.replace(check.clone()).is_some_and(|known| known == check) || check.verifies(&client.chain)
         };
         Some(Box::pin(async move {
-            if roots.wait_for(|roots| !is_trusted(roots)).await.is_ok() {
+            if roots.wait_for(|_| !is_trusted()).await.is_ok() {
                 tracing::info!(port, client = %source, "closing a connection whose client certificate is no longer trusted");
             }
             GRACE

@@ -13,7 +13,7 @@ use proxy::io::stream::BoxedStream;
 use proxy::outbound::PolicyVerdict;
 use proxy::overload::{Cost, Source};
 use proxy::policy::enforcer::{ConnectionAdmission, FlowContent, OpenFlow};
-use proxy::tls::{ClientHelloInfo, RootsDigest, TlsClose, client_cert_header, client_certificate, read_client_hello};
+use proxy::tls::{ClientCheck, ClientHelloInfo, TlsClose, client_cert_header, client_certificate, read_client_hello};
 use tokio::io::AsyncWriteExt;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -121,7 +121,7 @@ impl Edge {
                 self.forward_tcp(Box::new(io), connection).await
             }
             _ => {
-                let roots = client_trust::asks_for_certificate(tls).then(|| self.tls.client_roots_digest(tls, &view));
+                let roots = client_trust::asks_for_certificate(tls).then(|| self.tls.client_check(tls, &view));
                 let config = match self.tls.select(tls, &view, protocols(server, &hello)) {
                     Ok(config) => config,
                     Err(error) => {
@@ -131,7 +131,7 @@ impl Edge {
                     }
                 };
                 let Some((stream, connection)) =
-                    self.accept_tls(TlsAcceptor::from(config), io, (server, roots.flatten()), connection).await
+                    self.accept_tls(TlsAcceptor::from(config), io, (server, roots), connection).await
                 else {
                     return;
                 };
@@ -149,7 +149,7 @@ impl Edge {
         &self,
         acceptor: TlsAcceptor,
         io: Rewind<BoxedStream>,
-        (server, roots): (&Arc<Server>, RootsDigest),
+        (server, roots): (&Arc<Server>, Option<ClientCheck>),
         mut connection: ConnectionInfo,
     ) -> Option<(TlsStream<Rewind<BoxedStream>>, ConnectionInfo)> {
         let tls = server.tls.as_ref()?;

@@ -1,16 +1,15 @@
 //! What an edge gateway knows about a client's connection.
 
-use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use http::HeaderValue;
 use identity::PeerIdentity;
-use mesh::model::{ServerProtocol, ServerTls, SpiffeId, View};
+use mesh::model::{ServerHost, ServerProtocol, ServerTls, SpiffeId, View};
 use mesh::request::{ClientCertificate, Doubts};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::DownstreamInfo;
-use proxy::tls::RootsDigest;
+use proxy::tls::ClientCheck;
 use tokio_rustls::rustls::pki_types::CertificateDer;
 
 /// The properties of a connection.
@@ -49,14 +48,14 @@ pub(super) struct HandshakeServer {
     pub(super) tls: ServerTls,
 }
 
-/// The digest of the roots of each server that asks for client certificates.
-pub(super) type ClientRoots = HashMap<ServerTls, RootsDigest>;
+/// The hosts and roots of each server that asks for client certificates.
+pub(super) type ClientRoots = Vec<(Vec<ServerHost>, ClientCheck)>;
 
 /// The certificates of a client from outside the mesh.
 pub(super) struct VerifiedChain {
     pub(super) chain: Vec<CertificateDer<'static>>,
     /// Taken before the handshake, so that no change during it is missed.
-    pub(super) roots: RootsDigest,
+    pub(super) roots: Option<ClientCheck>,
 }
 
 impl ConnectionInfo {

@@ -6,7 +6,7 @@ mod client_verifier;
 mod working_pairs;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Secret, ServerTls, ServerTlsMode, TlsMaterial, TlsVersion, View};
@@ -28,8 +28,34 @@ const CONFIGS_MAX: usize = 4096;
 #[derive(Clone)]
 pub struct ServerConfigs(Arc<ServerConfigCache>);
 
-/// The hashes of roots and of their revocation list. `None` if the roots are missing.
-pub type RootsDigest = Option<[[u8; 32]; 2]>;
+/// Verifies clients outside of a handshake. Two are equal if they are clones, which they stay until the roots change.
+#[derive(Clone)]
+pub struct ClientCheck(Arc<CachedVerifier>);
+
+struct CachedVerifier {
+    tls: ServerTls,
+    roots: Option<Arc<Secret>>,
+    verifier: OnceLock<Option<Arc<dyn ClientCertVerifier>>>,
+}
+
+impl ClientCheck {
+    /// Whether a new handshake would accept the certificates of a client.
+    pub fn verifies(&self, chain: &[CertificateDer<'_>]) -> bool {
+        let CachedVerifier { tls, roots, verifier } = &*self.0;
+        let verifier = verifier.get_or_init(|| {
+            client_verifier::verifier(&ServerTls { mode: ServerTlsMode::Mutual, ..tls.clone() }, roots.as_ref()?).ok()
+        });
+        verifier.as_ref().zip(chain.split_first()).is_some_and(|(verifier, (leaf, intermediates))| {
+            verifier.verify_client_cert(leaf, intermediates, UnixTime::now()).is_ok()
+        })
+    }
+}
+
+impl PartialEq for ClientCheck {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
 
 struct ServerConfigCache {
     credentials: Credentials,
@@ -37,6 +63,7 @@ struct ServerConfigCache {
     working_pairs: WorkingPairs,
     /// One for each list of protocols.
     configs: Mutex<HashMap<ServerTls, Vec<CachedConfig>>>,
+    client_checks: Mutex<HashMap<ServerTls, ClientCheck>>,
 }
 
 /// A configuration and its inputs. It has its own session cache and ticket keys, so that no session is resumed under another one.
@@ -63,6 +90,7 @@ impl ServerConfigs {
             materials: MaterialLoader::default(),
             working_pairs: WorkingPairs::default(),
             configs: Mutex::default(),
+            client_checks: Mutex::default(),
         }))
     }
 
@@ -93,21 +121,27 @@ impl ServerConfigs {
     /// Whether the certificates that a client presented in a completed handshake are valid. Only with
     /// [`ServerTlsMode::InsecureFallback`] has the handshake not checked that.
     pub fn is_verified(&self, tls: &ServerTls, view: &View, chain: &[CertificateDer<'_>]) -> bool {
-        !chain.is_empty() && (tls.mode != ServerTlsMode::InsecureFallback || self.verifies(tls, view, chain))
+        !chain.is_empty()
+            && (tls.mode != ServerTlsMode::InsecureFallback || self.client_check(tls, view).verifies(chain))
     }
 
-    /// Changes with the roots and the revocation list for a server's clients.
-    pub fn client_roots_digest(&self, tls: &ServerTls, view: &View) -> RootsDigest {
-        let roots = self.client_roots(tls, view).ok()?;
-        Some([&roots.ca, &roots.crl].map(|pem| identity::sha256(pem)))
-    }
-
-    /// Whether a new handshake would accept the certificates of a client.
-    pub fn verifies(&self, tls: &ServerTls, view: &View, chain: &[CertificateDer<'_>]) -> bool {
-        let Some((leaf, intermediates)) = chain.split_first() else { return false };
-        let strict = ServerTls { mode: ServerTlsMode::Mutual, ..tls.clone() };
-        let verifier = self.client_roots(tls, view).and_then(|roots| client_verifier::verifier(&strict, &roots));
-        verifier.is_ok_and(|verifier| verifier.verify_client_cert(leaf, intermediates, UnixTime::now()).is_ok())
+    /// The check with the current roots and revocation list for a server's clients.
+    pub fn client_check(&self, tls: &ServerTls, view: &View) -> ClientCheck {
+        let roots = self.client_roots(tls, view).ok();
+        let is_current = |check: &&ClientCheck| match (&check.0.roots, &roots) {
+            (Some(known), Some(now)) => Arc::ptr_eq(known, now) || (known.ca == now.ca && known.crl == now.crl),
+            (known, now) => known.is_none() && now.is_none(),
+        };
+        let mut checks = self.0.client_checks.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(check) = checks.get(tls).filter(is_current) {
+            return check.clone();
+        }
+        if checks.len() >= CONFIGS_MAX {
+            checks.clear();
+        }
+        let check = ClientCheck(Arc::new(CachedVerifier { tls: tls.clone(), roots, verifier: OnceLock::new() }));
+        checks.insert(tls.clone(), check.clone());
+        check
     }
 
     fn material(&self, tls: &ServerTls, view: &View) -> Result<ServerMaterial, MaterialError> {

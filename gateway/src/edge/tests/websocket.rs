@@ -76,6 +76,10 @@ async fn only_a_server_that_switches_protocols_opens_a_tunnel() {
 
 #[tokio::test]
 async fn websockets_and_idle_connections_end_with_the_root_of_their_client() {
+    tokio::join!(lose_the_root(false), lose_the_root(true));
+}
+
+async fn lose_the_root(removes_server: bool) {
     let (ca, other) = (Ca::new(), Ca::new());
     let app = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let route =
@@ -102,7 +106,8 @@ async fn websockets_and_idle_connections_end_with_the_root_of_their_client() {
     socket.write_u8(7).await.unwrap();
     assert_eq!(server.read_u8().await.unwrap(), 7, "another root changes nothing");
 
-    world.views.send_replace(Arc::new(trusting(other.0.pem())));
+    let without_server = with_reviews(view(&[listener(443, &[])], &[]), app.local_addr().unwrap());
+    world.views.send_replace(Arc::new(if removes_server { without_server } else { trusting(other.0.pem()) }));
     for mut client in [socket, idle] {
         tokio::time::timeout(PATIENCE, client.read_u8()).await.unwrap().unwrap_err();
     }
