@@ -10,6 +10,7 @@ mod quota;
 pub(crate) mod reconcile;
 mod refused;
 mod relay_request;
+mod saver;
 pub(crate) mod signed_exports;
 
 use std::collections::{BTreeMap, BTreeSet};

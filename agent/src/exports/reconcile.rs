@@ -10,13 +10,14 @@ use hub_client::{HubClient, HubError};
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, ServiceName};
 use rand::RngExt;
-use tokio::sync::{Mutex, watch};
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::outbox::{Outbox, Subject};
 use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
+use super::saver::Saver;
 use super::signed_exports::{SignedExports, SignedExportsError};
 use super::{ExportChange, ExportedConfigs, name_of, plan_exports, relay_request};
 use crate::facts::{HubMirror, now_ms};
@@ -33,7 +34,6 @@ use config::local::LocalCluster;
 const COUNT_UPDATE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the hub's watch may take to contain a transaction before the state is compared again.
 const WATCH_TIMEOUT: Duration = Duration::from_secs(5);
-const SAVE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The task that keeps the hub in sync.
 pub(crate) struct Exporter {
@@ -60,7 +60,7 @@ impl Exporter {
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let (mut outbox, mut quota) = (Outbox::default(), None);
         let mut backoff = BACKOFF;
-        let saving = Arc::default();
+        let mut saver = Saver::default();
         // The timer runs only while something is left to do: a round costs as much as there are exports.
         let mut is_settled = false;
         loop {
@@ -84,7 +84,7 @@ impl Exporter {
                 if !leads {
                     return Ok(true);
                 }
-                let unsigned = self.sign(&mut published, quota.as_ref(), &saving).await?;
+                let unsigned = self.sign(&mut published, quota.as_ref(), &mut saver).await?;
                 // Changes are held back only for exports in `published`.
                 self.write(&mut outbox, &mut quota, unsigned).await.map(|in_sync| in_sync && published.is_empty())
             };
@@ -121,7 +121,7 @@ impl Exporter {
         &self,
         published: &mut BTreeMap<ServiceName, Instant>,
         quota: Option<&ClusterQuota>,
-        saving: &Arc<Mutex<()>>,
+        saver: &mut Saver,
     ) -> Result<Reasons, ReconcileError> {
         let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
@@ -152,7 +152,7 @@ impl Exporter {
             return Ok(unsigned);
         }
         self.signed_exports
-            .send_replace(Arc::new(save(signed_exports, saving).await.map_err(SignedExportsError::State)?));
+            .send_replace(Arc::new(saver.save(signed_exports).await.map_err(SignedExportsError::State)?));
         Ok(unsigned)
     }
 
@@ -240,21 +240,6 @@ impl Exporter {
         }
         Ok(())
     }
-}
-
-/// Waits for the store only briefly, because the facts may revoke an identity. `saving` is locked while a write runs.
-async fn save(mut signed: SignedExports, saving: &Arc<Mutex<()>>) -> Result<SignedExports, state::StateError> {
-    if let Ok(turn) = Arc::clone(saving).try_lock_owned() {
-        let copy = signed.clone();
-        let write = tokio::task::spawn_blocking(move || (copy.save_or_reload(), turn));
-        // A slow store must get the time to finish a repeated attempt.
-        let patience = if signed.is_unstored { 3 * SAVE_TIMEOUT } else { SAVE_TIMEOUT };
-        if let Ok(Ok((outcome, _turn))) = tokio::time::timeout(patience, write).await {
-            return outcome;
-        }
-    }
-    signed.is_unstored = true;
-    Ok(signed)
 }
 
 /// Why the hub is not in sync.

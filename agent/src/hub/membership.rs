@@ -1,7 +1,7 @@
 //! Keeps `hub.json` up to date with the hub's addresses and roots.
 //!
-//! The agent trusts, and reports, exactly the roots in the file. So what the hub is told outlives a restart, and holds for
-//! every agent of the cluster.
+//! The agent trusts the roots that the hub announces, but reports only those in the file. So what the hub is told outlives a
+//! restart, and holds for every agent of the cluster.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -34,10 +34,10 @@ enum UpdateError {
     Task(#[from] tokio::task::JoinError),
 }
 
-/// A root that the hub has retired loses trust even if the file cannot be written. Both fields are PEM.
-struct RootRemoval {
+/// A rotation takes effect even if the file cannot be written. Both fields are PEM.
+struct UnstoredRoots {
     stored: String,
-    remaining: String,
+    announced: String,
 }
 
 /// The cluster's membership, once it has joined.
@@ -57,15 +57,14 @@ impl Membership {
     /// Two loops, so that the file is followed also while the hub does not answer.
     pub(super) async fn maintain(&self) {
         let (announce, announced) = watch::channel(None);
-        tokio::join!(self.sync_roots(announce), self.follow_file(announced));
+        let hashes = self.bundles.borrow().iter().flat_map(|it| it.roots()).map(|root| root_hash(root)).collect();
+        let (in_file, reported) = watch::channel(hashes);
+        tokio::join!(self.sync_roots(announce, reported), self.follow_file(announced, in_file));
     }
 
-    async fn sync_roots(&self, announce: watch::Sender<Option<HubRoots>>) {
-        let mut bundles = self.bundles.subscribe();
+    async fn sync_roots(&self, announce: watch::Sender<Option<HubRoots>>, mut in_file: watch::Receiver<Vec<String>>) {
         loop {
-            let trusted = Arc::clone(&bundles.borrow_and_update());
-            let roots = trusted.iter().flat_map(|bundle| bundle.roots());
-            let stored_roots: Vec<String> = roots.map(|root| root_hash(root)).collect();
+            let stored_roots = in_file.borrow_and_update().clone();
             let interval = if stored_roots.len() > 1 { SHORT_INTERVAL } else { SYNC_INTERVAL };
             let expires_at_ms = self.svid.borrow().as_ref().map_or(0, |svid| unix_ms(svid.not_after()));
             self.metrics.certificate_ends(expires_at_ms / 1000);
@@ -74,18 +73,18 @@ impl Membership {
                 // The lease warns of a hub that is unavailable, and one of the first release has no such call.
                 Err(error) => tracing::debug!(%error, "failed to fetch the hub's roots"),
             }
-            let _ = timeout(interval, bundles.changed()).await;
+            let _ = timeout(interval, in_file.changed()).await;
         }
     }
 
-    async fn follow_file(&self, mut announced: watch::Receiver<Option<HubRoots>>) {
+    async fn follow_file(&self, mut announced: watch::Receiver<Option<HubRoots>>, in_file: watch::Sender<Vec<String>>) {
         let mut addresses = self.stored_addresses.clone();
-        let mut removal = None;
+        let mut unstored = None;
         loop {
             // Each answer counts once, or an old one would bring back a root that a new join has replaced.
             let answered = timeout(SHORT_INTERVAL, announced.changed()).await.is_ok();
             let roots = announced.borrow().clone().filter(|_| answered);
-            if let Err(error) = self.update(roots, &mut addresses, &mut removal).await {
+            if let Err(error) = self.update(roots, &mut addresses, &mut unstored, &in_file).await {
                 tracing::warn!(error = &error as &dyn std::error::Error, "failed to update hub.json");
             }
         }
@@ -96,17 +95,19 @@ impl Membership {
         &self,
         announced: Option<HubRoots>,
         addresses: &mut Vec<String>,
-        removal: &mut Option<RootRemoval>,
+        unstored: &mut Option<UnstoredRoots>,
+        in_file: &watch::Sender<Vec<String>>,
     ) -> Result<(), UpdateError> {
         let (leads, path) = (self.leadership.leads(), self.path.clone());
         let stored = tokio::task::spawn_blocking(move || state::read::<MemberFile>(&path)).await??;
         let Some(stored) = stored else { return Ok(()) };
         let mut next = stored.clone();
-        removal.take_if(|it| it.stored != stored.hub_roots_pem);
-        if let Some(removal) = removal {
-            next.hub_roots_pem.clone_from(&removal.remaining);
+        unstored.take_if(|it| it.stored != stored.hub_roots_pem);
+        if let Some(unstored) = unstored {
+            next.hub_roots_pem.clone_from(&unstored.announced);
         }
         self.trust(&next)?;
+        report(&stored, in_file)?;
         if stored.hub_addresses != *addresses {
             addresses.clone_from(&stored.hub_addresses);
             self.client.set_addresses(addresses.clone())?;
@@ -114,12 +115,9 @@ impl Membership {
         next.hub_addresses = self.client.addresses();
         if let Some(announced) = announced {
             next.learn_roots(&announced)?;
-            let known = stored.hub_bundle()?;
-            if next.hub_bundle()?.roots().iter().all(|root| known.roots().contains(root)) {
-                *removal =
-                    Some(RootRemoval { stored: stored.hub_roots_pem.clone(), remaining: next.hub_roots_pem.clone() });
-                self.trust(&next)?;
-            }
+            *unstored =
+                Some(UnstoredRoots { stored: stored.hub_roots_pem.clone(), announced: next.hub_roots_pem.clone() });
+            self.trust(&next)?;
         }
         if leads && next != stored {
             let path = self.path.clone();
@@ -127,6 +125,7 @@ impl Membership {
             addresses.clone_from(&stored.hub_addresses);
             tracing::info!(?addresses, "stored the hub's addresses and roots");
             self.trust(&stored)?;
+            report(&stored, in_file)?;
         }
         Ok(())
     }
@@ -136,4 +135,10 @@ impl Membership {
         self.bundles.send_if_modified(|bundles| std::mem::replace(bundles, Arc::clone(&next)) != next);
         Ok(())
     }
+}
+
+fn report(stored: &MemberFile, in_file: &watch::Sender<Vec<String>>) -> Result<(), MemberFileError> {
+    let hashes = stored.hub_bundle()?.roots().iter().map(|root| root_hash(root)).collect();
+    in_file.send_if_modified(|known| std::mem::replace(known, hashes) != *known);
+    Ok(())
 }

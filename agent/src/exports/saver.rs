@@ -1,0 +1,45 @@
+//! Stores the signed exports. It waits only briefly, because the facts may revoke an identity.
+
+use std::time::Duration;
+
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, timeout_at};
+
+use super::signed_exports::SignedExports;
+use crate::state::{StateError, failures};
+
+const PATIENCE: Duration = Duration::from_secs(1);
+/// A write that takes longer is reported as a failure of the store.
+const OVERDUE: Duration = Duration::from_secs(5);
+
+/// Runs one write at a time.
+#[derive(Default)]
+pub(super) struct Saver(Option<Write>);
+
+struct Write {
+    content: SignedExports,
+    started: Instant,
+    task: JoinHandle<Result<SignedExports, StateError>>,
+}
+
+impl Saver {
+    /// While the result has `is_unstored`, it must be passed again.
+    pub(super) async fn save(&mut self, mut signed: SignedExports) -> Result<SignedExports, StateError> {
+        let copy = signed.clone();
+        signed.is_unstored = true;
+        self.0.take_if(|write| write.task.is_finished() && write.content != signed);
+        let write = self.0.get_or_insert_with(|| Write {
+            content: signed.clone(),
+            started: Instant::now(),
+            task: tokio::task::spawn_blocking(move || copy.save_or_reload()),
+        });
+        let Ok(outcome) = timeout_at(write.started + PATIENCE, &mut write.task).await else {
+            if write.started.elapsed() > OVERDUE {
+                failures::record(signed.path(), Some("a write of the signed exports does not finish".to_owned()));
+            }
+            return Ok(signed);
+        };
+        let is_current = self.0.take().is_some_and(|write| write.content == signed);
+        outcome.ok().filter(|_| is_current).unwrap_or(Ok(signed))
+    }
+}
