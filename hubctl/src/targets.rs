@@ -4,9 +4,9 @@ use anyhow::Result;
 use hint::Hint;
 use hub_client::OperatorCredential;
 
-use crate::cli::{Command, FleetCommand, HubCommand};
+use crate::cli::{Command, FleetCommand, HubCommand, MachineCommand};
 use crate::context::{Context, ENV_OPERATOR, operator_of};
-use crate::installation::{Installation, fleet, recorded};
+use crate::installation::{Installation, NamedContext, fleet, recorded};
 use crate::kubernetes::home;
 
 /// Where a command finds its target.
@@ -55,6 +55,9 @@ pub(crate) async fn check(context: &Context, command: &Command) -> Result<()> {
     match scope(command) {
         Scope::Nothing => Ok(()),
         Scope::Demo => refuse(&[contexts, installation, ("--fleet", has_fleet)], "a new fleet of its own"),
+        Scope::Machine if uses_default_machine(command) => {
+            refuse(&[contexts, installation, ("--fleet", has_fleet)], "this machine, or on the one in --dir")
+        }
         Scope::Machine => refuse(&[contexts], "this machine"),
         Scope::Kubernetes => {
             let fleet = ("--fleet", has_fleet && !has_contexts_of_fleet(context));
@@ -74,8 +77,27 @@ pub(crate) async fn check(context: &Context, command: &Command) -> Result<()> {
         }
         // Such a command may not even use the credential in the variable.
         Scope::HubNodes | Scope::Mesh if context.operator == std::env::var_os(ENV_OPERATOR).map(Into::into) => Ok(()),
-        Scope::HubNodes | Scope::Mesh => check_credential(context),
+        Scope::HubNodes | Scope::Mesh => {
+            let mut named = context.kubernetes_contexts().unwrap_or_default();
+            named.retain(|_| contexts.1 && context.operator_of_contexts().is_none());
+            unrecorded(named, "the hub of --operator")?;
+            check_credential(context)
+        }
     }
+}
+
+/// `join` and `leave` also act on a hub, which a fleet can name.
+fn uses_default_machine(command: &Command) -> bool {
+    let Command::Machine(machine) = command else { return false };
+    machine.dir.is_none() && !matches!(machine.command, MachineCommand::Join(_) | MachineCommand::Leave { .. })
+}
+
+/// The clusters that were not joined from this machine. It refuses one that the kubeconfig does not have either.
+fn unrecorded(mut named: Vec<NamedContext>, target: &str) -> Result<Vec<NamedContext>> {
+    let known = recorded::clusters().unwrap_or_default();
+    named.retain(|it| !known.contains(it));
+    let is_missing = |it: &NamedContext| !crate::kubernetes::client::contexts().contains(&it.context);
+    refuse(&[("--context", named.iter().any(is_missing))], target).map(|()| named)
 }
 
 fn refuse(options: &[(&str, bool)], target: &str) -> Result<()> {
@@ -143,11 +165,7 @@ async fn check_members(context: &Context) -> Result<()> {
     if let Some(file) = &context.installation_file {
         return refuse(&[("--installation", Installation::of_file(file).await.is_ok_and(is_other))], target);
     }
-    let known = recorded::clusters().unwrap_or_default();
-    let mut unknown = context.kubernetes_contexts().unwrap_or_default();
-    unknown.retain(|named| !known.contains(named));
-    let configured = crate::kubernetes::client::contexts();
-    refuse(&[("--context", unknown.iter().any(|named| !configured.contains(&named.context)))], target)?;
+    let unknown = unrecorded(context.kubernetes_contexts().unwrap_or_default(), target)?;
     refuse(&[("--context", Installation::of_readable_contexts(&unknown, None).await.is_ok_and(is_other))], target)
 }
 
@@ -157,6 +175,17 @@ mod tests {
 
     use super::*;
     use crate::cli::{Cli, EXAMPLES};
+
+    #[tokio::test]
+    async fn a_target_that_would_be_ignored_is_refused() {
+        for line in
+            ["machine status --fleet /nonexistent", "clusters --operator /nonexistent --context no-such-context"]
+        {
+            let Cli { mut context, command } = Cli::parse_from(["hubctl"].into_iter().chain(line.split(' ')));
+            context.is_fleet_option = line.contains("--fleet");
+            assert!(check(&context, &command).await.expect_err(line).to_string().contains("names another target"));
+        }
+    }
 
     /// Every command has an example.
     #[tokio::test]
