@@ -115,6 +115,13 @@ fn futures<T>(
 async fn a_body_of_100_mb_passes_both_ways_in_bounded_memory() {
     const CHUNK: usize = 64 * 1024;
     const CHUNKS: usize = 1600;
+    // In a process of its own, because the memory of other tests would count.
+    if std::env::var_os("ISTHMUS_TEST_ALONE").is_none() {
+        let mut alone = std::process::Command::new(std::env::current_exe().unwrap());
+        let output = alone.arg("a_body_of_100_mb_passes_both_ways").env("ISTHMUS_TEST_ALONE", "1").output().unwrap();
+        let report = String::from_utf8_lossy(&output.stdout);
+        return assert!(report.contains("ok. 1 passed"), "{report}");
+    }
     let world = World::new();
     let server = Server::start_meshed(&world, "east", "reviews", Protocol::Http, http_app("one").await).await;
     let client = Client::start(&world, ViewBuilder::cluster("east").local("reviews", Protocol::Http, &[server.ip]));
