@@ -43,7 +43,7 @@ async fn the_mcs_suite_passes_whole() {
 #[tokio::test]
 async fn the_hub_lists_its_members_in_the_upstream_kind_cluster_profile() {
     let scenario = KindScenario::up(FLEET, Default::default()).await;
-    let module = "sigs.k8s.io/cluster-inventory-api@v0.1.2";
+    let module = "sigs.k8s.io/cluster-inventory-api@v0.2.0";
     let directory = format!("cd /; go mod download {module}; cd $(go list -m -f '{{{{.Dir}}}}' {module})");
     scenario
         .sh(&format!("{directory}; east create -f config/crd/bases/multicluster.x-k8s.io_clusterprofiles.yaml"))
