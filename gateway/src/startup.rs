@@ -4,6 +4,7 @@ pub(crate) mod config;
 pub(crate) mod east_west;
 mod edge;
 pub(crate) mod error;
+mod leaving;
 mod own_listeners;
 mod splice_names;
 

@@ -4,7 +4,7 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use api::tunnel::Departure;
@@ -17,6 +17,7 @@ use proxy::transport::lane::LaneOffers;
 use telemetry::{AccessLog, Shutdown};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
+use tokio_util::task::task_tracker::{TaskTracker, TaskTrackerToken};
 
 use crate::flows::endpoints::Endpoints;
 use crate::flows::link_shares::Links;
@@ -51,6 +52,9 @@ pub(crate) struct Context {
     pub(crate) shutdown: Shutdown,
     /// How long flows may continue when it drains.
     pub(crate) drain: Duration,
+    /// The remaining time that it announces, if that is not `drain`.
+    pub(crate) notice: OnceLock<Duration>,
+    pub(crate) open_flows: Mutex<TaskTracker>,
     /// Tells this process from its replacement.
     pub(crate) instance: u64,
     /// Counters.
@@ -128,9 +132,19 @@ impl Context {
         self.shutdown.draining().is_cancelled()
     }
 
+    /// Counts a flow as open until the result is dropped.
+    pub(crate) fn open_flow(&self) -> TaskTrackerToken {
+        self.open_flows.lock().unwrap_or_else(PoisonError::into_inner).token()
+    }
+
+    /// The flows that are open now, without later ones.
+    pub(crate) fn take_open_flows(&self) -> TaskTracker {
+        std::mem::take(&mut self.open_flows.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
     /// What the gateway announces when it begins to drain.
     pub(crate) fn departure(&self) -> Departure {
-        Departure { tunnel: 0, time_left_ms: self.drain.as_millis().try_into().ok() }
+        Departure { tunnel: 0, time_left_ms: self.notice.get().unwrap_or(&self.drain).as_millis().try_into().ok() }
     }
 
     /// `<cluster>/<gateway>`, the sender of denials.

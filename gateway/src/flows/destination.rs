@@ -156,6 +156,7 @@ async fn reset_slow_readers(context: &Context, flows: &ConnectionFlows, transpor
 
 /// One flow from its header to its end.
 async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: TunnelIo) {
+    let _open = context.open_flow();
     let mut record = FlowRecord::begin(context.full_name(), "inbound", &peer.id);
     record.transport = io.transport().as_str();
     match admit(&context, &peer, &mut io, &mut record).await {

@@ -84,6 +84,7 @@ async fn dispatch(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsInUs
 
 /// One flow from its header to its end.
 async fn handle_flow(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsInUse, incoming: Incoming) {
+    let _open = context.open_flow();
     let mut record = FlowRecord::begin(context.full_name(), "outbound", &peer.id);
     let parsed = admit(&context, &peer, &incoming, &mut record);
     let (_, reader, responder) = incoming.split();

@@ -28,6 +28,7 @@ use tokio::sync::watch;
 
 use super::config::Config;
 use super::error::{RunError, bind};
+use super::leaving::serve_while_alone;
 use crate::flows::context::{Context, Dial, dial_tcp};
 use crate::flows::destination::reverse::ReverseConnections;
 use crate::flows::endpoints::Endpoints;
@@ -160,6 +161,8 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         credentials: parts.credentials,
         shutdown: parts.shutdown,
         drain: parts.drain,
+        notice: Default::default(),
+        open_flows: Mutex::default(),
         instance: rand::random_range(1..=u64::MAX),
         metrics,
         access: parts.access,
@@ -265,6 +268,22 @@ impl RunningGateway {
         idle
     }
 
+    /// Drains and ends when the process is told to. Returns whether all flows were done.
+    async fn leave_on(self, process: &Shutdown) -> bool {
+        let own = self.context.shutdown.clone();
+        let ended = process.ended();
+        telemetry::spawn(async move {
+            ended.cancelled().await;
+            own.end();
+        });
+        process.draining().cancelled().await;
+        let left = process.ended().run_until_cancelled(serve_while_alone(&self.context)).await;
+        self.context.shutdown.drain();
+        let drained = self.finish(left.unwrap_or_default()).await;
+        process.end();
+        drained
+    }
+
     /// Starts to report the traffic of the paths and of unmeshed workloads to the agent.
     fn report_traffic(&self, client: &Client) -> TrafficReporter {
         let context = Arc::clone(&self.context);
@@ -345,7 +364,7 @@ pub(super) async fn run(
         state_dir: Some(config.cache_dir),
         registry: registry.clone(),
         access: AccessLog::stdout(&registry).map_err(RunError::AccessLog)?,
-        shutdown: shutdown.clone(),
+        shutdown: Shutdown::manual(),
         drain: config.drain,
         shares: shares_of_process(&registry).map_err(RunError::MemoryGuard)?,
         namespace: Namespace::new(SYSTEM_NAMESPACE)?,
@@ -355,13 +374,15 @@ pub(super) async fn run(
     let control = Control::start(config.admin, Some(running.live.tap_opener()), &shutdown);
     let admin = running.admin(control.announce_on(Admin::new(registry, readiness)));
     let reporter = running.report_traffic(&client);
-    telemetry::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
-    let serving = telemetry::spawn(admin.serve(admin_listener, shutdown.clone()));
+    // It stays ready for as long as it takes new flows.
+    let own = &running.context.shutdown;
+    telemetry::spawn(admin.clone().serve_status_beside(config.admin, own.clone()));
+    let serving = telemetry::spawn(admin.serve(admin_listener, own.clone()));
     telemetry::spawn(async move {
         client.ready().await;
         drop(waiting);
     });
-    let drained = running.finish(config.drain).await;
+    let drained = running.leave_on(&shutdown).await;
     reporter.finish().await;
     if !drained {
         tracing::warn!("flows that had neither ended nor moved were reset; hint: on a slow link, raise drain_seconds");

@@ -283,3 +283,32 @@ async fn a_request_that_awaits_its_response_outlasts_the_only_remote_gateway() {
     let head = timeout(PATIENCE, read_head(&mut client)).await.unwrap().unwrap();
     assert!(head.starts_with("HTTP/1.1 204"), "{head}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_only_gateways_accept_connections_while_they_wait_for_an_old_one() {
+    let settings = "gateways: 1, config: {gateway: {drain_seconds: 600}}";
+    let scenario = Scenario::up(&ONE_SERVER.replace("gateways: 2", settings)).await;
+    scenario.set_tunnels("{sharing: false}").await;
+    let connect = async || {
+        let mut stream = Dial::service(&scenario, FAR, 9000).connect().await;
+        stream.write_u8(7).await.unwrap();
+        assert_eq!(stream.read_u8().await.unwrap(), 7);
+        stream
+    };
+    let old = connect().await;
+    let gateways = ["east/gateway-1", "west/gateway-1"];
+    let drains = |name| std::fs::read_to_string(scenario.fleet.layout.log(name)).unwrap().matches("SIGTERM").count();
+    let before = gateways.map(drains);
+    let meanwhile = async {
+        let are_stopping =
+            async || (gateways.map(drains) == before.map(|it| it + 1)).then_some(()).ok_or_else(String::new);
+        eventually("the gateways get the signal", PATIENCE, are_stopping).await;
+        let new = connect().await;
+        drop(old);
+        new
+    };
+    let (_, mut new) = tokio::join!(scenario.drain_gateways(&gateways), meanwhile);
+    scenario.fleet.start_again(&gateways).await.unwrap();
+    new.write_u8(8).await.unwrap();
+    assert_eq!(timeout(PATIENCE, new.read_u8()).await.unwrap().unwrap(), 8);
+}
