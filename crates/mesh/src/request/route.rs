@@ -32,6 +32,7 @@ mod redirect;
 mod remote;
 mod request;
 mod request_overrides;
+mod rollout;
 mod rules;
 mod scope;
 mod server_identity;

@@ -52,7 +52,7 @@ const BAD_PODS: &str = "{apiVersion: discovery.k8s.io/v1, kind: EndpointSlice, m
 const SAMPLE: usize = 300;
 
 /// Points the subsets at two ReplicaSets, and gives the canary a percentage.
-async fn roll_out(scenario: &Scenario, [stable, canary]: [&str; 2], percent: u8) {
+async fn roll_out(scenario: &Scenario, cluster: &str, [stable, canary]: [&str; 2], percent: u8) {
     let object = |kind, spec| json!({"apiVersion": "networking.istio.io/v1", "kind": kind, "metadata": {"name": "app"}, "spec": spec});
     let subset = |name, hash| json!({"name": name, "labels": {"app": "app", "rollouts-pod-template-hash": hash}});
     let to = |subset, weight| json!({"destination": {"host": "app", "subset": subset}, "weight": weight});
@@ -63,7 +63,7 @@ async fn roll_out(scenario: &Scenario, [stable, canary]: [&str; 2], percent: u8)
         json!({"host": "app", "subsets": [subset("stable", stable), subset("canary", canary)]}),
     );
     let routes = object("VirtualService", json!({"hosts": ["app"], "http": [by_header, rule], "tcp": [rule]}));
-    scenario.apply("west", &format!("{subsets}\n---\n{routes}")).await;
+    scenario.apply(cluster, &format!("{subsets}\n---\n{routes}")).await;
 }
 
 fn calls(scenario: &Scenario) -> [Call; 4] {
@@ -102,7 +102,7 @@ async fn assert_shares(scenario: &Scenario, [stable, canary]: [&str; 2], percent
 async fn step_to(scenario: &Scenario, replica_sets: [&str; 2], percent: u8) {
     step(&format!("{replica_sets:?} with {percent} %"));
     let started = Instant::now();
-    roll_out(scenario, replica_sets, percent).await;
+    roll_out(scenario, "west", replica_sets, percent).await;
     wait_for_export(scenario, &format!("west exports the weights stable {}", 100 - percent)).await;
     check_latency("a weight reaches the other cluster", started.elapsed(), Duration::from_secs(1));
     assert_shares(scenario, replica_sets, percent).await;
@@ -114,7 +114,7 @@ async fn replay(scenario: &Scenario) {
     }
     step("an abort that cannot reach the other cluster");
     scenario.ok(&["fleet", "kill", "hub-1"]).await;
-    roll_out(scenario, ["old", "bad"], 0).await;
+    roll_out(scenario, "west", ["old", "bad"], 0).await;
     scenario.delete("west", BAD_PODS).await;
     for call in calls(scenario) {
         eventually("the pooled connections leave the canary", PATIENCE, async || {
@@ -152,4 +152,17 @@ async fn another_cluster_follows_a_rollout_and_no_call_fails() {
     assert_eq!(service["clusters"][0]["weights"][0]["splits"], splits, "{service}");
     let findings = String::from_utf8(scenario.hubctl(&["analyze", "--all-clusters"]).await.stdout).unwrap();
     assert!(findings.contains("[ISM0023] (VirtualService default/app) spec.http[0]"), "{findings}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rollout_fails_over_to_the_stable_pods_of_a_cluster_that_has_aborted_its_version() {
+    let app = "{name: app, labels: {app: app, rollouts-pod-template-hash: bad}, ports: [{name: http, port: 9080, protocol: http}]}";
+    let scenario = Scenario::up(&FLEET.replace("[{name: web}]", &format!("[{{name: web}}, {app}]"))).await;
+    roll_out(&scenario, "west", ["old", "bad"], 0).await;
+    roll_out(&scenario, "east", ["bad", "bad"], 0).await;
+    wait_for_export(&scenario, "west exports the weights stable 100").await;
+    let [call, ..] = calls(&scenario);
+    assert_eq!(replica_set(&call_once(&call).await), "app");
+    scenario.ok(&["fleet", "kill", "east/app-1/app"]).await;
+    assert!(call_many(&call, 40, 4).await.iter().all(|outcome| replica_set(outcome) == "old"));
 }

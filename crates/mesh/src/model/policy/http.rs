@@ -73,8 +73,8 @@ pub struct HttpRule {
     pub matches: Vec<HttpMatch>,
     /// What to do.
     pub action: HttpAction,
-    /// The destinations of weight 0. Only the agent needs them, for exports.
-    #[serde(skip)]
+    /// The destinations of weight 0. They are exported, and tell a rollout from a rule that pins a version.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unweighted: Vec<Destination>,
     /// Changes of the request before it is forwarded.
     #[serde(default, skip_serializing_if = "Option::is_none")]

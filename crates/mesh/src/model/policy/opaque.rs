@@ -17,8 +17,8 @@ pub struct TlsRule {
     pub matches: Vec<TlsMatch>,
     /// To one of these, by weight.
     pub destinations: Vec<WeightedDestination>,
-    /// The destinations of weight 0. Only the agent needs them, for exports.
-    #[serde(skip)]
+    /// The destinations of weight 0. They are exported, and tell a rollout from a rule that pins a version.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unweighted: Vec<Destination>,
 }
 
@@ -55,8 +55,8 @@ pub struct TcpRule {
     pub matches: Vec<TcpMatch>,
     /// To one of these, by weight.
     pub destinations: Vec<WeightedDestination>,
-    /// The destinations of weight 0. Only the agent needs them, for exports.
-    #[serde(skip)]
+    /// The destinations of weight 0. They are exported, and tell a rollout from a rule that pins a version.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unweighted: Vec<Destination>,
 }
 

@@ -76,6 +76,9 @@ pub struct RouteDecision {
     /// Set when any endpoint of the Service and its subset may take the request.
     #[serde(skip)]
     pub balanced_over: Option<ServiceScope>,
+    /// The subset is one of several among which the service's own rule divides requests.
+    #[serde(skip)]
+    pub is_rollout: bool,
     /// What the destination may lead to, if it is a backend of a Gateway of the Gateway API.
     #[serde(skip)]
     pub backend_scope: Option<Arc<BackendScope>>,
@@ -185,6 +188,7 @@ impl RouteDecision {
             resumed: None,
             cross_cluster: None,
             balanced_over: None,
+            is_rollout: false,
             backend_scope: None,
             missing_service: None,
             reasons: Vec::new(),

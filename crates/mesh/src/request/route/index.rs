@@ -95,6 +95,7 @@ pub(super) struct Variant {
     pub(super) clusterset: bool,
     pub(super) has_backend_tls: bool,
     pub(super) is_hashed: bool,
+    pub(super) is_rollout: bool,
     /// See [`SplitDraw::variant`](super::splits::SplitDraw::variant).
     pub(super) splits: usize,
     pub(super) scope: Option<Arc<BackendScope>>,

@@ -23,7 +23,11 @@ pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<R
     let mut request = RouteRequest { entropy, ..RouteRequest::to(&destination.host, decision.port) };
     request.connection.udp = decision.protocol.is_udp();
     let context = Context::new(view, &request);
-    let mut newer = RouteDecision { affinity: decision.affinity.clone(), ..RouteDecision::undecided(view, &request) };
+    let mut newer = RouteDecision {
+        affinity: decision.affinity.clone(),
+        is_rollout: decision.is_rollout,
+        ..RouteDecision::undecided(view, &request)
+    };
     destination::decide(&context, &destination, None, &mut newer);
     withdrawn::reject_passthrough(&context, &mut newer);
     let RouteDecision { revision, service, policy, outcome, cross_cluster, .. } = newer;

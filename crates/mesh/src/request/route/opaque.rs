@@ -5,6 +5,7 @@ use super::decision::RouteDecision;
 use super::host_routes::has_tls_rule;
 use super::lookup::ResolvedService;
 use super::opaque_match::{tcp_rule, tls_rule};
+use super::rollout::RuleDestinations;
 use super::weighted::route_to_weighted_destination;
 use crate::model::{HostRoutes, MESH_GATEWAY, Reason, TcpRule, TlsRule};
 
@@ -42,7 +43,8 @@ pub(super) fn apply_tls(
     decision: &mut RouteDecision,
 ) {
     decision.reasons.push(Reason::Rule { origin: rule.origin.clone() });
-    route_to_weighted_destination(context, &rule.destinations, requested_service, decision);
+    let all = RuleDestinations { origin: &rule.origin, weighted: &rule.destinations, unweighted: &rule.unweighted };
+    route_to_weighted_destination(context, all, requested_service, decision);
 }
 
 pub(super) fn apply_tcp(
@@ -52,5 +54,6 @@ pub(super) fn apply_tcp(
     decision: &mut RouteDecision,
 ) {
     decision.reasons.push(Reason::Rule { origin: rule.origin.clone() });
-    route_to_weighted_destination(context, &rule.destinations, requested_service, decision);
+    let all = RuleDestinations { origin: &rule.origin, weighted: &rule.destinations, unweighted: &rule.unweighted };
+    route_to_weighted_destination(context, all, requested_service, decision);
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::clusters::{self, RemoteCandidates};
 use super::decision::RouteDecision;
 use super::locality::TargetCandidate;
+use super::rollout::remote_labels;
 use super::splits::{SplitDraw, SplitGroups};
 use super::tier::Target;
 use crate::model::{
@@ -21,7 +22,7 @@ fn group_labels<'a>(group: &'a Group, cluster: &'a ClusterName) -> TopologyLabel
 pub(super) fn remote_groups<'a>(
     view: &'a View,
     service: &'a Service,
-    wanted: &Labels,
+    subset: &Labels,
     splits: SplitDraw,
     decision: &mut RouteDecision,
 ) -> RemoteCandidates<'a> {
@@ -38,9 +39,14 @@ pub(super) fn remote_groups<'a>(
                 continue;
             }
         };
+        let pinned = remote_labels(service, import, subset, decision);
+        let wanted = &pinned.clone().unwrap_or_default();
         let groups: Vec<_> = group_candidates(cluster, service, import, wanted, decision.protocol).collect();
         let weight = total_weight(&groups);
-        let SplitGroups { mut drawn, others } = splits.divide((name, import), groups, decision);
+        let SplitGroups { mut drawn, others } = match pinned {
+            Some(_) => SplitGroups { drawn: groups, others: Vec::new() },
+            None => splits.divide((name, import), groups, decision),
+        };
         // The other cluster reports the counts.
         let groups = import.groups.iter().filter(|group| group_labels(group, name).has(wanted));
         let healthy = groups.fold(0, |sum: u32, group| sum.saturating_add(group.healthy));

@@ -7,6 +7,7 @@ use super::decision::{RouteDecision, RouteOutcome};
 use super::draw::{self, DrawPurpose};
 use super::lookup::ResolvedService;
 use super::matching::{SelectedRule, select};
+use super::rollout::RuleDestinations;
 use super::weighted::route_to_weighted_destination;
 use super::{EntryPoint, destination, host_routes, opaque, redirect, sessions};
 use crate::model::{Destination, FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason};
@@ -110,8 +111,9 @@ pub(super) fn apply(
             decision.refuse(Reason::Denied { denial: crate::model::Denial::Overloaded });
         }
         HttpAction::Route(destinations) => {
+            let all = RuleDestinations { origin: &rule.origin, weighted: destinations, unweighted: &rule.unweighted };
             decision.destination = sessions::resume(context, destinations, decision)
-                .or_else(|| route_to_weighted_destination(context, destinations, requested_service, decision));
+                .or_else(|| route_to_weighted_destination(context, all, requested_service, decision));
             draw_mirrors(context, rule, decision);
         }
         HttpAction::Redirect(to) => {

@@ -56,8 +56,8 @@ impl SplitDraw {
     }
 }
 
-/// A client's route that names a subset has applied its own weights already.
+/// A client's route that names a subset has applied its own weights already, unless it is a rollout.
 fn route<'a>(import: &'a Import, decision: &RouteDecision) -> Option<&'a ExportedRoute> {
     let route = import.route(decision.port, decision.protocol.is_udp())?;
-    (decision.subset.is_none() && !route.splits.is_empty()).then_some(route)
+    ((decision.subset.is_none() || decision.is_rollout) && !route.splits.is_empty()).then_some(route)
 }

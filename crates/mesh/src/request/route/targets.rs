@@ -51,6 +51,7 @@ pub(super) fn tiers(
         clusterset: resolved.clusterset,
         has_backend_tls: resolved.tls.is_some(),
         is_hashed: decision.affinity.is_some(),
+        is_rollout: decision.is_rollout,
         splits: splits.variant(service, decision),
         scope: filter.scope.cloned(),
         clusters: ClusterDraw::new(context.view, service, entropy),

@@ -1,18 +1,23 @@
 //! The choice among the weighted destinations of an HTTP, TLS or TCP rule.
 
+use std::sync::Arc;
+
 use super::context::Context;
-use super::decision::RouteDecision;
+use super::decision::{RouteDecision, RouteOutcome};
 use super::lookup::ResolvedService;
+use super::rollout::{RuleDestinations, has_weights};
+use super::tier::Tier;
 use super::{destination, draw};
-use crate::model::{Reason, WeightedDestination};
+use crate::model::Reason;
 
 /// Chooses one of the destinations by weight and decides on its targets; returns its index.
 pub(super) fn route_to_weighted_destination(
     context: &Context<'_>,
-    destinations: &[WeightedDestination],
+    rule: RuleDestinations<'_>,
     requested_service: Option<&ResolvedService<'_>>,
     decision: &mut RouteDecision,
 ) -> Option<usize> {
+    let destinations = rule.weighted;
     let drawn = draw::destination(destinations, context.request.entropy);
     let Some((index, chosen, of)) = drawn.and_then(|(index, of)| Some((index, destinations.get(index)?, of))) else {
         decision.refuse(Reason::NoRoute);
@@ -23,6 +28,38 @@ pub(super) fn route_to_weighted_destination(
         let of = u32::try_from(of).unwrap_or(u32::MAX);
         decision.reasons.push(Reason::Weighted { destination, weight: chosen.weight, of });
     }
+    decision.is_rollout = rule.divides(&chosen.destination);
     destination::decide(context, &chosen.destination, requested_service, decision);
+    if decision.outcome == RouteOutcome::Refuse
+        && let Some(requested) = requested_service.filter(|it| fails_over(context, rule, it))
+        && decision.missing_service.is_none()
+        && decision.reasons.pop_if(|reason| *reason == Reason::NoEndpoint).is_some()
+    {
+        to_other_clusters(context, requested, decision);
+    }
     Some(index)
+}
+
+/// Whether the rule is a rollout with Services, and another cluster has a rollout of the requested service too.
+fn fails_over(context: &Context<'_>, rule: RuleDestinations<'_>, requested: &ResolvedService<'_>) -> bool {
+    let service = requested.service;
+    (requested.clusterset || service.global)
+        && rule.divides_among_services(service)
+        && service.imports.values().any(|import| has_weights(import, context.request.port))
+}
+
+/// The local pods of the service may be those of a version without weight.
+fn to_other_clusters(context: &Context<'_>, requested: &ResolvedService<'_>, decision: &mut RouteDecision) {
+    decision.policy = Default::default();
+    decision.policy_origin = None;
+    destination::by_default(context, requested, decision);
+    let RouteOutcome::Forward { tiers } = &decision.outcome else { return };
+    let remote = |tier: &Tier| Vec::from_iter(tier.targets.iter().filter(|it| it.cluster().is_some()).cloned());
+    let tiers: Arc<[Tier]> = tiers.iter().map(remote).filter(|it| !it.is_empty()).map(Tier::new).collect();
+    decision.balanced_over = None;
+    decision.cross_cluster.iter_mut().for_each(|routing| routing.local = None);
+    if tiers.is_empty() {
+        return decision.refuse(Reason::NoEndpoint);
+    }
+    decision.outcome = RouteOutcome::Forward { tiers };
 }

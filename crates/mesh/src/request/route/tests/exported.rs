@@ -140,3 +140,31 @@ fn the_weight_of_a_destination_outside_the_service_goes_to_no_canary() {
     let view = edit(&view, "west", |import| import.routes[0].splits.push(remainder));
     assert_percent(&view, None, &[("west/v1", 5), ("west/v3", 95)]);
 }
+
+#[test]
+fn a_rollout_that_fails_over_follows_the_weights_of_the_other_cluster() {
+    let with = |pods: &str, rule: &str| {
+        let hashes = "subset=stable:rollouts-pod-template-hash:a,canary:rollouts-pod-template-hash:b";
+        language::view(&format!(
+            "client default\nservice app export {pods}\nservice old\nservice new\nimport west app v1 v2\n\
+             dr app v1 v2 {hashes}\nvs app\n  -> {rule}"
+        ))
+    };
+    let hashes = "app stable 90, app canary 10";
+    for rule in [hashes, "app v1 10, app v2 90", "old 90, new 10"] {
+        for pods in ["", "v1? v2?"] {
+            assert_percent(&weighted(&with(pods, rule), "west", &[100, 0]), None, &[("west/v1", 100)]);
+            assert_percent(&weighted(&with(pods, rule), "west", &[70, 30]), None, &[("west/v1", 70), ("west/v2", 30)]);
+        }
+    }
+    assert_percent(&with("", hashes), None, &[("west/v1", 50), ("west/v2", 50)]);
+
+    assert_percent(&weighted(&with("v2", "old 90, new 10"), "west", &[100, 0]), None, &[("west/v1", 100)]);
+    let aborted = weighted(&with("v1", "app v1 80, app v2 20"), "west", &[100, 0]);
+    assert_percent(&aborted, None, &[("local", 80), ("west/v1", 20)]);
+
+    let pinned = with("v2?", "app v2");
+    assert_percent(&weighted(&pinned, "west", &[100, 0]), None, &[("west/v2", 100)]);
+    let canary_elsewhere = with("v1", "app v1 80, app v2 20");
+    assert_percent(&weighted(&canary_elsewhere, "west", &[80, 20]), None, &[("local", 80), ("west/v2", 20)]);
+}
