@@ -18,12 +18,14 @@ mod forwarded;
 mod hash;
 mod head;
 mod header_values;
+mod health;
 mod http1_scanner;
 mod http2_bounds;
 mod mirror;
 mod multiplexing;
 mod outlier;
 mod path;
+mod pod_group;
 mod priority;
 mod rate_limit;
 mod raw_target;
@@ -50,7 +52,7 @@ pub use authorize::{
     server_names_at_sidecar, trusts_forwarder,
 };
 pub use backend_address::is_in_backend_scope;
-pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
+pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick, pick_pod};
 pub use blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use check_format::{CheckFacts, render_check_header, unsupported_check_operators};
 pub use external_auth::{is_reserved_for_proxies, may_authorizer_edit, route_authorizer};
@@ -68,6 +70,7 @@ pub use head::{
     TARGET_MAX, admit_request, authority_host, checked_authority, is_tunnel_response, needs_default_host,
 };
 pub use header_values::{cookie_values, list_contains, list_elements, parse_value};
+pub use health::Health;
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};
 pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PrematureResets, RESET_BURST_MAX};
 pub use mirror::{mirror_authority, mirror_version};
@@ -77,6 +80,7 @@ pub use multiplexing::{
 };
 pub use outlier::{Detector, EJECTION_MAX, Outcome, Outliers};
 pub use path::{normalize_path, normalize_target};
+pub use pod_group::{PODS_TRIED_MAX, ShunnedPods, best_pod};
 pub use rate_limit::{ApplicableRateLimit, applicable_rate_limits, body_limit, with_route_limits};
 pub use raw_target::{escape_target, restore_target};
 pub(crate) use resolve::ip_to_label;

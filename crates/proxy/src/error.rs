@@ -86,6 +86,9 @@ pub mod flag {
     }
 }
 
+/// In place of a denial: a gateway reports what a local client of an unmeshed pod would have seen for itself.
+pub(crate) const POD_RESET: &str = "pod-reset";
+
 /// One failed attempt.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
@@ -192,6 +195,15 @@ impl UpstreamError {
     pub fn from_response(status: StatusCode, headers: &HeaderMap, peer: &str) -> Option<Self> {
         let reason = String::from_utf8_lossy(headers.get(DENIAL)?.as_bytes());
         let message = format!("{peer} rejected the request with {}: {reason}", status.as_u16());
+        if reason == POD_RESET {
+            let message = format!("{peer} closed the connection without a response");
+            return Some(Self {
+                failure: Failure::Reset,
+                flag: flag::UPSTREAM_CONNECTION_TERMINATION,
+                message,
+                denial: None,
+            });
+        }
         let denial = Denial::from_wire(&reason)?;
         Some(Self::denied(denial, message))
     }

@@ -30,9 +30,9 @@ mod paths;
 mod pipeline;
 mod probe;
 mod proxy_requests;
-mod refusing_pods;
 mod remote_dialer;
 mod remote_flows;
+mod remote_group;
 mod servers;
 mod sessions;
 mod spillover;
@@ -58,8 +58,8 @@ use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
-use crate::transport::balance::{FailureTable, LoadTable};
 use crate::transport::hbone::HboneConnection;
+use crate::transport::health::HealthTable;
 use crate::transport::http2::WatchedConnections;
 use crate::transport::pool::dial::{LocalKey, RemoteKey};
 use crate::transport::pool::direct::DirectPool;
@@ -78,10 +78,9 @@ use destinations::Destinations;
 use dns_cache::DnsCache;
 use path_events::on_path_event;
 use paths::Paths;
-use refusing_pods::RefusingPods;
 use remote_dialer::RemoteDialer;
 use remote_flows::RemoteFlows;
-use target_key::{TargetKey, remote_key};
+use target_key::TargetKey;
 
 /// Configuration of the outbound engine.
 #[derive(Clone)]
@@ -109,9 +108,7 @@ pub struct Outbound(Arc<Engine>);
 struct Engine {
     config: OutboundConfig,
     limits: ListenerLimits,
-    load: LoadTable<TargetKey>,
-    backoff: FailureTable<TargetKey>,
-    refusing_pods: RefusingPods,
+    health: HealthTable<TargetKey>,
     /// HTTP to sidecars in the local cluster.
     local: Pool<LocalKey, HttpConnection>,
     /// HTTP to sidecars in other clusters.
@@ -182,12 +179,12 @@ impl Outbound {
     /// Starts the engine; no connection is made before one is needed.
     pub fn start(config: OutboundConfig) -> Self {
         let paths = Paths::default();
-        let backoff = FailureTable::default();
+        let health = HealthTable::default();
         let remote = Arc::new(Pool::new(Policy::REMOTE));
         let directory = config.directory.clone();
         let remote_flows = RemoteFlows::new();
         let pools = (Arc::downgrade(&remote), Arc::downgrade(&remote_flows.shared));
-        let on_path_event = on_path_event(paths.clone(), backoff.clone(), pools);
+        let on_path_event = on_path_event(paths.clone(), health.clone(), pools);
         let view = Arc::new(move || directory.view());
         let remotes = RemoteDialer {
             credentials: config.credentials.clone(),
@@ -201,9 +198,7 @@ impl Outbound {
         };
         let engine = Arc::new(Engine {
             limits: ListenerLimits::for_own_workload(),
-            load: LoadTable::default(),
-            backoff,
-            refusing_pods: RefusingPods::default(),
+            health,
             local: Pool::new(Policy::SHARED),
             remote,
             remote_flows,
@@ -229,14 +224,14 @@ impl Outbound {
 
     /// The endpoints in use: those that are busy, ejected or in backoff, and those with an ejection history.
     pub fn endpoints(&self) -> Vec<EndpointRow> {
-        let mut busy: BTreeMap<TargetKey, u32> = self.0.load.snapshot().into_iter().collect();
+        let mut busy: BTreeMap<TargetKey, u32> = self.0.health.busy().into_iter().collect();
         let row = |service: String, key: &TargetKey, active, ejected, ejections| EndpointRow {
             service,
             endpoint: key.to_string(),
             active,
             ejected,
             ejections,
-            backing_off: self.0.backoff.is_backing_off(key),
+            backing_off: self.0.health.is_backing_off(key),
         };
         let mut rows = Vec::new();
         for destination in self.0.destinations.all() {
@@ -317,8 +312,6 @@ impl Engine {
         self.direct.sweep(&self.view());
         self.destinations.sweep();
         self.dns_cache.sweep();
-        self.backoff.sweep();
-        self.refusing_pods.sweep();
         self.config.recorder.metrics.expire(std::time::Instant::now());
     }
 }

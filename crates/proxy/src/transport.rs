@@ -1,7 +1,7 @@
 //! Connections between proxies and to applications: HBONE, the tunnel's messages, and the pools.
 
-pub(crate) mod balance;
 pub mod hbone;
+pub mod health;
 pub mod http2;
 pub mod lane;
 pub mod migration;

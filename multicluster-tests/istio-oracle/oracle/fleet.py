@@ -1,6 +1,7 @@
 """Isthmus, as a fleet in network namespaces."""
 
 import json
+import os
 import re
 import uuid
 from collections.abc import Iterator
@@ -99,6 +100,8 @@ def running(programs: Path, directory: Path) -> Iterator[Fleet]:
     file = cluster.fleet_file()
     for workload in file["clusters"][0]["workloads"]:
         workload["command"] = cluster.application(workload["name"], directory)
+    # Each worker keeps its own connections, and only a request on a kept one is sent again.
+    os.environ["ISTHMUS_WORKER_THREADS"] = "1"
     try:
         run(hubctl, "fleet", "up", "-f", "-", "--dir", directory / "fleet", stdin=json.dumps(file))
         yield Fleet(hubctl, directory)

@@ -15,6 +15,7 @@ mod hang;
 mod isolation;
 mod routine;
 mod shared_limits;
+mod sick_pods;
 
 /// Each test holds this from its first line.
 static MACHINE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

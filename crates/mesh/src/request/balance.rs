@@ -19,6 +19,8 @@ use crate::request::{HashMember, HashRing, RouteDecision, RouteOutcome, Target, 
 pub struct Load {
     /// Requests or connections in flight.
     pub active: u32,
+    /// Its latest attempt has failed, so few requests in flight do not show that it is fast.
+    pub failing: bool,
     /// In backoff after failures: others are preferred, but it is better than nothing.
     pub backing_off: bool,
     /// Ejected by the destination's outlier detection: never picked.
@@ -35,6 +37,11 @@ pub struct Load {
 const CLASSES: [fn(&Load) -> bool; 3] = [Load::is_preferred, Load::is_untried, Load::is_open];
 
 impl Load {
+    /// 0 for a preferred target, and higher for a worse one.
+    pub(super) fn class(&self) -> usize {
+        CLASSES.iter().position(|class| class(self)).unwrap_or(CLASSES.len())
+    }
+
     fn is_preferred(&self) -> bool {
         self.is_untried() && !self.backing_off
     }
@@ -123,6 +130,17 @@ pub fn pick<'a>(
     })
 }
 
+/// Picks one of `count` usable pods of a group in another cluster, as [`pick`] does among local pods.
+pub fn pick_pod(
+    balancer: &Balancer,
+    count: usize,
+    load: &dyn Fn(usize) -> Load,
+    tie_break: &TieBreak<'_>,
+) -> Option<usize> {
+    let weights = std::iter::repeat_n(1, count).collect();
+    by_balancer(balancer, &weights, |index| Some(WeightedTarget { index, weight: 1, load: load(index) }), tie_break)
+}
+
 /// The tier that is tried first. With locality failover the tiers of the local cluster share the load by their health; between
 /// clusters [`crate::request::decide_spillover`] has done that.
 fn first_tier(
@@ -182,7 +200,7 @@ fn choose_from_tables(
     let usable = |index: usize| {
         let target = &tier.targets[index];
         let load = Some(load(target)).filter(Load::is_preferred)?;
-        Some(WeightedTarget { index, weight: target.weight().into(), active: load.active })
+        Some(WeightedTarget { index, weight: target.weight().into(), load })
     };
     if let Some((ring, hash)) = hashed(decision, tier, tie_break) {
         return ring.lookup(hash, &|_| true).filter(|index| usable(*index).is_some());
@@ -225,7 +243,7 @@ fn choose(
         .map(|index| WeightedTarget {
             index,
             weight: warmup_weight(tier.targets[index].weight(), loads[index].age, warmup),
-            active: loads[index].active,
+            load: loads[index],
         })
         .collect();
     let weights = candidates.iter().map(|candidate| candidate.weight).collect();
@@ -242,7 +260,7 @@ fn choose(
 struct WeightedTarget {
     index: usize,
     weight: u64,
-    active: u32,
+    load: Load,
 }
 
 /// `candidate` returns the target that has a weight, unless it is unusable.
@@ -264,9 +282,11 @@ fn by_balancer(
     Some(chosen.index)
 }
 
-/// The one with fewer requests per weight, compared without division.
+/// The one with fewer requests per weight, compared without division. A target must not win by failing quickly.
 fn less_busy(one: WeightedTarget, two: WeightedTarget) -> WeightedTarget {
-    let is_one = u64::from(one.active).saturating_mul(two.weight) <= u64::from(two.active).saturating_mul(one.weight);
+    let scaled = |load: Load, weight| u64::from(load.active).saturating_mul(weight);
+    let is_one =
+        two.load.failing || (!one.load.failing && scaled(one.load, two.weight) <= scaled(two.load, one.weight));
     if is_one { one } else { two }
 }
 

@@ -77,6 +77,11 @@ impl Http1Client {
         }
     }
 
+    /// Whether no byte of the last request's final response has arrived.
+    pub(crate) fn is_unanswered(&self) -> bool {
+        self.interims.lock().scanner.is_unanswered()
+    }
+
     /// Whether the connection can take a request now.
     pub(crate) fn is_ready(&self) -> bool {
         self.requests.is_ready()

@@ -6,15 +6,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 
 use http::uri::Authority;
-use http::{Request, Response, StatusCode, Version};
+use http::{HeaderValue, Request, Response, StatusCode, Version};
 use http_body::Body as _;
 use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View};
-use mesh::request::{Blame, Culprit, HeadRules, parse_value};
+use mesh::request::{Blame, Culprit, Failure, HeadRules, parse_value};
 
 use super::downstream::{add_forwarded_client, add_server_names};
 use super::remote_pod::test_when_slow;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
-use crate::error::{UpstreamError, flag};
+use crate::error::{POD_RESET, UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, Oversize, TrackedBody};
 use crate::http::headers;
 use crate::http::peer_report::PeerReport;
@@ -178,7 +178,13 @@ impl Engine {
         match answered {
             Err(error) => {
                 self.remote_pod.get().inspect(|pod| pod.test(admitted.app.address));
+                let is_reset = self.remote_pod.get().is_some()
+                    && matches!(error.failure, Failure::Broken | Failure::Reset)
+                    && record.blame(error.facts()).culprit == Culprit::Server;
                 let mut response = upstream_error_response(&error, record, grpc);
+                if is_reset {
+                    response.headers_mut().insert(headers::DENIAL, HeaderValue::from_static(POD_RESET));
+                }
                 response_headers.apply(response.headers_mut());
                 response
             }

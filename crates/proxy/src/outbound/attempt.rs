@@ -1,26 +1,29 @@
 //! Attempts: which target is next, and what its failure means for the following ones.
 
+mod loads;
+pub(super) mod selected;
 mod stale;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use http::Response;
 use mesh::model::Denial;
 use mesh::request::{
-    Attempt, Blame, FailedAttempt, Failure, Load, NoHealthyUpstream, Outcome, RetryDecision, RouteDecision,
-    RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
+    Attempt, Blame, Culprit, FailedAttempt, Failure, NoHealthyUpstream, Outcome, PODS_TRIED_MAX, RetryDecision,
+    RouteDecision, RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
 };
 use tokio::time::Instant;
 
 use super::destinations::{Destination, OutlierContext};
 use super::outcome::{ClientWatch, DeferredOutcome, awaits_grpc_trailers, status_of};
-use super::spillover::{HealthView, InFlightGuard};
+use super::spillover::HealthView;
 use super::{Engine, TargetKey};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{Body, UploadWatch};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::metrics::MetricEvent;
-use crate::transport::balance::LoadGuard;
+use selected::LoadGuards;
+pub(super) use selected::SelectedTarget;
 
 /// The attempts at one request or connection.
 pub(super) struct Attempts<'a> {
@@ -47,20 +50,6 @@ pub(super) struct Attempts<'a> {
     pub(super) made: u32,
     /// Number of attempts that count against the retry policy ([`mesh::request::counts_as_attempt`]).
     counted: u32,
-}
-
-/// A chosen target, which counts as busy until it is dropped.
-pub(super) struct SelectedTarget {
-    pub(super) target: Target,
-    tier: usize,
-    pub(super) key: TargetKey,
-    pub(super) load: LoadGuards,
-}
-
-/// Counts as in flight until it is dropped.
-pub(super) struct LoadGuards {
-    _target: LoadGuard<TargetKey>,
-    _spillover: Option<InFlightGuard>,
 }
 
 /// What a retry depends on, apart from the failure itself.
@@ -114,20 +103,8 @@ impl<'a> Attempts<'a> {
         let limit = self.current().cross_cluster.as_ref().and_then(|across| across.rules.max_requests);
         let in_flight = self.destination.spillover.try_acquire(limit);
         self.capped = in_flight.is_none();
-        let load = |target: &Target| {
-            let Some(key) = TargetKey::of(self.decision, target) else { return Load::default() };
-            Load {
-                active: self.engine.load.active(&key),
-                backing_off: self.engine.backoff.is_backing_off(&key)
-                    || TargetKey::of_cluster(self.decision, target)
-                        .is_some_and(|it| self.engine.backoff.is_backing_off(&it))
-                    || (self.decision.protocol.is_udp() && self.engine.refusing_pods.are_all(&key, target)),
-                outlier_ejected: self.destination.is_ejected(self.decision, &key),
-                tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
-                capped: self.capped && target.cluster().is_some(),
-                age: self.destination.age(self.decision, &key),
-            }
-        };
+        let now = std::time::Instant::now();
+        let load = |target: &Target| self.load_of(target, now);
         let tables = |tier: &Tier| self.destination.hash_ring(self.decision, tier);
         let deferred_tiers = self.deprioritized_tiers;
         let tie_break = TieBreak {
@@ -145,8 +122,10 @@ impl<'a> Attempts<'a> {
             self.count(MetricEvent::Retry);
         }
         let spillover = in_flight.filter(|_| pick.target.cluster().is_some());
-        let load = LoadGuards { _target: self.engine.load.start(key.clone()), _spillover: spillover };
-        Some(SelectedTarget { target: pick.target, tier: pick.tier, key, load })
+        let target = self.engine.health.entry(&key).start();
+        let load = LoadGuards { target, pod: OnceLock::new(), _spillover: spillover };
+        let group = key.remote().map(|key| self.destination.group(key, &self.engine.health));
+        Some(SelectedTarget { target: pick.target, tier: pick.tier, key, group, load })
     }
 
     /// The error of a request that has no target.
@@ -183,9 +162,13 @@ impl<'a> Attempts<'a> {
     }
 
     fn end_backoff(&self, chosen: &SelectedTarget) {
-        self.engine.backoff.record_success(&chosen.key);
+        chosen.health().into_iter().flatten().for_each(|health| health.lock().record_reached());
         if let Some(cluster) = TargetKey::of_cluster(self.decision, &chosen.target) {
-            self.engine.backoff.record_success(&cluster);
+            self.engine.health.entry(&cluster).lock().record_reached();
+        }
+        if self.decision.policy.outlier.is_some() && chosen.pod().is_some() {
+            let metrics = &self.engine.config.recorder.metrics;
+            self.destination.observe(&OutlierContext::of(self.decision), &chosen.key, Outcome::Connected, metrics);
         }
     }
 
@@ -195,7 +178,7 @@ impl<'a> Attempts<'a> {
         self.observe(chosen, Some(Outcome::Connected));
     }
 
-    /// Records that the target responded. `Some`: outlier detection needs the end of the response.
+    /// Records that the target responded. `Some`: only the end of the response shows whether it has failed.
     pub(super) fn record_response(
         &self,
         chosen: &SelectedTarget,
@@ -203,12 +186,14 @@ impl<'a> Attempts<'a> {
     ) -> Option<DeferredOutcome> {
         self.end_backoff(chosen);
         let observed = OutlierContext::of(self.decision);
-        if !(observed.is_enabled() && awaits_grpc_trailers(response)) {
+        if !(observed.needs_outcomes() && awaits_grpc_trailers(response)) {
             self.observe(chosen, self.client.outcome_of(&chosen.key, status_of(response)));
             return None;
         }
         let (destination, metrics) = (Arc::clone(&self.destination), self.engine.config.recorder.metrics.clone());
-        Some(DeferredOutcome { destination, observed, key: chosen.key.clone(), metrics, client: self.client.clone() })
+        let key = chosen.pod().unwrap_or(&chosen.key).clone();
+        let health = chosen.health().map(|it| it.cloned());
+        Some(DeferredOutcome { destination, observed, key, health, metrics, client: self.client.clone() })
     }
 
     /// Attributes the failure of an attempt.
@@ -225,8 +210,23 @@ impl<'a> Attempts<'a> {
 
     fn observe(&self, chosen: &SelectedTarget, outcome: Option<Outcome>) {
         let Some(outcome) = outcome else { return };
-        let observed = OutlierContext::of(self.decision);
-        self.destination.observe(&observed, &chosen.key, outcome, &self.engine.config.recorder.metrics);
+        for health in chosen.health().into_iter().flatten() {
+            health.lock().record_outcome(outcome, std::time::Instant::now);
+        }
+        let (key, pods) = chosen.pod().map_or((&chosen.key, chosen.target.pods()), |pod| (pod, 1));
+        let observed = OutlierContext::of(self.decision).in_units_of(pods);
+        self.destination.observe(&observed, key, outcome, &self.engine.config.recorder.metrics);
+    }
+
+    /// What a failure counts against: a pod of another cluster, its whole target, or both.
+    fn culprits(&self, chosen: &SelectedTarget, error: &UpstreamError, blame: &Blame) -> [Option<TargetKey>; 2] {
+        if error.denial == Some(Denial::ClusterUnreachable) {
+            return [TargetKey::of_cluster(self.decision, &chosen.target).or(Some(chosen.key.clone())), None];
+        }
+        // After the connection is made, only the pod's own proxy can refuse a request.
+        let is_of_pod = chosen.pod().is_some() && (blame.culprit == Culprit::Server || error.denial.is_some());
+        let pods_tried = 1 + self.tried.iter().filter(|key| key.is_pod_of(&chosen.key)).count();
+        [chosen.pod().cloned(), (!is_of_pod || pods_tried >= PODS_TRIED_MAX).then(|| chosen.key.clone())]
     }
 
     /// Whether an idempotent request would get another attempt if it gave up this one.
@@ -250,22 +250,21 @@ impl<'a> Attempts<'a> {
         blame: Blame,
         repeatable: RetrySafety,
     ) -> Result<(), NoRetry> {
-        let SelectedTarget { target, key, load, tier } = chosen;
+        let culprits = self.culprits(&chosen, error, &blame);
+        let SelectedTarget { key, load, tier, .. } = chosen;
         drop(load);
         if let Some(propagation) = blame.propagation {
             return self.after_stale_target(key, propagation, repeatable).await;
         }
         let policy = &self.decision.retry;
         let unreachable = blame.is_unreachable;
-        let cluster = TargetKey::of_cluster(self.decision, &target);
-        let key = cluster.filter(|_| error.denial == Some(Denial::ClusterUnreachable)).unwrap_or(key);
         if unreachable {
-            self.engine.backoff.record_failure(key.clone());
+            culprits.iter().flatten().for_each(|key| self.engine.health.record_unreachable(key));
         }
         // An error of the application is no reason to give up the state that its pod has for the session.
         let is_balanced = self.decision.resumed.is_none();
         if unreachable || (is_balanced && policy.avoids_previous(&self.decision.policy.balancer)) {
-            self.tried.push(key);
+            self.tried.extend(culprits.into_iter().flatten());
         }
         self.pinned_tier = (is_balanced && !unreachable && !policy.remote_localities).then_some(tier);
         if unreachable {
@@ -339,12 +338,10 @@ impl Engine {
         |target| {
             let key = TargetKey::of(decision, target);
             // After a backoff a target counts as healthy only once it has succeeded.
-            key.is_some_and(|key| !self.backoff.has_unresolved_failure(&key) && !destination.is_ejected(decision, &key))
+            key.is_some_and(|key| !self.health.has_outage(&key) && !destination.is_ejected(decision, &key))
         }
     }
-}
 
-impl Engine {
     /// Returns a check whether a target's backoff is over and it has not been tried since.
     fn may_probe_after_backoff<'a>(
         &'a self,
@@ -354,8 +351,8 @@ impl Engine {
         |target| {
             let key = TargetKey::of(decision, target);
             key.is_some_and(|key| {
-                self.backoff.has_unresolved_failure(&key)
-                    && !self.backoff.is_backing_off(&key)
+                self.health.has_outage(&key)
+                    && !self.health.is_backing_off(&key)
                     && !destination.is_ejected(decision, &key)
             })
         }

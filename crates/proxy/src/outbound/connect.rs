@@ -7,17 +7,17 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use mesh::model::{Endpoint, Protocol, SpiffeId, View};
-use mesh::request::{Failure, RouteDecision, RouteOutcome, Target};
+use mesh::request::{Failure, RouteDecision, RouteOutcome, ShunnedPods, Target};
 use tokio_util::sync::CancellationToken;
 
+use super::Engine;
+use super::attempt::selected::AVOIDED_FOR_TCP;
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
 use super::exchange::{is_pod_ending, reported_sni};
-use super::refusing_pods::AVOIDED_FOR_TCP;
 use super::remote_flows::FlowRequest;
 use super::servers::{server_party, unmeshed_server_label, unreached_server};
 use super::upstream::Origin;
-use super::{Engine, TargetKey, remote_key};
 use crate::error::UpstreamError;
 use crate::http::body::{UploadWatch, chain};
 use crate::http::headers::{CLIENT, GATEWAY, SNI};
@@ -28,7 +28,7 @@ use crate::records::access::{AttemptedServer, INTRODUCTION, Party, Record, Serve
 use crate::records::metrics::MetricEvent;
 use crate::transport::hbone::{H2Io, HboneConnection, Settings};
 use crate::transport::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
-use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
+use crate::transport::pool::dial::{self, LocalKey};
 use crate::transport::pool::expiry::end_with_identity;
 use crate::transport::pool::origin;
 use crate::udp::side_channel::DatagramChannel;
@@ -59,8 +59,6 @@ impl Connected {
 pub(super) struct RemoteDatagrams {
     /// `None` for a later flow on a shared connection, whose datagrams go on its stream.
     pub(super) channel: Option<DatagramChannel>,
-    /// The pod that the other cluster's gateway chose.
-    pub(super) pod: String,
     pub(super) pod_unready: Arc<CancellationToken>,
     pub(super) path_down: Arc<CancellationToken>,
 }
@@ -216,7 +214,7 @@ impl Engine {
             let Some(chosen) = attempts.next() else { return Err(attempts.no_target_error()) };
             attempted.retry();
             let flow = OutgoingFlow { view, decision, ingress, attempted };
-            let connecting = Box::pin(self.connect_to(flow, &chosen.target, host, early));
+            let connecting = Box::pin(self.connect_to(flow, (&attempts, &chosen), host, early));
             match attempts.within_upstream_wait(connecting).await {
                 Ok(connected) => {
                     attempts.record_connected(&chosen);
@@ -239,11 +237,12 @@ impl Engine {
     async fn connect_to(
         &self,
         flow: OutgoingFlow<'_>,
-        target: &Target,
+        (attempts, chosen): (&Attempts<'_>, &SelectedTarget),
         named: &str,
         early: &mut EarlyData<'_>,
     ) -> Result<Connected, UpstreamError> {
         let OutgoingFlow { view, decision, ingress, attempted } = flow;
+        let target = &chosen.target;
         match target {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
@@ -273,10 +272,8 @@ impl Engine {
                 let origin = Origin { host, addresses: &addresses, server };
                 self.connect_origin((view, decision), origin, ingress).await
             }
-            Target::Remote { expected, pods, .. } => {
-                let key = remote_key(decision, target).ok_or_else(|| UpstreamError::connect("no service"))?;
-                let (target, servers) = ((target, &key), (expected, *pods));
-                Box::pin(self.connect_remote(flow, target, servers, early)).await
+            Target::Remote { expected, .. } => {
+                Box::pin(self.connect_remote(flow, chosen, (expected, &attempts.shunned_pods(chosen)), early)).await
             }
         }
     }
@@ -284,15 +281,17 @@ impl Engine {
     async fn connect_remote(
         &self,
         OutgoingFlow { view, decision, ingress, attempted }: OutgoingFlow<'_>,
-        (target, key): (&Target, &RemoteKey),
-        (expected, healthy): (&BTreeSet<SpiffeId>, u32),
+        chosen: &SelectedTarget,
+        (expected, shunned): (&BTreeSet<SpiffeId>, &ShunnedPods),
         early: &mut EarlyData<'_>,
     ) -> Result<Connected, UpstreamError> {
-        let avoided_pods = &self.refusing_pods.of(&TargetKey::Remote(key.clone()));
+        let target = &chosen.target;
+        let (key, group) = chosen.remote()?;
         let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
         let (timeout, ended) = (decision.connect_timeout, &self.config.life.ended);
-        let request = FlowRequest { key, expected, pods: healthy as usize, avoided_pods, timeout, pings, ended };
+        let request = FlowRequest { key, group, expected, pods: target.pods(), shunned, timeout, pings, ended };
         let lease = self.remote_flows.lease(&self.remote_dialer, request).await?;
+        chosen.bind(&lease.pod);
         // Early data saves little on a near path, and would forbid a retry if the pooled connection turns out to be dead.
         let mut none = EarlyData::default();
         let early = if lease.is_near() { &mut none } else { early };
@@ -324,18 +323,13 @@ impl Engine {
             if is_pod_ending(error) || (error.denial.is_none() && error.failure == Failure::Connect) {
                 self.remote_flows.avoid(key, std::slice::from_ref(&lease.pod));
                 if !key.udp {
-                    self.refusing_pods.add(TargetKey::Remote(key.clone()), lease.pod.clone(), AVOIDED_FOR_TCP);
+                    chosen.record_refusal(AVOIDED_FOR_TCP);
                 }
             }
         })?;
         let datagrams = key.udp.then(|| {
             let pod_unready = self.remote_dialer.paths.unready_token(key, &lease.pod);
-            Box::new(RemoteDatagrams {
-                channel,
-                pod: lease.pod.clone(),
-                pod_unready,
-                path_down: Arc::clone(&lease.lost),
-            })
+            Box::new(RemoteDatagrams { channel, pod_unready, path_down: Arc::clone(&lease.lost) })
         });
         let cost = if lease.is_dedicated() { Cost::DEDICATED_FLOW } else { Cost::MULTIPLEXED_FLOW };
         Ok(Connected { upstream: Box::new(io), datagrams, server, cost, hold: Box::new(lease) })

@@ -15,9 +15,9 @@ use mesh::model::Reason;
 use mesh::request::{RouteDecision, RouteOutcome};
 use tokio::sync::mpsc;
 
+use super::attempt::selected::AVOIDED_FOR_UDP;
 use super::connect::{Connected, EarlyData, Established, RemoteDatagrams};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
-use super::refusing_pods::AVOIDED_FOR_UDP;
 use super::stream::authority_of;
 use super::upstream::Origin;
 use super::{Engine, Outbound};
@@ -90,9 +90,9 @@ impl Outbound {
                         _ = denied => "a policy now denies it",
                     }
                 });
-                let refusing = Box::pin(self.0.exchange_datagrams(local, connected, record, changed, &share)).await;
-                if let Some((chosen, pod)) = chosen.zip(refusing) {
-                    self.0.refusing_pods.add(chosen.key, pod, AVOIDED_FOR_UDP);
+                let is_refused = Box::pin(self.0.exchange_datagrams(local, connected, record, changed, &share)).await;
+                if let Some(chosen) = chosen.filter(|_| is_refused) {
+                    chosen.record_refusal(AVOIDED_FOR_UDP);
                 }
                 drop(permit);
             }
@@ -106,8 +106,7 @@ impl Outbound {
 }
 
 impl Engine {
-    /// Relays datagrams until the flow ends or must be routed again. If the server ended it, returns the name of the pod
-    /// (empty within the cluster, where a target is one pod).
+    /// Relays datagrams until the flow ends or must be routed again. Returns whether the server ended it.
     async fn exchange_datagrams(
         &self,
         mut local: LocalEndpoint,
@@ -115,7 +114,7 @@ impl Engine {
         mut record: Record,
         route_changed: impl Future<Output = &'static str>,
         share: &Share,
-    ) -> Option<String> {
+    ) -> bool {
         let Connected { mut upstream, mut datagrams, server, hold, .. } = connected;
         record.set_server(&server);
         self.config.recorder.connection_opened(&record);
@@ -125,7 +124,7 @@ impl Engine {
             self.config.recorder.connection_progress(&mut record, moved);
         };
         let relay = async {
-            let Some(RemoteDatagrams { channel, pod_unready, path_down, .. }) = datagrams.as_deref_mut() else {
+            let Some(RemoteDatagrams { channel, pod_unready, path_down }) = datagrams.as_deref_mut() else {
                 return Ok(flow::relay(&mut local, &mut upstream, flow::IDLE, &counts, report).await);
             };
             let relay = async {
@@ -172,7 +171,7 @@ impl Engine {
         }
         self.config.recorder.count_datagrams(&record, &counts);
         self.config.recorder.connection_closed(record);
-        is_refused.then(|| datagrams.map(|remote| remote.pod).unwrap_or_default())
+        is_refused
     }
 
     /// Connects to a server without a sidecar. UDP does not tell whether anything listens there.

@@ -14,11 +14,14 @@ use mesh::request::{HashRing, Outcome, Outliers, RouteDecision, RouteOutcome, Ti
 use tokio::time::Instant;
 
 use super::TargetKey;
+use super::remote_group::RemoteGroup;
 use super::spillover::Spillover;
 use crate::per_view::PerView;
 use crate::policy::circuit_breaker::CircuitBreaker;
 use crate::records::access::{Party, Server};
 use crate::records::metrics::{MetricEvent, Metrics};
+use crate::transport::health::HealthTable;
+use crate::transport::pool::dial::RemoteKey;
 
 /// Maximum number of destinations; beyond it, unused ones are dropped first.
 const DESTINATIONS_MAX: usize = 2048;
@@ -70,7 +73,9 @@ pub(super) struct Destination {
     pub(super) spillover: Spillover,
     /// Its servers negotiated HTTP/2 over TLS, so requests share connections.
     negotiated_http2: AtomicBool,
-    health: Mutex<Health>,
+    ejections: Mutex<Ejections>,
+    /// Locked before a group, which is locked before `ejections`.
+    groups: Mutex<HashMap<RemoteKey, Arc<RemoteGroup>, RandomState>>,
     turn: AtomicU64,
     hash_rings: Mutex<Vec<(u64, Arc<HashRing>)>>,
     ages: Mutex<Ages>,
@@ -80,7 +85,7 @@ pub(super) struct Destination {
 }
 
 #[derive(Debug, Default)]
-struct Health {
+struct Ejections {
     outliers: Outliers<TargetKey>,
     rules: Option<OutlierDetection>,
 }
@@ -151,8 +156,9 @@ impl Destination {
             circuit_breaker: Arc::default(),
             spillover: Spillover::default(),
             negotiated_http2: AtomicBool::new(false),
-            health: Mutex::default(),
+            ejections: Mutex::default(),
             turn: AtomicU64::new(rand::random::<u32>().into()),
+            groups: Mutex::default(),
             hash_rings: Mutex::default(),
             ages: Mutex::default(),
             unmeshed: PerView::default(),
@@ -188,12 +194,24 @@ impl Destination {
     }
 
     fn has_ejection_history(&self) -> bool {
-        !lock(&self.health).outliers.is_empty()
+        !lock(&self.ejections).outliers.is_empty()
+    }
+
+    /// The group that a key names, or to which its pod belongs.
+    pub(super) fn group(&self, key: &RemoteKey, table: &HealthTable<TargetKey>) -> Arc<RemoteGroup> {
+        let mut groups = lock(&self.groups);
+        if let Some(known) = groups.get(key) {
+            return Arc::clone(known);
+        }
+        let new = |key: &RemoteKey| Arc::new(RemoteGroup::new(key.clone(), table.clone()));
+        Arc::clone(groups.entry(RemoteKey { pod: None, ..key.clone() }).or_insert_with_key(new))
     }
 
     fn advance(&self) {
-        let mut health = lock(&self.health);
-        let Health { outliers, rules } = &mut *health;
+        let is_ejected = |key: &TargetKey| lock(&self.ejections).outliers.is_ejected(key, Instant::now().into_std());
+        lock(&self.groups).retain(|_, group| group.sweep(is_ejected) || Arc::strong_count(group) > 1);
+        let mut ejections = lock(&self.ejections);
+        let Ejections { outliers, rules } = &mut *ejections;
         if let Some(rules) = rules {
             outliers.advance(rules, Instant::now().into_std());
         }
@@ -218,21 +236,21 @@ impl Destination {
     /// have no outcomes by which [`Self::observe`] would notice a change.
     pub(super) fn is_ejected(&self, decision: &RouteDecision, key: &TargetKey) -> bool {
         decision.policy.outlier.is_some() && {
-            let health = lock(&self.health);
-            health.rules == decision.policy.outlier && health.outliers.is_ejected(key, Instant::now().into_std())
+            let ejections = lock(&self.ejections);
+            ejections.rules == decision.policy.outlier && ejections.outliers.is_ejected(key, Instant::now().into_std())
         }
     }
 
     /// Whether any endpoint is ejected.
     pub(super) fn has_ejected(&self, decision: &RouteDecision) -> bool {
         decision.policy.outlier.is_some()
-            && lock(&self.health).outliers.iter(Instant::now().into_std()).any(|(_, is_ejected, _)| is_ejected)
+            && lock(&self.ejections).outliers.iter(Instant::now().into_std()).any(|(_, is_ejected, _)| is_ejected)
     }
 
     /// Reports the outcome of an attempt at an endpoint to outlier detection.
     pub(super) fn observe(&self, policy: &OutlierContext, key: &TargetKey, outcome: Outcome, metrics: &Metrics) {
-        let mut health = lock(&self.health);
-        let Health { outliers, rules } = &mut *health;
+        let mut ejections = lock(&self.ejections);
+        let Ejections { outliers, rules } = &mut *ejections;
         if *rules != policy.rules.outlier {
             rules.clone_from(&policy.rules.outlier);
             *outliers = Outliers::default();
@@ -240,7 +258,7 @@ impl Destination {
         let Some(rules) = rules else { return };
         let now = Instant::now().into_std();
         if let Some(detector) = outliers.observe(rules, key, outcome, policy.targets, now) {
-            drop(health);
+            drop(ejections);
             tracing::info!(destination = %self.key, endpoint = %key, detector = detector.as_str(), "an endpoint was ejected");
             metrics.policy_event(MetricEvent::Ejected(detector.as_str()), &self.key.host());
         }
@@ -248,9 +266,9 @@ impl Destination {
 
     /// Every endpoint with an ejection history, whether it is ejected, and how often it was.
     pub(super) fn ejection_history(&self) -> Vec<(TargetKey, bool, u32)> {
-        let health = lock(&self.health);
+        let ejections = lock(&self.ejections);
         let now = Instant::now().into_std();
-        health.outliers.iter(now).map(|(key, ejected, times)| (key.clone(), ejected, times)).collect()
+        ejections.outliers.iter(now).map(|(key, ejected, times)| (key.clone(), ejected, times)).collect()
     }
 
     /// How long ago an endpoint was first seen. Those that existed when the destination was first used are not new.
@@ -316,16 +334,21 @@ impl OutlierContext {
         Self { rules: Arc::clone(&decision.policy), targets: targets(decision) }
     }
 
-    /// Whether there is outlier detection at all.
-    pub(super) fn is_enabled(&self) -> bool {
-        self.rules.outlier.is_some()
+    /// For a whole group of pods, which `maxEjectionPercent` must have room for.
+    pub(super) fn in_units_of(self, pods: usize) -> Self {
+        Self { targets: self.targets / pods.max(1), ..self }
+    }
+
+    /// Whether a failure can change where requests go.
+    pub(super) fn needs_outcomes(&self) -> bool {
+        self.rules.outlier.is_some() || self.targets > 1
     }
 }
 
-/// How many endpoints a decision knows; a group of another cluster is ejected as one.
+/// How many pods and hosts a decision leads to.
 fn targets(decision: &RouteDecision) -> usize {
     match &decision.outcome {
-        RouteOutcome::Forward { tiers } => tiers.iter().map(|tier| tier.targets.len()).sum(),
+        RouteOutcome::Forward { tiers } => tiers.iter().map(Tier::endpoints).sum(),
         _ => 1,
     }
 }

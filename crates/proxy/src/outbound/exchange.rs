@@ -7,18 +7,17 @@ use http::{HeaderMap, HeaderValue, Response, StatusCode};
 use mesh::model::{Denial, ServiceName, View};
 use mesh::request::{Failure, RouteDecision, propagation_time};
 
+use super::Engine;
+use super::attempt::selected::AVOIDED_FOR_TCP;
 use super::attempt::{Attempts, SelectedTarget};
 use super::outgoing::OutgoingRequest;
-use super::refusing_pods::AVOIDED_FOR_TCP;
 use super::upstream::{Unmeshed, Upstream};
-use super::{Engine, TargetKey};
 use crate::error::UpstreamError;
 use crate::http::body::Body;
 use crate::http::headers;
 use crate::http::timing::TimingRequest;
 use crate::records::access::{INTRODUCTION, Server};
 use crate::transport::pool::connection::Connection;
-use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::http::HttpConnection;
 
 /// The head of a response, and everything that must outlive its body.
@@ -53,7 +52,7 @@ impl Engine {
                 Upstream::Sidecar { lease, port, server } => {
                     let response = Self::send_to_sidecar(attempts, &lease, port, outgoing, &server).await;
                     let response =
-                        response.inspect_err(|error| self.avoid_if_ending(&chosen.key, &lease.endpoint, error))?;
+                        response.inspect_err(|error| self.avoid_if_ending(chosen, &lease.endpoint, error))?;
                     return Ok(Exchange { response, server, connection: Connection::Http2(lease, Scheme::HTTP) });
                 }
                 Upstream::Unmeshed(server) => {
@@ -65,14 +64,12 @@ impl Engine {
         }
     }
 
-    fn avoid_if_ending(&self, key: &TargetKey, pod: &str, error: &UpstreamError) {
-        let TargetKey::Remote(key) = key else { return };
+    fn avoid_if_ending(&self, chosen: &SelectedTarget, pod: &str, error: &UpstreamError) {
+        let Some(key) = chosen.key.remote() else { return };
         if is_pod_ending(error) {
             // The other gateway picks a pod only for a new connection, so a retry on a pooled one would fail alike.
             self.remote.evict(|known| known == key, |connection| connection.endpoint == pod);
-            // Having no connections, the pod would be that gateway's first choice for the next one.
-            let group = TargetKey::Remote(RemoteKey { pod: None, ..key.clone() });
-            self.refusing_pods.add(group, pod.to_owned(), AVOIDED_FOR_TCP);
+            chosen.record_refusal(AVOIDED_FOR_TCP);
         }
     }
 
@@ -126,7 +123,7 @@ impl Engine {
             response.status() != StatusCode::FORBIDDEN && propagation_time(denial, lease.via.is_some()).is_some()
         };
         if let Some(error) =
-            refusal.filter(|error| error.denial.is_some_and(|denial| denial.is_retriable() || is_stale(denial)))
+            refusal.filter(|error| error.denial.is_none_or(|denial| denial.is_retriable() || is_stale(denial)))
         {
             return Err(error);
         }
@@ -152,6 +149,9 @@ impl Engine {
         }
         let response = upstream.connection.send(&mut request, outgoing.authority, &upstream.server.upstream).await;
         let Unmeshed { connection, server, negotiation } = upstream;
+        if connection.has_met_close() && outgoing.may_resend(decision) {
+            return Ok(None);
+        }
         let response = response.inspect_err(|_| self.direct.forget(negotiation))?;
         Ok(response.map(|response| Exchange { response, server, connection }))
     }

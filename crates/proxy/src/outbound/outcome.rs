@@ -12,6 +12,7 @@ use super::destinations::{Destination, OutlierContext};
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, UploadWatch};
 use crate::http::reply;
 use crate::records::metrics::Metrics;
+use crate::transport::health::SharedHealth;
 
 static RATE_LIMITED: HeaderName = HeaderName::from_static("x-envoy-ratelimited");
 
@@ -55,13 +56,14 @@ pub(super) struct DeferredOutcome {
     pub(super) destination: Arc<Destination>,
     pub(super) observed: OutlierContext,
     pub(super) key: TargetKey,
+    pub(super) health: [Option<SharedHealth>; 2],
     pub(super) metrics: Arc<Metrics>,
     pub(super) client: ClientWatch,
 }
 
 impl DeferredOutcome {
     pub(super) fn observe(self, ending: &BodyEnd) {
-        let Self { destination, observed, key, metrics, client } = self;
+        let Self { destination, observed, key, health, metrics, client } = self;
         let grpc = ending.grpc_status.as_ref().and_then(|status| status.parse().ok());
         let outcome = match (&ending.outcome, grpc) {
             (BodyOutcome::Broken(failure, _), None) => {
@@ -71,6 +73,7 @@ impl DeferredOutcome {
             _ => client.outcome_of(&key, ResponseStatus { status: 200, grpc, rate_limited: false }),
         };
         if let Some(outcome) = outcome {
+            health.iter().flatten().for_each(|it| it.lock().record_outcome(outcome, std::time::Instant::now));
             destination.observe(&observed, &key, outcome, &metrics);
         }
     }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use http::uri::Authority;
 use http::{HeaderName, HeaderValue, Request, request};
 use mesh::model::View;
+use mesh::request::{Failure, RouteDecision, RouteOutcome};
 
 use super::context::IngressKind;
 use crate::error::UpstreamError;
@@ -13,6 +14,7 @@ use crate::http::body::{Body, Replay, UploadWatch};
 use crate::http::headers;
 use crate::records::access::AttemptedServer;
 use crate::records::trace::OpenSpan;
+use crate::transport::pool::connection::RESENDS_MAX;
 
 /// Which attempt at a request this is, the first being 1.
 const ATTEMPT_COUNT: HeaderName = HeaderName::from_static("x-envoy-attempt-count");
@@ -30,6 +32,8 @@ pub(super) struct OutgoingRequest<'a> {
     pub(super) ingress: &'a IngressKind,
     /// The number of the attempt.
     pub(super) attempt: AtomicU32,
+    /// How often it has met the close of a kept connection.
+    pub(super) resends: AtomicU32,
     pub(super) attempted: &'a AttemptedServer,
     /// Its span, if it is sampled.
     pub(super) span: Option<&'a OpenSpan>,
@@ -43,6 +47,18 @@ impl OutgoingRequest<'_> {
         if !matches!(ingress, IngressKind::Gateway(_)) {
             head.headers.remove(headers::XFCC);
         }
+    }
+
+    /// Whether to send it again within an attempt that has met the close of a kept connection. A retry does that if it can.
+    pub(super) fn may_resend(&self, decision: &RouteDecision) -> bool {
+        let policy = &decision.retry;
+        let is_retried = decision.outcome != RouteOutcome::Passthrough
+            && policy.attempts > 0
+            && (!policy.configured || policy.retries_on(&Failure::Broken));
+        !is_retried
+            && self.idempotent
+            && self.body.is_replayable()
+            && self.resends.fetch_add(1, Ordering::Relaxed) < RESENDS_MAX
     }
 
     /// The copy for one attempt.

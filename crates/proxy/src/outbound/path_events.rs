@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 use super::TargetKey;
 use super::paths::Paths;
 use super::remote_flows::FlowConnection;
-use crate::transport::balance::FailureTable;
+use crate::transport::health::HealthTable;
 use crate::transport::pool::Pool;
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::gateways::OnPathEvent;
@@ -17,7 +17,7 @@ type WeakPool<C> = Weak<Pool<RemoteKey, C>>;
 /// Connections to a pod that is no longer ready leave their pools, and UDP flows to it end.
 pub(super) fn on_path_event(
     paths: Paths,
-    backoff: FailureTable<TargetKey>,
+    health: HealthTable<TargetKey>,
     (requests, flows): (WeakPool<HttpConnection>, WeakPool<FlowConnection>),
 ) -> OnPathEvent {
     Arc::new(move |gateway, event| {
@@ -31,7 +31,7 @@ pub(super) fn on_path_event(
             paths.mark_unready(&[&pod.cluster, &pod.namespace, &pod.service, &pod.name].map(String::clone));
         } else if event.usable {
             paths.mark_up(gateway, &event.path);
-            backoff.retry_now(|key| match key {
+            health.retry_now(|key| match key {
                 TargetKey::Remote(RemoteKey { cluster, .. }) | TargetKey::Cluster(cluster) => {
                     cluster.as_str() == event.cluster
                 }
@@ -71,8 +71,8 @@ mod tests {
     #[tokio::test]
     async fn a_path_that_goes_down_ends_its_connections_and_one_that_comes_back_lets_its_cluster_be_tried() {
         let paths = Paths::default();
-        let backoff = FailureTable::default();
-        let on_event = on_path_event(paths.clone(), backoff.clone(), (Weak::new(), Weak::new()));
+        let health = HealthTable::default();
+        let on_event = on_path_event(paths.clone(), health.clone(), (Weak::new(), Weak::new()));
         let event =
             |usable| PathEvent { path: "to-west".into(), cluster: "west".into(), usable, ..PathEvent::default() };
         let requested_at = Instant::now();
@@ -81,16 +81,16 @@ mod tests {
         let unaffected = token_through("gateway-2");
         let west = reviews_in("west");
         let north = reviews_in("north");
-        backoff.record_failure(west.clone());
-        backoff.record_failure(north.clone());
+        health.record_unreachable(&west);
+        health.record_unreachable(&north);
         on_event("gateway-1", &event(false));
         assert!(affected.is_cancelled() && !unaffected.is_cancelled());
-        assert!(backoff.is_backing_off(&west));
+        assert!(health.is_backing_off(&west));
         assert!(token_through("gateway-1").is_cancelled(), "its response came after the loss");
         let after = Instant::now() + Duration::from_nanos(1);
         assert!(!paths.down_token("gateway-1", "to-west", after).is_cancelled(), "requested after the loss");
         on_event("gateway-1", &event(true));
-        assert!(!backoff.is_backing_off(&west) && backoff.is_backing_off(&north));
+        assert!(!health.is_backing_off(&west) && health.is_backing_off(&north));
         assert!(!token_through("gateway-1").is_cancelled(), "it is back");
     }
 }

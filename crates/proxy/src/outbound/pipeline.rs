@@ -133,6 +133,7 @@ impl Pipeline {
             body: &body,
             upload: record.upload(),
             idempotent,
+            resends: 0.into(),
             ingress,
             attempt,
             attempted,

@@ -134,6 +134,7 @@ impl Engine {
             body: &body,
             upload: &UploadWatch::default(),
             idempotent,
+            resends: 0.into(),
             ingress,
             attempt,
             attempted,

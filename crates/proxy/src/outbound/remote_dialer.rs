@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use identity::Credentials;
 use mesh::model::SpiffeId;
 
+use super::remote_group::RemoteGroup;
 use super::{Directory, Paths};
 use crate::error::UpstreamError;
 use crate::transport::http2::{IsRemoved, Pings};
@@ -27,7 +28,7 @@ impl RemoteDialer {
     /// Opens inner mTLS to a server; `timeout` is for all of it.
     pub(super) async fn open(
         &self,
-        key: &RemoteKey,
+        (key, group): (&RemoteKey, &RemoteGroup),
         expected: &BTreeSet<SpiffeId>,
         avoided_pods: &[String],
         timeout: Duration,
@@ -36,19 +37,23 @@ impl RemoteDialer {
         let path_down_token =
             Arc::new(move |gateway: &str, path: &str, at: Instant| paths.down_token(gateway, path, at));
         let request = RemoteRequest { key, expected, avoided_pods, timeout, path_down_token };
-        dial::remote(&self.credentials, &self.gateways, &self.directory.view(), &request).await
+        let remote = dial::remote(&self.credentials, &self.gateways, &self.directory.view(), &request).await?;
+        if key.pod.is_none() {
+            group.record_pick(&remote.endpoint, avoided_pods);
+        }
+        Ok(remote)
     }
 
     /// Opens inner mTLS to a server, with HTTP/2 inside.
     pub(super) async fn open_http(
         &self,
-        key: &RemoteKey,
+        servers: (&RemoteKey, &RemoteGroup),
         expected: &BTreeSet<SpiffeId>,
         avoided_pods: &[String],
         timeout: Duration,
         pings: Option<Pings>,
     ) -> Result<HttpConnection, UpstreamError> {
-        let remote = self.open(key, expected, avoided_pods, timeout).await?;
+        let remote = self.open(servers, expected, avoided_pods, timeout).await?;
         let parts = ConnectionParts {
             lost: remote.lost,
             round_trip: remote.io.round_trip(),

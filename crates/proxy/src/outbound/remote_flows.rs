@@ -11,21 +11,23 @@ use std::time::Duration;
 
 use identity::KeyedSemaphore;
 use mesh::model::SpiffeId;
+use mesh::request::ShunnedPods;
 use mesh::transport::flows_per_connection;
 use tokio_util::sync::CancellationToken;
 
 use super::remote_dialer::RemoteDialer;
+use super::remote_group::RemoteGroup;
 use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::records::access::GatewayPath;
-use crate::transport::balance::{LoadGuard, LoadTable};
 use crate::transport::hbone::HboneConnection;
+use crate::transport::health::{HealthTable, LoadGuard};
 use crate::transport::http2::{Pings, Settings};
 use crate::transport::pool::dial::{Remote, RemoteKey};
 use crate::transport::pool::expiry::end_with_identity;
 use crate::transport::pool::gateways::TunnelHold;
 use crate::transport::pool::preconnect::PoolRequest;
-use crate::transport::pool::{Lease, PODS_MAX, Policy, Pool, Pooled};
+use crate::transport::pool::{Lease, PODS_MAX, PodChoice, Policy, Pool, Pooled};
 use crate::udp::side_channel::DatagramChannel;
 
 /// How many flows are opened to one group of servers at once: 2,000 a second over a round trip of 100 ms, and a quarter of
@@ -62,7 +64,7 @@ impl Pooled for FlowConnection {
 /// One flow's hold on its connection.
 pub(super) struct FlowLease {
     connection: Held,
-    _counted: LoadGuard<RemoteKey>,
+    _counted: LoadGuard,
 }
 
 enum Held {
@@ -98,8 +100,8 @@ pub(super) struct FlowRequest<'a> {
     pub(super) expected: &'a BTreeSet<SpiffeId>,
     /// The healthy pods among the servers.
     pub(super) pods: usize,
-    /// Pods that have just refused flows.
-    pub(super) avoided_pods: &'a [String],
+    pub(super) group: &'a Arc<RemoteGroup>,
+    pub(super) shunned: &'a ShunnedPods,
     pub(super) timeout: Duration,
     /// Set if the destination asks for more frequent pings.
     pub(super) pings: Option<Pings>,
@@ -110,14 +112,14 @@ pub(super) struct FlowRequest<'a> {
 /// The connections of one proxy.
 pub(super) struct RemoteFlows {
     pub(super) shared: Arc<Pool<RemoteKey, FlowConnection>>,
-    open: LoadTable<RemoteKey>,
+    open: HealthTable<RemoteKey>,
     opening: KeyedSemaphore<RemoteKey>,
 }
 
 impl RemoteFlows {
     pub(super) fn new() -> Self {
         let shared = Arc::new(Pool::new(Policy::for_remote_flows(1)));
-        Self { shared, open: LoadTable::default(), opening: KeyedSemaphore::new(OPENING_MAX) }
+        Self { shared, open: HealthTable::default(), opening: KeyedSemaphore::new(OPENING_MAX) }
     }
 
     /// A connection for one more flow.
@@ -126,37 +128,38 @@ impl RemoteFlows {
         dialer: &RemoteDialer,
         request: FlowRequest<'_>,
     ) -> Result<FlowLease, UpstreamError> {
-        let FlowRequest { key, expected, pods, avoided_pods, timeout, pings, ended } = request;
-        let _counted = self.open.start(key.clone());
+        let FlowRequest { key, expected, pods, group, shunned, timeout, pings, ended } = request;
+        let _counted = self.open.entry(key).start();
         let turn = tokio::time::timeout(timeout, self.opening.for_key(key.clone()).acquire_owned()).await;
         let Ok(Ok(_turn)) = turn else {
             return Err(UpstreamError::overflow("too many flows to the same servers are being opened"));
         };
         // If all pods have refused, one may be back.
-        let avoided_pods = if key.udp || avoided_pods.len() < pods { avoided_pods } else { &[] };
-        if !avoided_pods.is_empty() {
-            self.avoid(key, avoided_pods);
+        let excluded = if key.udp { &shunned.avoided } else { &shunned.excluded };
+        if !excluded.is_empty() {
+            self.avoid(key, excluded);
         }
-        let dial_avoiding = |mut known_pods: Vec<String>| {
+        let dial_avoiding = |avoided: Vec<String>| {
             let (dialer, key, expected) = (dialer.clone(), key.clone(), expected.clone());
-            known_pods.extend_from_slice(avoided_pods);
-            async move { start_http2(&dialer, dialer.open(&key, &expected, &known_pods, timeout).await?, pings).await }
+            let group = Arc::clone(group);
+            async move {
+                start_http2(&dialer, dialer.open((&key, &group), &expected, &avoided, timeout).await?, pings).await
+            }
         };
         let late = |_| UpstreamError::connect_timeout(&format!("{} in {}", key.service, key.cluster));
         // UDP flows need connections of their own for QUIC datagrams. With more pods, a pool would not reach them all.
         let is_near = !key.udp && pods <= PODS_MAX && dialer.gateways.is_near(&key.cluster);
-        let connection = match flows_per_connection(self.open.active(key) as usize) {
+        let connection = match flows_per_connection(self.open.get(key).active as usize) {
             _ if is_near => {
-                // A pod that refuses flows needs no connection.
-                let pods = pods.saturating_sub(avoided_pods.len());
+                let pods = PodChoice { count: pods, shunned, pick: None };
                 let request = PoolRequest { policy: Policy::NEAR_FLOWS, short_request: false, pods, ended };
                 let leasing = self.shared.get_preconnected(key, &request, dial_avoiding);
                 Held::Near(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
             }
-            ..=1 => Held::Dedicated(Box::new(Box::pin(dial_avoiding(Vec::new())).await?)),
+            ..=1 => Held::Dedicated(Box::new(Box::pin(dial_avoiding(shunned.avoided.clone())).await?)),
             flows => {
                 let policy = Policy::for_remote_flows(flows);
-                let leasing = self.shared.get_with_policy(key, policy, || dial_avoiding(Vec::new()));
+                let leasing = self.shared.get_with_policy(key, policy, || dial_avoiding(shunned.avoided.clone()));
                 Held::Shared(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
             }
         };

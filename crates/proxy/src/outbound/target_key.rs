@@ -7,7 +7,7 @@ use mesh::request::{RouteDecision, Target};
 
 use crate::transport::pool::dial::RemoteKey;
 
-/// The key of load and backoff.
+/// The key of an upstream's health.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum TargetKey {
     Local(SocketAddr),
@@ -33,6 +33,15 @@ impl std::fmt::Display for TargetKey {
 }
 
 impl TargetKey {
+    pub(super) fn remote(&self) -> Option<&RemoteKey> {
+        if let Self::Remote(key) = self { Some(key) } else { None }
+    }
+
+    pub(super) fn is_pod_of(&self, group: &Self) -> bool {
+        let both = self.remote().zip(group.remote());
+        both.is_some_and(|(own, group)| own.pod.is_some() && own.cluster == group.cluster && own.group == group.group)
+    }
+
     /// The key under which a session remembers that a target's cluster is unreachable. With a key for each pod, it would
     /// try them all before another cluster, and change its pod when their backoffs end at different times.
     pub(super) fn of_cluster(decision: &RouteDecision, target: &Target) -> Option<Self> {
@@ -48,7 +57,7 @@ impl TargetKey {
     }
 }
 
-pub(super) fn remote_key(decision: &RouteDecision, target: &Target) -> Option<RemoteKey> {
+fn remote_key(decision: &RouteDecision, target: &Target) -> Option<RemoteKey> {
     let Target::Remote { cluster, group, pod, unmeshed, .. } = target else { return None };
     let cluster = cluster.clone();
     let group = group.clone();

@@ -9,22 +9,22 @@ use http::{HeaderName, HeaderValue, request};
 use mesh::model::{Protocol, SpiffeId};
 use mesh::request::{Failure, RouteDecision, Target};
 
+use super::Engine;
 use super::attempt::{Attempts, SelectedTarget};
 use super::context::IngressKind;
 use super::outgoing::OutgoingRequest;
 use super::servers::{server_over, server_party};
-use super::{Engine, TargetKey};
 use crate::error::UpstreamError;
 use crate::http::reply;
 use crate::records::access::Server;
 use crate::transport::http2::Pings;
 use crate::transport::pool::connection::{Connection, UpstreamProtocol};
-use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
+use crate::transport::pool::dial::{self, LocalKey};
 use crate::transport::pool::direct::Negotiation;
 use crate::transport::pool::http::{ConnectionParts, HttpConnection};
 use crate::transport::pool::origin::DialTarget;
 use crate::transport::pool::preconnect::PoolRequest;
-use crate::transport::pool::{Lease, Policy};
+use crate::transport::pool::{Lease, PodChoice, Policy};
 
 /// A connection on which one request may be sent.
 pub(super) enum Upstream {
@@ -49,10 +49,11 @@ impl Engine {
     pub(super) async fn upstream(
         &self,
         attempts: &Attempts<'_>,
-        SelectedTarget { target, key, .. }: &SelectedTarget,
+        chosen: &SelectedTarget,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Upstream, UpstreamError> {
         let decision = attempts.decision;
+        let target = &chosen.target;
         let unmeshed = |pod, address| {
             let make = || server_party(outgoing.view, decision, target, pod, None);
             attempts.destination.unmeshed_server(outgoing.view, (pod, address), make)
@@ -79,10 +80,11 @@ impl Engine {
                 let origin = Origin { host, addresses: &addresses, server: &|address| unmeshed(host, address) };
                 self.unmeshed(decision, &origin, outgoing).await.map(Upstream::Unmeshed)
             }
-            Target::Remote { expected, pods, .. } => {
-                let TargetKey::Remote(key) = key else { return Err(UpstreamError::connect("no service")) };
-                let leasing = Box::pin(self.remote_lease(decision, key, (expected, *pods), outgoing));
+            Target::Remote { expected, .. } => {
+                let (key, _) = chosen.remote()?;
+                let leasing = Box::pin(self.remote_lease(attempts, chosen, expected, outgoing));
                 let lease = attempts.within_upstream_wait(leasing).await?;
+                chosen.bind(&lease.endpoint);
                 let name = || format!("{} in {}", key.service, key.cluster);
                 let server = server_over(outgoing.view, decision, target, &lease, name);
                 Ok(Upstream::Sidecar { lease, port: key.port, server })
@@ -115,31 +117,35 @@ impl Engine {
         Err(failed.unwrap_or_else(|| UpstreamError::connect(format!("{} has no address", origin.host))))
     }
 
-    /// A connection to one of the `healthy` servers of a group in another cluster.
+    /// A connection to one of the pods of a group in another cluster.
     async fn remote_lease(
         &self,
-        decision: &RouteDecision,
-        key: &RemoteKey,
-        (expected, healthy): (&BTreeSet<SpiffeId>, u32),
+        attempts: &Attempts<'_>,
+        chosen: &SelectedTarget,
+        expected: &BTreeSet<SpiffeId>,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Lease<HttpConnection>, UpstreamError> {
+        let decision = attempts.decision;
+        let (key, group) = chosen.remote()?;
         let pool = &decision.policy.pool;
         let of_tcp = || pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
         let timeout = decision.connect_timeout;
         let pings = pool.http2_keep_alive.map(Pings::from).or_else(of_tcp);
-        let dial = |mut avoided_pods: Vec<String>| {
-            avoided_pods.extend(self.refusing_pods.of(&TargetKey::Remote(key.clone())));
+        let dial = |avoided_pods: Vec<String>| {
+            let group = Arc::clone(group);
             let remotes = self.remote_dialer.clone();
             let key = key.clone();
             let expected = expected.clone();
-            async move { remotes.open_http(&key, &expected, &avoided_pods, timeout, pings).await }
+            async move { remotes.open_http((&key, &group), &expected, &avoided_pods, timeout, pings).await }
         };
         let (policy, short_request) = match self.remote_dialer.gateways.is_near(&key.cluster) {
             true => (Policy::NEAR.within(pool), true),
             false => (Policy::REMOTE.within(pool), is_short_request(outgoing.head)),
         };
-        let pool_request =
-            PoolRequest { policy, short_request, pods: healthy as usize, ended: &self.config.life.ended };
+        let shunned = &attempts.shunned_pods(chosen);
+        let pick = attempts.pod_picker(group);
+        let pods = PodChoice { count: chosen.target.pods(), shunned, pick: Some(&pick) };
+        let pool_request = PoolRequest { policy, short_request, pods, ended: &self.config.life.ended };
         self.remote.get_preconnected(key, &pool_request, dial).await
     }
 

@@ -18,7 +18,6 @@ mod idle_budget;
 mod mover;
 pub mod origin;
 pub mod plain;
-mod pod_usage;
 mod policy;
 pub(crate) mod preconnect;
 mod reported_paths;
@@ -39,9 +38,8 @@ use tokio::sync::Notify;
 use crate::error::UpstreamError;
 use crate::io::workers;
 
-use pod_usage::PodUsage;
 pub use policy::{Policy, Preconnect, Sharing};
-pub(crate) use spread::PODS_MAX;
+pub(crate) use spread::{PODS_MAX, PodChoice};
 
 /// The part of a connection's life after which it should be replaced.
 const YOUNG: f64 = 0.75;
@@ -105,8 +103,6 @@ struct PooledConnection<C> {
     last_used: Mutex<Instant>,
     /// Closed when it is unused for this long.
     idle: Duration,
-    /// Shared by the connections to one pod, in pools that preconnect.
-    pod: Option<Arc<PodUsage>>,
 }
 
 impl<C: Pooled> PooledConnection<C> {
@@ -144,7 +140,6 @@ impl<C: Pooled> Drop for Lease<C> {
     fn drop(&mut self) {
         *lock(&self.member.last_used) = Instant::now();
         self.member.active.fetch_sub(1, Ordering::Relaxed);
-        self.member.pod.iter().for_each(|pod| pod.end_request());
         self.slot.changed.notify_waiters();
     }
 }
@@ -305,7 +300,6 @@ impl<C: Pooled> Slot<C> {
     fn lease(self: &Arc<Self>, member: &Arc<PooledConnection<C>>) -> Lease<C> {
         member.active.fetch_add(1, Ordering::Relaxed);
         member.total_requests.fetch_add(1, Ordering::Relaxed);
-        member.pod.iter().for_each(|pod| pod.begin_request());
         Lease { member: member.clone(), slot: self.clone() }
     }
 
@@ -314,9 +308,7 @@ impl<C: Pooled> Slot<C> {
         let now = Instant::now();
         let lifetime = policy.lifetime.map(|lifetime| lifetime.mul_f64(1.0 - rand::random::<f64>() / 3.0));
         let mut state = lock(&self.state);
-        let known = state.connections.iter().find(|member| member.connection.pod() == connection.pod());
         let member = Arc::new(PooledConnection {
-            pod: policy.preconnect.map(|_| known.and_then(|member| member.pod.clone()).unwrap_or_default()),
             connection,
             active: AtomicUsize::new(0),
             total_requests: AtomicUsize::new(0),

@@ -39,6 +39,7 @@ mod ingress;
 #[cfg(test)]
 mod interim;
 #[cfg(test)]
+mod kept_connections;
 mod late_clients;
 #[cfg(test)]
 mod odd_responses;

@@ -4,12 +4,12 @@ use std::time::{Duration, Instant};
 
 use mesh::model::Denial;
 use mesh::transport::EndpointCandidate;
+use proxy::transport::health::LoadGuard;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::flows::context::Context;
-use crate::flows::endpoints::ActiveStream;
 
 /// How long one endpoint may take to accept a connection.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -22,7 +22,7 @@ pub(super) struct ConnectedEndpoint {
     pub(super) stream: TcpStream,
     /// The flow consists of capsules.
     pub(super) has_datagrams: bool,
-    pub(super) active_stream: ActiveStream,
+    pub(super) active_stream: LoadGuard,
     /// Bytes of the flow that it got before the flow was accepted.
     pub(super) sent: usize,
 }

@@ -9,11 +9,11 @@ use proxy::inbound::Inbound;
 use proxy::io::when_woken::when_woken;
 use proxy::policy::open_flow::UntilDenied;
 use proxy::records::access::unmeshed;
+use proxy::transport::health::LoadGuard;
 
 use super::connect::dial;
 use super::reply::write_reply;
 use crate::flows::context::Context;
-use crate::flows::endpoints::ActiveStream;
 use crate::flows::header;
 use crate::records::flow_record::FlowRecord;
 use crate::tunnel::stream::TunnelIo;
@@ -22,7 +22,7 @@ use crate::tunnel::stream::TunnelIo;
 pub(super) struct UnmeshedFlow {
     pub(super) candidate: EndpointCandidate,
     engine: Inbound,
-    _active_stream: ActiveStream,
+    _active_stream: LoadGuard,
 }
 
 /// Selects a pod of the ordered candidates, and its engine. For HTTP ports the pod must accept a connection first, so that another one can be

@@ -18,7 +18,7 @@ pub(super) struct EndpointRow {
 }
 
 /// The endpoints and remote groups of the services that the proxy has requested; then the endpoints that it uses and
-/// the view does not contain, such as hosts outside the mesh.
+/// the view does not contain, such as hosts outside the mesh and the pods of other clusters.
 pub(super) fn rows(view: &View, loads: &[Load]) -> Vec<EndpointRow> {
     let mut rows = Vec::new();
     for (name, service) in view.destinations() {
@@ -36,7 +36,8 @@ pub(super) fn rows(view: &View, loads: &[Load]) -> Vec<EndpointRow> {
 impl EndpointRow {
     fn covers(&self, endpoint: &str) -> bool {
         let ip = |text: &str| text.rsplit_once(':').map(|(ip, _)| ip.to_owned());
-        (ip(&self.address).is_some() && ip(&self.address) == ip(endpoint)) || self.endpoint.starts_with(endpoint)
+        (ip(&self.address).is_some() && ip(&self.address) == ip(endpoint))
+            || self.endpoint.replace(['(', ')'], "").replace(',', " ") == endpoint
     }
 }
 
@@ -56,8 +57,8 @@ fn local(service: &str, endpoint: &Endpoint, loads: &[Load]) -> EndpointRow {
 
 fn remote(service: &str, cluster: &str, group: &Group, loads: &[Load]) -> EndpointRow {
     let name = format!("{cluster}/{}", group.key.service_account);
-    let load = load(loads, &name);
     let labels: Vec<String> = group.key.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    let load = load(loads, format!("{name} {}", labels.join(" ")).trim_end());
     EndpointRow {
         service: service.to_owned(),
         endpoint: if labels.is_empty() { name } else { format!("{name} ({})", labels.join(",")) },
@@ -111,7 +112,7 @@ mod tests {
         }}, "entries": {}});
         let loads = json!([
             {"service": "", "endpoint": "10.0.0.1:9080", "active": 3, "ejected": true, "ejections": 2, "aside": false},
-            {"service": "", "endpoint": "west/reviews", "active": 1, "ejected": false, "ejections": 0, "aside": true},
+            {"service": "", "endpoint": "west/reviews version=v2", "active": 1, "ejected": false, "ejections": 0, "aside": true},
             {"service": "x", "endpoint": "192.0.2.1:443", "active": 0, "ejected": false, "ejections": 0, "aside": false},
         ]);
         let rows = rows(&from_value(view).unwrap(), &from_value::<Vec<Load>>(loads).unwrap());

@@ -205,3 +205,11 @@ proptest! {
         prop_assert_eq!(picked == "reviews-1", both_first);
     }
 }
+
+#[test]
+fn a_pod_that_fails_quickly_gets_less_than_its_share() {
+    let load = |pod| Load { failing: pod == 0, active: if pod == 0 { 0 } else { 10 }, ..Load::default() };
+    let picks = (0..1600).map(|turn| pick_pod(&Balancer::LeastRequest, 4, &load, &hash_of("", turn).into()));
+    let of_failing = picks.filter(|pod| *pod == Some(0)).count();
+    assert!((60..140).contains(&of_failing), "{of_failing}");
+}

@@ -18,6 +18,8 @@ pub struct Tier {
     #[serde(skip)]
     weights: OnceLock<Weights>,
     #[serde(skip)]
+    endpoints: usize,
+    #[serde(skip)]
     ring: OnceLock<Option<Arc<HashRing>>>,
     #[serde(skip)]
     by_session_id: OnceLock<BTreeMap<u64, usize>>,
@@ -32,7 +34,14 @@ impl PartialEq for Tier {
 impl Tier {
     /// A tier of these targets.
     pub fn new(targets: Vec<Target>) -> Self {
-        Self { targets, weights: OnceLock::new(), ring: OnceLock::new(), by_session_id: OnceLock::new() }
+        // The group of a listed pod is in a later tier.
+        let endpoints = targets.iter().filter(|it| !it.is_remote_pod()).map(Target::pods).sum();
+        Self { targets, endpoints, weights: OnceLock::new(), ring: OnceLock::new(), by_session_id: OnceLock::new() }
+    }
+
+    /// How many pods and hosts it adds to a destination.
+    pub fn endpoints(&self) -> usize {
+        self.endpoints
     }
 
     pub(crate) fn weights(&self) -> &Weights {
@@ -112,6 +121,11 @@ impl Target {
         match self {
             Self::Local { weight, .. } | Self::Hostname { weight, .. } | Self::Remote { weight, .. } => *weight,
         }
+    }
+
+    /// The number of pods or hosts that it leads to.
+    pub fn pods(&self) -> usize {
+        if let Self::Remote { pods, .. } = self { *pods as usize } else { 1 }
     }
 
     /// Whether it is one named pod of another cluster.

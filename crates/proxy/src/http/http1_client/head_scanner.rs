@@ -23,6 +23,11 @@ impl HeadScanner {
         self.is_active = true;
     }
 
+    /// Whether no byte of the final response has arrived.
+    pub(super) fn is_unanswered(&self) -> bool {
+        self.is_active && self.partial.is_empty()
+    }
+
     /// Calls `found` for each interim response that `input` completes. Corrects `input`, and returns its new length.
     pub(super) fn scan(&mut self, input: &mut [u8], mut found: impl FnMut(Response<()>)) -> usize {
         if !self.is_active || (self.partial.is_empty() && is_usual_final(input)) {

@@ -1,6 +1,6 @@
 //! Attempts whose targets change while the request is under way.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use mesh::request::{RouteDecision, StaleTarget, Target, pause_after_stale_target, retarget, skips_listed_pod};
 
@@ -22,7 +22,10 @@ impl Attempts<'_> {
             return false;
         }
         let keys = [TargetKey::of(self.decision, target), TargetKey::of_cluster(self.decision, target)];
-        keys.iter().flatten().any(|key| self.tried.contains(key)) || skips_listed_pod(target, self.tried.len())
+        let best_pod = if let [Some(key), None] = &keys { self.best_pod_of(target, key, Instant::now()) } else { None };
+        keys.iter().flatten().any(|key| self.tried.contains(key))
+            || best_pod.is_some_and(|pod| pod.tried)
+            || skips_listed_pod(target, self.tried.len())
     }
 
     /// Continues with the targets of the newest view. Returns `false`, and keeps the known targets, if it has none.
@@ -47,8 +50,8 @@ impl Attempts<'_> {
         repeatable: RetrySafety,
     ) -> Result<(), NoRetry> {
         let no = |why| Err(NoRetry { why, flag: None });
-        self.engine.backoff.record_failure(key.clone());
-        let failing_for = self.engine.backoff.failing_for(&key);
+        self.engine.health.record_unreachable(&key);
+        let failing_for = self.engine.health.get(&key).unreachable_for(Instant::now());
         // A target is picked twice only if the untried ones are ejected or over a limit.
         let was_tried = self.tried.contains(&key);
         self.tried.push(key);

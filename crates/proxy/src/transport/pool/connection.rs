@@ -35,7 +35,15 @@ pub enum Connection {
     Unpooled(Option<BoxedIo>),
 }
 
+/// How often a request that [has met a close](Connection::has_met_close) is sent again.
+pub(crate) const RESENDS_MAX: u32 = 2;
+
 impl Connection {
+    /// Whether the request has failed because the server was closing a connection that it had kept open.
+    pub(crate) fn has_met_close(&self) -> bool {
+        matches!(self, Self::Http1(lease) if lease.has_met_close)
+    }
+
     /// Takes the request, sends it to a server without a sidecar, and waits for the head of the response. The server sees
     /// `authority` as the host, and errors name it as `upstream`.
     ///

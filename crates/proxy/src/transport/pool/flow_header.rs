@@ -46,6 +46,11 @@ pub(super) fn accepted(headers: &HeaderMap) -> Accepted {
 }
 
 pub(super) fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credentials: &Credentials) -> Header {
+    let mut bytes = 0;
+    let fitting = avoided_pods.iter().take_while(|pod| {
+        bytes += pod.len() + 3;
+        bytes <= api::TUNNEL_HEADER_MAX / 2
+    });
     Header {
         version: 1,
         namespace: key.service.namespace().to_string(),
@@ -63,7 +68,7 @@ pub(super) fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credential
         source: credentials.svid().map(|svid| svid.id().to_string()).unwrap_or_default(),
         traceparent: String::new(),
         udp: key.udp,
-        avoided_pods: avoided_pods.to_vec(),
+        avoided_pods: fitting.cloned().collect(),
         watch_pods: false,
         is_move: false,
         relay_to: None,

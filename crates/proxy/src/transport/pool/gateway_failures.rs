@@ -4,30 +4,30 @@ use std::net::SocketAddr;
 
 use mesh::model::{ClusterName, ServiceName};
 
-use crate::transport::balance::FailureTable;
+use crate::transport::health::HealthTable;
 
 /// Gateways are known by their HBONE addresses. Clones share the records.
 #[derive(Clone, Default)]
 pub(super) struct GatewayFailures {
-    failures: FailureTable<(SocketAddr, ClusterName)>,
+    failures: HealthTable<(SocketAddr, ClusterName)>,
     /// By service, because a frozen server looks the same as a stalled gateway.
-    stalls: FailureTable<(SocketAddr, ClusterName, ServiceName)>,
+    stalls: HealthTable<(SocketAddr, ClusterName, ServiceName)>,
 }
 
 impl GatewayFailures {
     /// A gateway has failed a flow that another one forwarded.
     pub(super) fn record_failure(&self, gateway: SocketAddr, cluster: &ClusterName) {
-        self.failures.record_failure((gateway, cluster.clone()));
+        self.failures.record_unreachable(&(gateway, cluster.clone()));
     }
 
     /// Nothing came back through a gateway.
     pub(super) fn record_stall(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) {
-        self.stalls.record_failure((gateway, cluster.clone(), service.clone()));
+        self.stalls.record_unreachable(&(gateway, cluster.clone(), service.clone()));
     }
 
     pub(super) fn record_success(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) {
-        self.failures.record_success(&(gateway, cluster.clone()));
-        self.stalls.record_success(&(gateway, cluster.clone(), service.clone()));
+        self.failures.entry(&(gateway, cluster.clone())).lock().record_reached();
+        self.stalls.entry(&(gateway, cluster.clone(), service.clone())).lock().record_reached();
     }
 
     pub(super) fn has_failed(&self, gateway: SocketAddr, cluster: &ClusterName) -> bool {
@@ -40,13 +40,8 @@ impl GatewayFailures {
 
     /// Whether a gateway has failed or stalled, and forwarded no such flow since.
     pub(super) fn is_in_doubt(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) -> bool {
-        self.failures.has_unresolved_failure(&(gateway, cluster.clone()))
-            || self.stalls.has_unresolved_failure(&(gateway, cluster.clone(), service.clone()))
-    }
-
-    pub(super) fn sweep(&self) {
-        self.failures.sweep();
-        self.stalls.sweep();
+        self.failures.has_outage(&(gateway, cluster.clone()))
+            || self.stalls.has_outage(&(gateway, cluster.clone(), service.clone()))
     }
 }
 

@@ -27,8 +27,8 @@ use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::overload::{Cost, Shares, Source};
 use crate::records::metrics::MoveMetrics;
-use crate::transport::balance::{LoadGuard, LoadTable};
 use crate::transport::hbone::{Connecting, H2Io, HboneConnection, Settings};
+use crate::transport::health::{HealthTable, LoadGuard};
 use crate::transport::http2::{IsRemoved, STREAM_WINDOW, Watchdog, WatchedConnections};
 use crate::transport::lane::{self, DialLane, LaneToken, Laned};
 use crate::transport::renewal;
@@ -76,7 +76,7 @@ pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
 /// Connections to the local gateways.
 pub struct Gateways {
     pool: Pool<SocketAddr, GatewayConnection>,
-    load: LoadTable<SocketAddr>,
+    load: HealthTable<SocketAddr>,
     pub(super) failures: GatewayFailures,
     /// The inner connections through the gateways.
     pub(crate) watched: Arc<WatchedConnections>,
@@ -103,7 +103,7 @@ pub struct Tunnel {
 /// The lease of a tunnelled flow on its HBONE connection.
 pub struct TunnelLease {
     lease: Lease<GatewayConnection>,
-    _load: LoadGuard<SocketAddr>,
+    _load: LoadGuard,
     /// Until when the connection between the gateways accepts new flows, if the gateway reported it.
     until: Option<Instant>,
     /// The id of that connection.
@@ -172,7 +172,7 @@ impl Gateways {
     pub fn new(credentials: Credentials, dialer: Dialer, view: CurrentView, on_path_event: OnPathEvent) -> Self {
         Self {
             pool: Pool::new(Policy { per_worker: false, ..Policy::SHARED }),
-            load: LoadTable::default(),
+            load: HealthTable::default(),
             failures: GatewayFailures::default(),
             watched: Arc::default(),
             credentials,
@@ -234,7 +234,7 @@ impl Gateways {
                 best_path: best_paths.get(&address).copied().unwrap_or_default(),
                 has_failed: self.failures.has_failed(address, cluster),
                 has_stalled: self.failures.has_stalled(address, cluster, service),
-                flows: self.load.active(&address),
+                flows: self.load.get(&address).active,
             };
             (rank, rand::random::<u32>())
         });
@@ -251,7 +251,7 @@ impl Gateways {
     ) -> Result<Tunnel, UpstreamError> {
         let address = gateway.hbone_address;
         let lease = self.pool.get(&address, || self.dial(gateway, timeout)).await?;
-        let load = self.load.start(address);
+        let load = self.load.entry(&address).start();
         let connecting = lease.hbone.connect(authority, headers).await;
         let connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &gateway.name))?;
         let hold = TunnelLease {
@@ -328,7 +328,6 @@ impl Gateways {
     /// Closes unused connections; called every few seconds.
     pub fn sweep(&self) {
         self.pool.sweep();
-        self.failures.sweep();
     }
 
     /// Every HBONE connection: the gateway's address and the flows on it.

@@ -28,6 +28,9 @@ const IDLE_ASSURED: usize = 128;
 /// How long a connection may take to be ready for the next request after a body has ended.
 const SETTLE: Duration = Duration::from_millis(5);
 
+/// A server that closes a connection later than this after a request has worked on that request.
+const CROSSING: Duration = Duration::from_secs(1);
+
 /// The unused connections of one worker to one server, the last used one last.
 type Unused = Mutex<Vec<Idle>>;
 
@@ -54,6 +57,7 @@ pub struct Http1Lease {
     is_last: bool,
     /// How long it may be unused.
     idle: Duration,
+    pub(super) has_met_close: bool,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -70,6 +74,7 @@ impl Http1Lease {
         // Taken out, so that it does not return to the pool if the request fails or is cancelled.
         let Some(mut connection) = self.connection.take() else { return Ok(None) };
         framing::frame_http1_request(request);
+        let sent_at = Instant::now();
         match connection.requests.send(std::mem::take(request)).await {
             Ok(response) => {
                 let response = framing::reframe_http1_response(response, upstream)?;
@@ -81,7 +86,17 @@ impl Http1Lease {
                     *request = unsent;
                     Ok(None)
                 }
-                unsent => Err(UpstreamError::from_hyper(error.error(), unsent.is_some(), upstream)),
+                unsent => {
+                    self.has_met_close = connection.request_count > 1
+                        && !error.error().is_user()
+                        && connection.requests.is_unanswered()
+                        && sent_at.elapsed() < CROSSING;
+                    if self.has_met_close {
+                        // They have been unused for longer, so the server is closing them too.
+                        lock(&self.unused).clear();
+                    }
+                    Err(UpstreamError::from_hyper(error.error(), unsent.is_some(), upstream))
+                }
             },
         }
     }
@@ -126,7 +141,13 @@ impl<K: Eq + Hash> Http1Pool<K> {
         };
         connection.request_count += 1;
         let is_last = limits.max_requests_per_connection.is_some_and(|most| connection.request_count >= most);
-        Ok(Http1Lease { unused, connection: Some(connection), is_last, idle: idle_of(limits, IDLE) })
+        Ok(Http1Lease {
+            unused,
+            connection: Some(connection),
+            is_last,
+            idle: idle_of(limits, IDLE),
+            has_met_close: false,
+        })
     }
 
     /// Gives no more requests to the connections of some keys. Those in flight continue.

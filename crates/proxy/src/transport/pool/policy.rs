@@ -51,6 +51,8 @@ pub enum Sharing {
     Flows,
 }
 
+/// A connection for fewer requests is not worth dialling ahead.
+const PRECONNECTED_REQUESTS_MIN: u32 = 10;
 /// Maximum idle timeout, whatever a policy says.
 const IDLE_LONGEST: Duration = Duration::from_secs(3600);
 
@@ -132,10 +134,10 @@ impl Policy {
         if let Some(most) = pool.max_connection_duration {
             policy.lifetime = Some(policy.lifetime.map_or(most, |lifetime| lifetime.min(most)));
         }
-        if pool.max_requests_per_connection.is_some() {
+        if let Some(most) = pool.max_requests_per_connection {
             // Connections end often then, so several may be dialled at once.
             policy.max_requests = pool.max_requests_per_connection;
-            policy.preconnect = None;
+            policy.preconnect.take_if(|_| most < PRECONNECTED_REQUESTS_MIN);
             policy.max_dials = policy.max_dials.max(16);
             policy.max_connections = policy.max_connections.max(64);
         }

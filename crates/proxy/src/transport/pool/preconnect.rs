@@ -12,7 +12,8 @@ use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    DialGuard, Lease, Policy, Pool, Pooled, PooledConnection, Preconnect, Sharing, Slot, SlotState, lock, spread,
+    DialGuard, Lease, PodChoice, Policy, Pool, Pooled, PooledConnection, Preconnect, Sharing, Slot, SlotState, lock,
+    spread,
 };
 use crate::error::UpstreamError;
 
@@ -28,8 +29,8 @@ pub struct PoolRequest<'a> {
     pub policy: Policy,
     /// The request is short: it may share a connection.
     pub short_request: bool,
-    /// The healthy pods of the destination, over which requests are spread.
-    pub pods: usize,
+    /// How requests are spread over the pods of the destination.
+    pub pods: PodChoice<'a>,
     /// Cancels dials that nobody waits for.
     pub ended: &'a CancellationToken,
 }
@@ -57,12 +58,14 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     {
         let policy = request.policy;
         let Some(preconnect) = policy.preconnect else {
-            return self.get_with_policy(key, policy, || dial(Vec::new())).await;
+            let avoided = request.pods.evict_shunned(&mut lock(&self.slot(key).state));
+            return self.get_with_policy(key, policy, || dial(avoided)).await;
         };
         let slot = self.slot(key);
         let began = Instant::now();
         let mut caller = RequestTraits { short: request.short_request, has_own_dial: false, waited_too_long: false };
         let mut own_dial = None;
+        let mut has_dialled_again = false;
         let (lease, dial_ahead) = loop {
             let changed = slot.changed.notified();
             tokio::pin!(changed);
@@ -78,7 +81,16 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
                 PreconnectStep::Fail(error) => return Err(error),
                 PreconnectStep::Wait => tokio::select! {
                     biased;
-                    dialled = result_of(&mut own_dial) => break (dialled?, preconnect_more(&policy, preconnect, &slot)),
+                    dialled = result_of(&mut own_dial) => {
+                        let lease = dialled?;
+                        // A search for a further pod can end at any, if the export lists too many.
+                        let is_excluded = request.pods.shunned.excluded.iter().any(|pod| pod == lease.pod());
+                        if !is_excluded || std::mem::replace(&mut has_dialled_again, true) {
+                            break (lease, preconnect_more(&policy, preconnect, &slot));
+                        }
+                        own_dial = None;
+                        caller.has_own_dial = false;
+                    }
                     () = changed => {}
                     () = tokio::time::sleep(DIAL_WAIT), if !caller.waited_too_long => caller.waited_too_long = true,
                 },
@@ -100,7 +112,7 @@ fn start_dial<C: Pooled, F: Future<Output = Result<C, UpstreamError>> + Send + '
     guard: DialGuard<C>,
     caller: Option<oneshot::Sender<Dialled<C>>>,
 ) {
-    let avoided = pods_to_avoid(&guard.slot, request.pods);
+    let avoided = request.pods.avoided(&lock(&guard.slot.state), Instant::now());
     let dialling = request.ended.clone().run_until_cancelled_owned(dial(avoided.clone()));
     let policy = request.policy;
     telemetry::spawn(async move {
@@ -112,12 +124,6 @@ fn start_dial<C: Pooled, F: Future<Output = Result<C, UpstreamError>> + Send + '
         // If the caller has found another one, or is gone, the connection stays in the pool.
         let _ = caller.send(lease);
     });
-}
-
-fn pods_to_avoid<C: Pooled>(slot: &Slot<C>, healthy_pods: usize) -> Vec<String> {
-    let state = lock(&slot.state);
-    let known = spread::pods_if_too_few(&state, healthy_pods, Instant::now());
-    known.into_iter().flatten().map(str::to_owned).collect()
 }
 
 /// Adds a new connection to its slot, or notes the failure there.
@@ -160,13 +166,14 @@ fn try_acquire<C: Pooled>(
     let mut state = lock(&slot.state);
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
-    if *pods > 1 {
-        spread::sort_by_turn(&mut state.connections);
-    }
-    let snapshot = PoolSnapshot::of(policy, preconnect, &state, now);
+    let usable = pods.arrange(&mut state, now);
+    let mut snapshot = PoolSnapshot::of(policy, preconnect, &state, now);
+    snapshot.candidates.truncate(usable);
+    // Shunned pods must not take all room from the others.
+    snapshot.bounds.max_connections -= (state.connections.len() - usable).min(policy.max_connections / 2);
     let PoolSnapshot { candidates, bounds, backing_off } = &snapshot;
     let dialling = state.dialling;
-    let missing_pods = spread::missing_pods(&state, *pods, now);
+    let missing_pods = spread::missing_pods(&state, pods, now);
     if dialling == 0 {
         state.progressed_at = now;
     }
@@ -183,12 +190,15 @@ fn try_acquire<C: Pooled>(
             (shared(missing_pods, caller), policy.max_dials)
         }
     };
-    if let SelectionStep::Use { dial_ahead, .. } = &mut chosen {
-        *dial_ahead |=
-            dialling < missing_pods.min(searches_max) && !backing_off && candidates.len() < policy.max_connections;
+    if let SelectionStep::Use { index, dial_ahead } = &mut chosen {
+        // A request does not wait for the pod that was chosen for it, but the next one should find a connection there.
+        let pod = |index: usize| state.connections[index].connection.pod();
+        let has_missed = pods.count > 1 && pod(*index) != pod(0) && !spread::has_no_other_pod(&state, now);
+        let wanted = missing_pods.max(has_missed.into()).min(searches_max);
+        *dial_ahead |= dialling < wanted && !backing_off && state.connections.len() < policy.max_connections;
     }
     // Callers that wait for the dials of others share their failure, as long as there is nothing else.
-    let failed = state.failed.as_ref().filter(|_| !caller.has_own_dial && state.connections.is_empty());
+    let failed = state.failed.as_ref().filter(|_| !caller.has_own_dial && usable == 0);
     if let Some((_, error)) = failed.filter(|(at, _)| *at >= began)
         && !matches!(chosen, SelectionStep::Use { .. })
     {

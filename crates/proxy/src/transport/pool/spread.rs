@@ -1,44 +1,122 @@
 //! Spreads requests over the pods of another cluster. Its gateway picks a pod for each connection, so a pool keeps connections
-//! to several pods and takes them in turns.
+//! to several pods, among which the load balancer chooses.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::{Pooled, PooledConnection, SlotState};
+use mesh::request::ShunnedPods;
+
+use super::{Pooled, PooledConnection, SlotState, lock};
 
 /// The most pods to which connections are opened only to spread requests. Others get their turn as connections are replaced.
 pub(crate) const PODS_MAX: usize = 16;
 /// How long no further pod is looked for after a gateway has picked a known one: it may have no other.
 const SEARCH_BACKOFF: Duration = Duration::from_secs(2);
 
-/// Puts the connections to the pod whose turn it is first.
-pub(super) fn sort_by_turn<C>(connections: &mut [Arc<PooledConnection<C>>]) {
-    connections.sort_by_cached_key(|member| member.pod.as_ref().map(|pod| pod.rank()));
+/// Returns the position of one of the pods.
+type PickPod<'a> = dyn Fn(&[&str]) -> Option<usize> + Sync + 'a;
+
+/// Which pod of a group gets a request.
+#[derive(Clone, Copy)]
+pub struct PodChoice<'a> {
+    /// How many are healthy.
+    pub count: usize,
+    /// Those that have failed.
+    pub shunned: &'a ShunnedPods,
+    /// `None` for flows, which stay for long: each goes to the pod that has the fewest.
+    pub pick: Option<&'a PickPod<'a>>,
 }
 
-/// The pods that have a connection which carries no bulk and is not due for replacement, if they are fewer than wanted of
-/// the `healthy` ones.
-pub(super) fn pods_if_too_few<C: Pooled>(state: &SlotState<C>, healthy: usize, now: Instant) -> Option<BTreeSet<&str>> {
-    let (wanted, mut pods) = (healthy.min(PODS_MAX), BTreeSet::new());
-    for member in state
-        .connections
-        .iter()
-        .filter(|member| member.is_young(now) && (member.active() == 0 || member.connection.is_light()))
-    {
-        pods.insert(member.connection.pod());
-        if pods.len() >= wanted {
+fn leads_to<C: Pooled>(member: &PooledConnection<C>, pods: &[String]) -> bool {
+    pods.iter().any(|pod| pod == member.connection.pod())
+}
+
+impl PodChoice<'_> {
+    /// Sorts the connections, from those to the chosen pod to those that the request must not take. Returns how many it may take.
+    pub(super) fn arrange<C: Pooled>(&self, state: &mut SlotState<C>, now: Instant) -> usize {
+        let ShunnedPods { excluded, failing, .. } = self.shunned;
+        if self.count <= 1 && excluded.is_empty() && failing.is_empty() {
+            return state.connections.len();
+        }
+        let Some(chosen) = self.choose(&state.connections).cloned() else {
+            return if has_no_other_pod(state, now) { state.connections.len() } else { 0 };
+        };
+        let rank = |member: &Arc<PooledConnection<C>>| {
+            let is_other = member.connection.pod() != chosen.connection.pod();
+            (is_other && (leads_to(member, excluded) || leads_to(member, failing)), is_other)
+        };
+        state.connections.sort_by_cached_key(rank);
+        state.connections.partition_point(|member| !rank(member).0)
+    }
+
+    /// A connection to the chosen pod.
+    fn choose<'c, C: Pooled>(&self, all: &'c [Arc<PooledConnection<C>>]) -> Option<&'c Arc<PooledConnection<C>>> {
+        let allowed = || all.iter().filter(|member| !leads_to(member, &self.shunned.excluded));
+        let mut leases: BTreeMap<&str, usize> = BTreeMap::new();
+        allowed().for_each(|member| *leases.entry(member.connection.pod()).or_default() += member.active());
+        let Some(pick) = self.pick else {
+            return allowed().min_by_key(|member| (leases[member.connection.pod()], *lock(&member.last_used)));
+        };
+        let pods = Vec::from_iter(leases.into_keys());
+        let pod = *pods.get(pick(&pods)?)?;
+        all.iter().find(|member| member.connection.pod() == pod)
+    }
+
+    /// What a dial avoids, so that it reaches a further pod, or else the chosen one.
+    pub(super) fn avoided<C: Pooled>(&self, state: &SlotState<C>, now: Instant) -> Vec<String> {
+        let others = pods_if_too_few(state, self, now).unwrap_or_else(|| {
+            let chosen = self.choose(&state.connections).map(|member| member.connection.pod());
+            state.connections.iter().map(|member| member.connection.pod()).filter(|pod| Some(*pod) != chosen).collect()
+        });
+        let avoided = &self.shunned.avoided;
+        avoided
+            .iter()
+            .cloned()
+            .chain(others.into_iter().map(str::to_owned).filter(|it| !avoided.contains(it)))
+            .collect()
+    }
+
+    /// For a pool that takes any connection: removes those to pods that have failed, and returns what a dial avoids.
+    pub(super) fn evict_shunned<C: Pooled>(&self, state: &mut SlotState<C>) -> Vec<String> {
+        let ShunnedPods { avoided, excluded, failing } = self.shunned;
+        let failing = if 2 * failing.len() <= self.count { &failing[..] } else { &[] };
+        state.connections.retain(|member| !leads_to(member, excluded) && !leads_to(member, failing));
+        [avoided, failing].concat()
+    }
+}
+
+/// Whether a gateway has just picked a pod that the dial avoided.
+pub(super) fn has_no_other_pod<C>(state: &SlotState<C>, now: Instant) -> bool {
+    state.found_no_new_pod.is_some_and(|at| now.duration_since(at) < SEARCH_BACKOFF)
+}
+
+/// The pods that need no connection, if further ones should be looked for. They are avoided, or have one that carries no bulk
+/// and is not due for replacement.
+fn pods_if_too_few<'a, C: Pooled>(
+    state: &'a SlotState<C>,
+    choice: &PodChoice<'a>,
+    now: Instant,
+) -> Option<BTreeSet<&'a str>> {
+    if choice.count <= 1 || has_no_other_pod(state, now) {
+        return None;
+    }
+    let good = state.connections.iter().filter(|it| it.is_young(now) && (it.active() == 0 || it.connection.is_light()));
+    let mut pods = BTreeSet::new();
+    for pod in good.map(|it| it.connection.pod()).chain(choice.shunned.avoided.iter().map(String::as_str)) {
+        pods.insert(pod);
+        if pods.len() >= wanted_pods(choice) {
             return None;
         }
     }
     Some(pods)
 }
 
+fn wanted_pods(choice: &PodChoice<'_>) -> usize {
+    choice.count.min(PODS_MAX + choice.shunned.avoided.len())
+}
+
 /// For how many additional pods to dial.
-pub(super) fn missing_pods<C: Pooled>(state: &SlotState<C>, healthy: usize, now: Instant) -> usize {
-    let is_backing_off = state.found_no_new_pod.is_some_and(|at| now.duration_since(at) < SEARCH_BACKOFF);
-    if healthy <= 1 || is_backing_off {
-        return 0;
-    }
-    pods_if_too_few(state, healthy, now).map_or(0, |pods| healthy.min(PODS_MAX) - pods.len())
+pub(super) fn missing_pods<C: Pooled>(state: &SlotState<C>, choice: &PodChoice<'_>, now: Instant) -> usize {
+    pods_if_too_few(state, choice, now).map_or(0, |pods| wanted_pods(choice) - pods.len())
 }

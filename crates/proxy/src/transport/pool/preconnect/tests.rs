@@ -1,7 +1,14 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use mesh::request::ShunnedPods;
+
 use super::*;
+
+fn any_of(count: usize) -> PodChoice<'static> {
+    static NONE: ShunnedPods = ShunnedPods { avoided: Vec::new(), excluded: Vec::new(), failing: Vec::new() };
+    PodChoice { count, shunned: &NONE, pick: None }
+}
 
 struct Fake;
 
@@ -18,7 +25,7 @@ struct SlowDialer(Arc<AtomicUsize>);
 impl SlowDialer {
     async fn get(&self, pool: &Pool<u8, Fake>, short_request: bool) -> Result<Lease<Fake>, UpstreamError> {
         let ended = CancellationToken::new();
-        let request = PoolRequest { policy: Policy::REMOTE, short_request, pods: 1, ended: &ended };
+        let request = PoolRequest { policy: Policy::REMOTE, short_request, pods: any_of(1), ended: &ended };
         let dial = |_| {
             let dialer = self.clone();
             async move {
@@ -54,6 +61,9 @@ impl Pooled for ToPod {
 /// The pods of the last 48 of 100 requests in a row, and the dials, when a gateway picks by `pick`.
 async fn spread(pods: usize, pick: fn(&[String]) -> usize) -> (BTreeMap<String, usize>, usize) {
     let (pool, dials, ended) = (Pool::new(Policy::REMOTE), AtomicUsize::new(0), CancellationToken::new());
+    let turn = AtomicUsize::new(0);
+    let in_turns = |pods: &[&str]| turn.load(Ordering::Relaxed).checked_rem(pods.len());
+    let pods = PodChoice { pick: Some(&in_turns), ..any_of(pods) };
     let request = PoolRequest { policy: Policy::REMOTE, short_request: true, pods, ended: &ended };
     let dial = |avoided: Vec<String>| {
         dials.fetch_add(1, Ordering::Relaxed);
@@ -61,6 +71,7 @@ async fn spread(pods: usize, pick: fn(&[String]) -> usize) -> (BTreeMap<String, 
     };
     let mut requests = BTreeMap::new();
     for number in 0..100 {
+        turn.store(number, Ordering::Relaxed);
         let lease = pool.get_preconnected(&1, &request, dial).await.unwrap();
         *requests.entry(lease.0.clone()).or_default() += usize::from(number >= 52);
         tokio::time::sleep(Duration::from_millis(1)).await;
@@ -97,7 +108,7 @@ async fn burst(policy: Policy, pods: usize) -> (Vec<usize>, usize, usize) {
             }
         };
         calls.spawn(async move {
-            let request = PoolRequest { policy, short_request: false, pods, ended: &ended };
+            let request = PoolRequest { policy, short_request: false, pods: any_of(pods), ended: &ended };
             pool.get_preconnected(&1, &request, dial).await.unwrap()
         });
     }
@@ -122,7 +133,7 @@ async fn a_burst_of_flows_on_a_near_path_reaches_all_pods_evenly() {
 #[tokio::test]
 async fn a_pod_that_does_not_answer_delays_only_the_flows_that_meet_its_first_dial() {
     let (pool, ended) = (Pool::new(Policy::NEAR_FLOWS), CancellationToken::new());
-    let request = PoolRequest { policy: Policy::NEAR_FLOWS, short_request: false, pods: 2, ended: &ended };
+    let request = PoolRequest { policy: Policy::NEAR_FLOWS, short_request: false, pods: any_of(2), ended: &ended };
     let dial = |avoided: Vec<String>| async move {
         if avoided.is_empty() { Ok(ToPod("healthy".to_owned())) } else { std::future::pending().await }
     };
@@ -175,7 +186,7 @@ async fn a_long_request_gets_the_error_of_its_own_dial_although_others_are_conne
     let also_held = dialer.get(&pool, false).await.unwrap();
     tokio::time::sleep(Duration::from_millis(500)).await;
     let ended = CancellationToken::new();
-    let request = PoolRequest { policy: Policy::REMOTE, short_request: false, pods: 1, ended: &ended };
+    let request = PoolRequest { policy: Policy::REMOTE, short_request: false, pods: any_of(1), ended: &ended };
     let refused = |_| async { Err(UpstreamError::connect("refused")) };
     let (third, fourth) = (pool.get_preconnected(&1, &request, refused), pool.get_preconnected(&1, &request, refused));
     // The third takes the preconnected one.
@@ -215,7 +226,7 @@ async fn a_failure_is_reported_to_all_waiting_callers_and_the_next_one_dials_aga
         let (pool, dials) = (pool.clone(), dials.clone());
         telemetry::spawn(async move {
             let ended = CancellationToken::new();
-            let request = PoolRequest { policy: Policy::REMOTE, short_request: true, pods: 1, ended: &ended };
+            let request = PoolRequest { policy: Policy::REMOTE, short_request: true, pods: any_of(1), ended: &ended };
             let dial = |_| {
                 dials.fetch_add(1, Ordering::Relaxed);
                 async {
@@ -231,5 +242,30 @@ async fn a_failure_is_reported_to_all_waiting_callers_and_the_next_one_dials_aga
             assert_eq!(one.await.unwrap(), Err(UpstreamError::connect("refused")));
         }
         assert_eq!(dials.load(Ordering::Relaxed), dialled);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_idle_connections_of_a_shunned_pod_attract_no_requests() {
+    let sick = || vec!["sick".to_owned()];
+    let excluded = ShunnedPods { avoided: sick(), excluded: sick(), failing: Vec::new() };
+    let failing = ShunnedPods { failing: sick(), ..ShunnedPods::default() };
+    for policy in [Policy::REMOTE, Policy::NEAR, Policy { preconnect: None, ..Policy::REMOTE }] {
+        for shunned in [&excluded, &failing] {
+            let pool = Pool::new(policy);
+            for pod in ["sick", "sick", "well"] {
+                pool.slot(&1).admit(&policy, ToPod(pod.to_owned()));
+            }
+            let pods = PodChoice { count: 2, shunned, pick: Some(&|pods| pods.len().checked_sub(1)) };
+            let request = PoolRequest { policy, short_request: false, pods, ended: &CancellationToken::new() };
+            let dial = |avoided: Vec<String>| {
+                std::future::ready(Ok(ToPod(if avoided.contains(&sick()[0]) { "well" } else { "sick" }.to_owned())))
+            };
+            let mut held = Vec::new();
+            for _ in 0..10 {
+                held.push(pool.get_preconnected(&1, &request, dial).await.unwrap());
+            }
+            assert!(held.iter().all(|lease| lease.0 == "well"), "{policy:?} {shunned:?}");
+        }
     }
 }

@@ -1,0 +1,145 @@
+//! What a proxy remembers of one upstream: a pod in any cluster, a group of pods, or a gateway (ADR 40).
+
+use std::time::{Duration, Instant};
+
+use super::outlier::Outcome;
+
+/// Each failure to connect in a row doubles the backoff, from the first to the longest.
+const BACKOFF_FIRST: Duration = Duration::from_secs(1);
+const BACKOFF_LONGEST: Duration = Duration::from_secs(10);
+/// An upstream that was not tried for this long may have recovered and failed again meanwhile.
+const SERIES_GAP: Duration = Duration::from_secs(2);
+/// How long an upstream counts as failing after one error, which the request may have caused, and after several in a row.
+const AFTER_ERROR: Duration = Duration::from_secs(1);
+const AFTER_ERRORS: Duration = Duration::from_secs(10);
+/// How long a failure is remembered after it has stopped counting.
+const MEMORY: Duration = Duration::from_secs(60);
+
+/// The load and the recent failures of an upstream.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Health {
+    /// Requests or connections in flight.
+    pub active: u32,
+    outage: Option<Outage>,
+    failing_until: Option<Instant>,
+    refusing_until: Option<Instant>,
+}
+
+/// Failures to connect, without a success since.
+#[derive(Debug, Clone, Copy)]
+struct Outage {
+    /// The end of the backoff.
+    until: Instant,
+    next_backoff: Duration,
+    /// The first and the last of the latest failures, between which there was no [`SERIES_GAP`].
+    first: Instant,
+    last: Instant,
+}
+
+impl Health {
+    /// Begins a backoff. `jitter` is from 0 to 1. Failures of attempts that began before the backoff do not add up.
+    pub fn record_unreachable(&mut self, now: Instant, jitter: f64) {
+        self.outage.take_if(|it| it.until + MEMORY <= now);
+        let outage =
+            self.outage.get_or_insert(Outage { until: now, next_backoff: BACKOFF_FIRST, first: now, last: now });
+        if now.duration_since(std::mem::replace(&mut outage.last, now)) > SERIES_GAP {
+            outage.first = now;
+        }
+        if now >= outage.until {
+            outage.until = now + outage.next_backoff.mul_f64(0.8 + 0.4 * jitter);
+            outage.next_backoff = BACKOFF_LONGEST.min(outage.next_backoff * 2);
+        }
+    }
+
+    /// It has accepted a connection, or responded.
+    pub fn record_reached(&mut self) {
+        self.outage = None;
+    }
+
+    /// An attempt has ended. Only a failure needs the time.
+    pub fn record_outcome(&mut self, outcome: Outcome, now: impl FnOnce() -> Instant) {
+        let has_failed = matches!(outcome, Outcome::Failed | Outcome::TimedOut | Outcome::Answered(429 | 500..));
+        self.failing_until = has_failed.then(now).map(|now| {
+            let is_repeated = self.failing_until.is_some_and(|until| now < until + MEMORY);
+            now + if is_repeated { AFTER_ERRORS } else { AFTER_ERROR }
+        });
+    }
+
+    /// Nothing listens at its port. A success does not end this, because a UDP flow opens all the same.
+    pub fn record_refusal(&mut self, until: Instant) {
+        self.refusing_until = Some(until);
+    }
+
+    /// Ends the backoff, because something has changed. The outage lasts until a success.
+    pub fn retry_now(&mut self, now: Instant) {
+        if let Some(outage) = &mut self.outage {
+            outage.until = now.min(outage.until);
+        }
+    }
+
+    /// Whether others are preferred, because it could not be reached.
+    pub fn is_backing_off(&self, now: Instant) -> bool {
+        self.outage.is_some_and(|it| now < it.until)
+    }
+
+    /// Whether it could not be reached, and has not succeeded since.
+    pub fn has_outage(&self, now: Instant) -> bool {
+        self.outage.is_some_and(|it| now < it.until + MEMORY)
+    }
+
+    /// How long an upstream that has just failed has been unreachable without a pause.
+    pub fn unreachable_for(&self, now: Instant) -> Duration {
+        self.outage.map(|it| now.duration_since(it.first)).unwrap_or_default()
+    }
+
+    /// Whether its latest attempt has failed recently.
+    pub fn is_failing(&self, now: Instant) -> bool {
+        self.failing_until.is_some_and(|until| now < until)
+    }
+
+    /// See [`Self::record_refusal`].
+    pub fn is_refusing(&self, now: Instant) -> bool {
+        self.refusing_until.is_some_and(|until| now < until)
+    }
+
+    /// Whether it can be forgotten.
+    pub fn is_blank(&self, now: Instant) -> bool {
+        self.active == 0
+            && !self.has_outage(now)
+            && !self.is_refusing(now)
+            && self.failing_until.is_none_or(|until| until + MEMORY <= now)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backoff_doubles_and_its_outage_lasts_until_a_success() {
+        let mut health = Health::default();
+        let mut now = Instant::now();
+        for seconds in [1, 2, 4, 8, 10, 10] {
+            health.record_unreachable(now, 0.5);
+            health.record_unreachable(now, 0.5);
+            assert!(health.is_backing_off(now + Duration::from_millis(seconds * 1000 - 1)));
+            now += Duration::from_secs(seconds);
+            assert!(!health.is_backing_off(now));
+        }
+        health.record_unreachable(now, 0.5);
+        health.retry_now(now);
+        assert!(!health.is_backing_off(now) && health.has_outage(now) && health.is_blank(now + MEMORY));
+        health.record_reached();
+        assert!(health.is_blank(now));
+    }
+
+    #[test]
+    fn errors_in_a_row_count_for_longer_and_a_success_ends_them() {
+        let mut health = Health::default();
+        let now = Instant::now();
+        for (status, expected) in [(500, [true, false]), (429, [true, true]), (404, [false, false])] {
+            health.record_outcome(Outcome::Answered(status), || now);
+            assert_eq!([now, now + AFTER_ERROR].map(|at| health.is_failing(at)), expected, "{status}");
+        }
+    }
+}

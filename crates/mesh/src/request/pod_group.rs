@@ -1,0 +1,75 @@
+//! What the pods of a group in another cluster mean for the choice of that group, and of a pod in it (ADR 40).
+
+use super::balance::Load;
+
+/// A request then prefers other groups, because each further pod costs a round trip between the clusters.
+pub const PODS_TRIED_MAX: usize = 3;
+
+/// The state of a group's best pod. A proxy knows only the pods that it has connected to, and takes the others of the
+/// `count` to be well.
+pub fn best_pod(known: impl ExactSizeIterator<Item = Load>, count: usize) -> Load {
+    if known.len() < count {
+        return Load::default();
+    }
+    let mut best: Option<Load> = None;
+    for pod in known {
+        if pod.class() == 0 {
+            return pod;
+        }
+        best = best.filter(|best| best.class() <= pod.class()).or(Some(pod));
+    }
+    best.unwrap_or_default()
+}
+
+/// The pods of a group that one attempt stays away from, by name.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct ShunnedPods {
+    /// They get no new connection if there is another pod.
+    pub avoided: Vec<String>,
+    /// Their open connections are not used either, because a better pod exists.
+    pub excluded: Vec<String>,
+    /// They get the attempt only if the balancer picks them.
+    pub failing: Vec<String>,
+}
+
+impl ShunnedPods {
+    /// Judges the known pods of a group that has `count`. Ejections are ignored below `min_health_percent`.
+    pub fn of<'a>(
+        known: impl ExactSizeIterator<Item = (&'a str, Load)>,
+        count: usize,
+        min_health_percent: usize,
+    ) -> Self {
+        let count = count.max(known.len());
+        let mut troubled: Vec<_> = known.filter(|(_, load)| load.class() > 0 || load.failing).collect();
+        let ejected = troubled.iter().filter(|(_, load)| load.outlier_ejected).count();
+        if (count - ejected) * 100 < min_health_percent * count {
+            troubled.iter_mut().for_each(|(_, load)| load.outlier_ejected = false);
+        }
+        let best = best_pod(troubled.iter().map(|(_, load)| *load), count).class();
+        let names = |is_one: &dyn Fn(&Load) -> bool| {
+            troubled.iter().filter(|(_, load)| is_one(load)).map(|(name, _)| (*name).to_owned()).collect()
+        };
+        Self {
+            avoided: names(&|load| load.class() > 0),
+            excluded: names(&|load| load.class() > best),
+            failing: names(&|load| load.failing),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pod_is_excluded_only_while_the_group_may_have_a_better_one() {
+        let ejected = Load { outlier_ejected: true, ..Load::default() };
+        let tried = Load { tried: true, ..Load::default() };
+        let excluded =
+            |count, percent| ShunnedPods::of([("a", ejected), ("b", tried)].into_iter(), count, percent).excluded;
+        assert_eq!(excluded(3, 0), ["a", "b"]);
+        assert_eq!(excluded(2, 0), ["a"]);
+        assert_eq!(excluded(2, 60), ["b"]);
+        assert_eq!([2, 3].map(|count| best_pod([ejected, tried].into_iter(), count)), [tried, Load::default()]);
+    }
+}
