@@ -48,6 +48,7 @@ requests:
 - {situation: seed-1083, request: 9, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/; Istio: 503
 - {situation: seed-1083, request: 10, isthmus: {status: 200, backends: "v1:8080"}} # out2 http://a.site.test/a; Istio: 503
 - {situation: seed-1173, request: 1, isthmus: {tls: a.test}} # web http://plain.legacy/; Istio: omitted
+- {situation: seed-1173, request: 6, isthmus: {status: closed, backends: null}} # web https://plain.legacy.svc.cluster.local/; Istio: 200 plain:8443
 - {situation: seed-1173, request: 8, isthmus: {tls: a.test}} # web http://plain.legacy/a; Istio: omitted
 - {situation: seed-1179, request: 8, isthmus: {tls: e.test}} # out2 http://a.site.test/; Istio: omitted
 - {situation: seed-1179, request: 9, isthmus: {tls: e.test}} # out2 http://a.site.test/a; Istio: omitted
