@@ -101,6 +101,8 @@ pub struct UpstreamError {
     pub message: String,
     /// The denial reason, if a peer rejected the request.
     pub denial: Option<Denial>,
+    /// The TLS alert with which the peer refused a flow.
+    pub alert: Option<rustls::AlertDescription>,
 }
 
 impl UpstreamError {
@@ -111,6 +113,7 @@ impl UpstreamError {
             flag: flag::UPSTREAM_CONNECTION_FAILURE,
             message: message.into(),
             denial: None,
+            alert: None,
         }
     }
 
@@ -135,24 +138,30 @@ impl UpstreamError {
             _ => flag::UPSTREAM_CONNECTION_FAILURE,
         };
         let failure = if denial.is_retriable() { Failure::Refused } else { Failure::Rejected };
-        Self { failure, flag, message: message.into(), denial: Some(denial) }
+        Self { failure, flag, message: message.into(), denial: Some(denial), alert: None }
     }
 
     /// The host is not in the registry and nothing else may be reached (Istio: BlackHoleCluster).
     pub fn black_hole(message: String) -> Self {
-        Self { failure: Failure::Rejected, flag: flag::NONE, message, denial: None }
+        Self { failure: Failure::Rejected, flag: flag::NONE, message, denial: None, alert: None }
     }
 
     /// A limit of the destination was reached; as in Envoy that is permanent.
     pub fn overflow(what: impl std::fmt::Display) -> Self {
         let message = format!("upstream overflow: {what}");
-        Self { failure: Failure::Rejected, flag: flag::UPSTREAM_OVERFLOW, message, denial: None }
+        Self { failure: Failure::Rejected, flag: flag::UPSTREAM_OVERFLOW, message, denial: None, alert: None }
     }
 
     /// The request's body is larger than a policy allows.
     pub fn too_large() -> Self {
         let (denial, message) = (Denial::PayloadTooLarge, "the request's body exceeds the size limit");
-        Self { failure: Failure::Rejected, flag: flag::NONE, message: message.into(), denial: Some(denial) }
+        Self {
+            failure: Failure::Rejected,
+            flag: flag::NONE,
+            message: message.into(),
+            denial: Some(denial),
+            alert: None,
+        }
     }
 
     /// The client did not deliver the request's body.
@@ -167,7 +176,7 @@ impl UpstreamError {
                 "the request's body is malformed; hint: check its chunks, its encoding and the size of its trailers",
             ),
         };
-        Self { failure: Failure::Cancelled, flag, message: message.into(), denial: None }
+        Self { failure: Failure::Cancelled, flag, message: message.into(), denial: None, alert: None }
     }
 
     /// What [`mesh::request::blame`] needs to know of this error.
@@ -183,7 +192,7 @@ impl UpstreamError {
     /// The request timed out.
     pub fn timeout(timeout: std::time::Duration) -> Self {
         let message = format!("upstream request timeout: no response within {} ms", timeout.as_millis());
-        Self { failure: Failure::Timeout, flag: flag::UPSTREAM_REQUEST_TIMEOUT, message, denial: None }
+        Self { failure: Failure::Timeout, flag: flag::UPSTREAM_REQUEST_TIMEOUT, message, denial: None, alert: None }
     }
 
     /// One attempt timed out.
@@ -202,6 +211,7 @@ impl UpstreamError {
                 flag: flag::UPSTREAM_CONNECTION_TERMINATION,
                 message,
                 denial: None,
+                alert: None,
             });
         }
         let denial = Denial::from_wire(&reason)?;
@@ -211,7 +221,13 @@ impl UpstreamError {
     /// The path to the peer went down before the response.
     pub fn path_down(path: &str) -> Self {
         let message = format!("the path {path} between the gateways went down, or the peer behind it is silent");
-        Self { failure: Failure::PathDown, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
+        Self {
+            failure: Failure::PathDown,
+            flag: flag::UPSTREAM_CONNECTION_TERMINATION,
+            message,
+            denial: None,
+            alert: None,
+        }
     }
 
     /// The head of a server's response exceeds the limits.
@@ -220,7 +236,13 @@ impl UpstreamError {
             "the response headers of {peer} exceed {} KiB or {HEADERS_MAX} fields; hint: send large values in the body",
             HEAD_MAX / 1024
         );
-        Self { failure: Failure::Broken, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
+        Self {
+            failure: Failure::Broken,
+            flag: flag::UPSTREAM_CONNECTION_TERMINATION,
+            message,
+            denial: None,
+            alert: None,
+        }
     }
 
     /// An error of an HTTP/1 client after it took the request. `unsent` when hyper returned the request.
@@ -230,7 +252,7 @@ impl UpstreamError {
         }
         let failure = if unsent { Failure::Refused } else { Failure::Broken };
         let message = format!("{peer} failed: {}", chain(error));
-        Self { failure, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
+        Self { failure, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None, alert: None }
     }
 
     /// An error of an HTTP/2 stream before its response. `unsent` when the stream could not be opened.
@@ -238,7 +260,7 @@ impl UpstreamError {
         let after_sending = if error.is_reset() { Failure::Reset } else { Failure::Broken };
         let failure = if unsent || is_unprocessed(error) { Failure::Refused } else { after_sending };
         let flag = if error.is_reset() { flag::UPSTREAM_REMOTE_RESET } else { flag::UPSTREAM_CONNECTION_TERMINATION };
-        Self { failure, flag, message: format!("{peer} failed: {}", chain(error)), denial: None }
+        Self { failure, flag, message: format!("{peer} failed: {}", chain(error)), denial: None, alert: None }
     }
 
     /// A CONNECT without a successful response. Bytes of the flow are sent only after one, so any retry is safe.
@@ -248,12 +270,14 @@ impl UpstreamError {
         {
             return upstream_error;
         }
-        Self { failure: Failure::Refused, ..Self::connect(format!("{peer}: {}", chain(error))) }
+        let alert = if let ResponseError::Failed(_, alert) = error { *alert } else { None };
+        Self { failure: Failure::Refused, alert, ..Self::connect(format!("{peer}: {}", chain(error))) }
     }
 
     /// A request that could not be sent at all.
     pub fn from_request(error: &RequestError, peer: &str) -> Self {
-        Self::connect(format!("{peer}: {}", chain(error)))
+        let alert = if let RequestError::Connection(_, alert) = error { *alert } else { None };
+        Self { alert, ..Self::connect(format!("{peer}: {}", chain(error))) }
     }
 
     /// The message for anyone but the local workload, in Envoy's words: without objects, addresses, clusters and gateways,

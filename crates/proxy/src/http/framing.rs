@@ -37,6 +37,7 @@ pub(crate) fn reframe_http1_response<B>(
             flag: flag::UPSTREAM_CONNECTION_TERMINATION,
             message,
             denial: None,
+            alert: None,
         });
     }
     if no_content || is_coded {

@@ -273,5 +273,6 @@ fn retriable_response_error(decision: &RouteDecision, response: &Response<Body>)
         flag: flag::UPSTREAM_RETRY_LIMIT_EXCEEDED,
         message: format!("the server responded with {}", response_status.status),
         denial: None,
+        alert: None,
     })
 }

@@ -52,6 +52,10 @@ impl Pooled for FlowConnection {
         self.hbone.is_usable() && self.tunnel.is_usable() && !self.lost.is_cancelled()
     }
 
+    fn has_room(&self, leased: usize) -> bool {
+        self.hbone.has_room(leased)
+    }
+
     fn pod(&self) -> &str {
         &self.pod
     }

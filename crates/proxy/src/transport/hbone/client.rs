@@ -10,6 +10,7 @@ use bytes::Bytes;
 use h2::client::ResponseFuture;
 use h2::{RecvStream, SendStream};
 use http::{HeaderName, HeaderValue, Request, Response, response};
+use rustls::AlertDescription;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::oneshot;
 
@@ -33,9 +34,9 @@ pub enum RequestError {
     /// The authority or path is invalid.
     #[error("{0:?} is not a valid request target")]
     Target(String),
-    /// The connection is going away or gone.
+    /// The connection is going away or gone, perhaps after the peer's TLS alert.
     #[error("the connection accepts no more requests")]
-    Connection(#[source] h2::Error),
+    Connection(#[source] h2::Error, Option<AlertDescription>),
 }
 
 /// Why a flow was not accepted.
@@ -44,9 +45,9 @@ pub enum ResponseError {
     /// The peer responded with something else than 2xx; the headers contain the reason.
     #[error("the peer rejected the request with status {}", .0.status.as_u16())]
     Refused(Box<response::Parts>),
-    /// The stream or its connection failed before the response.
+    /// The stream or its connection failed before the response, perhaps with the peer's TLS alert.
     #[error("the stream failed before the response")]
-    Failed(#[source] h2::Error),
+    Failed(#[source] h2::Error, Option<AlertDescription>),
     /// The connection's task is gone.
     #[error("the connection ended before the response")]
     Gone,
@@ -57,18 +58,18 @@ impl ResponseError {
     pub(crate) fn is_refusal(&self) -> bool {
         match self {
             Self::Refused(_) => true,
-            Self::Failed(error) => match error.get_io() {
-                // With TLS 1.3 a client learns only now that its certificate is rejected. h2 keeps just the text of the error.
-                Some(error) => error.to_string().starts_with("received fatal alert"),
-                None => error.is_remote() && (error.is_go_away() || error.reason() == Some(h2::Reason::REFUSED_STREAM)),
-            },
+            // With TLS 1.3 a client learns only now that its certificate is rejected.
+            Self::Failed(error, alert) if error.is_io() => alert.is_some(),
+            Self::Failed(error, _) => {
+                error.is_remote() && (error.is_go_away() || error.reason() == Some(h2::Reason::REFUSED_STREAM))
+            }
             Self::Gone => false,
         }
     }
 
     /// Whether the peer reset the stream. h2 then does not send a response that was still queued.
     pub(crate) fn is_cancellation(&self) -> bool {
-        matches!(self, Self::Failed(error) if error.is_remote() && error.is_reset() && error.reason() == Some(h2::Reason::CANCEL))
+        matches!(self, Self::Failed(error, _) if error.is_remote() && error.is_reset() && error.reason() == Some(h2::Reason::CANCEL))
     }
 }
 
@@ -188,15 +189,16 @@ impl HboneConnection {
         let request = Request::get(format!("http://isthmus{path}")).body(());
         let request = request.map_err(|_| ResponseError::Gone)?;
         let (response, _stream) = self.send(request, true).await.map_err(|error| match error {
-            RequestError::Connection(error) => ResponseError::Failed(error),
+            RequestError::Connection(error, alert) => ResponseError::Failed(error, alert),
             RequestError::Target(_) => ResponseError::Gone,
         })?;
-        response.await.map_err(ResponseError::Failed)
+        response.await.map_err(|error| ResponseError::Failed(error, self.0.state.alert()))
     }
 
     async fn send(&self, request: Request<()>, end: bool) -> Result<(ResponseFuture, SendStream<Bytes>), RequestError> {
-        let mut requests = self.0.requests.clone().ready().await.map_err(RequestError::Connection)?;
-        requests.send_request(request, end).map_err(RequestError::Connection)
+        let failed = |error| RequestError::Connection(error, self.0.state.alert());
+        let mut requests = self.0.requests.clone().ready().await.map_err(failed)?;
+        requests.send_request(request, end).map_err(failed)
     }
 }
 
@@ -214,7 +216,7 @@ async fn await_answer(
     };
     // The receiver may be gone: the flow's reads tell enough.
     let _ = result_sender.send(match result {
-        Err(error) => Err(ResponseError::Failed(error)),
+        Err(error) => Err(ResponseError::Failed(error, connection.alert())),
         Ok(response) => {
             connection.unanswered.count_response();
             let (parts, received) = response.into_parts();

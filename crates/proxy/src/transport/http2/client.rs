@@ -154,6 +154,10 @@ impl ClientState {
         self.abort.cancel();
     }
 
+    pub(crate) fn alert(&self) -> Option<rustls::AlertDescription> {
+        self.liveness.alert.get().copied()
+    }
+
     pub(crate) fn abort_reason(&self) -> Option<&str> {
         self.abort_reason.get().map(String::as_str)
     }

@@ -2,13 +2,14 @@
 //! TCP connections survive that.
 
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use h2::{Ping, PingPong};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use mesh::model::{Http2KeepAlive, TcpKeepAlive};
+use rustls::AlertDescription;
 use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFuture};
@@ -116,6 +117,8 @@ pub(crate) struct Liveness {
     reads: AtomicU64,
     /// The connection sends nothing more, not even a ping.
     pub(super) is_closing: AtomicBool,
+    /// Why the peer ended TLS. h2 keeps only the text of an I/O error.
+    pub(super) alert: OnceLock<AlertDescription>,
     /// HTTP/2 allows one ping at a time.
     peer: Mutex<Option<PingPong>>,
     /// Cancelled by the first bytes.
@@ -131,6 +134,7 @@ impl Liveness {
             has_received: AtomicBool::new(false),
             reads: AtomicU64::new(0),
             is_closing: AtomicBool::new(false),
+            alert: OnceLock::new(),
             peer: Mutex::default(),
             heard: CancellationToken::new(),
             silent: CancellationToken::new(),

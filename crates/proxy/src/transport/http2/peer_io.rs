@@ -72,7 +72,11 @@ impl PeerIo {
 
 impl AsyncRead for PeerIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        ready!(Pin::new(&mut self.inner).poll_read(cx, buffer))?;
+        ready!(Pin::new(&mut self.inner).poll_read(cx, buffer)).inspect_err(|error| {
+            if let Some(rustls::Error::AlertReceived(alert)) = error.get_ref().and_then(|it| it.downcast_ref()) {
+                self.liveness.alert.get_or_init(|| *alert);
+            }
+        })?;
         self.liveness.note_received();
         Poll::Ready(Ok(()))
     }

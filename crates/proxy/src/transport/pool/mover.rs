@@ -58,8 +58,8 @@ impl Progress {
 }
 
 fn is_refusal(error: &UpstreamError) -> bool {
-    // Nothing else tells a proxy that it was revoked, and h2 keeps only the text of the alert.
-    let is_revoked = error.message.contains("received fatal alert: CertificateUnknown");
+    // Nothing else tells a proxy that it was revoked.
+    let is_revoked = error.alert == Some(rustls::AlertDescription::CertificateUnknown);
     is_revoked || matches!(error.denial, Some(Denial::NotExported | Denial::UnknownPort | Denial::NoEndpoint))
 }
 
