@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use discovery::{Client, ResourcePresence};
 use mesh::model::{ServiceName, View};
+use proxy::directory::{Directory, Lookup};
 use proxy::io::stream::BoxFuture;
-use proxy::outbound::{Directory, Lookup};
 use tokio::sync::watch;
 
 /// The discovery client, as the engine sees it.

@@ -1,12 +1,11 @@
 //! Failed attempts as clients and access logs see them: the status, the response flag and the message.
 
-use http::{HeaderMap, StatusCode};
+use http::{HeaderMap, HeaderName, StatusCode};
 use mesh::model::Denial;
 use mesh::request::{Blame, Failure, FailureFacts, HEAD_MAX, HEADERS_MAX, UploadFailure};
+use telemetry::with_causes as chain;
 
-use crate::http::body::chain;
-use crate::http::headers::DENIAL;
-use crate::transport::hbone::{RequestError, ResponseError};
+use crate::hbone::{RequestError, ResponseError};
 
 /// Istio's and Envoy's response flags, the ones that can happen here.
 pub mod flag {
@@ -86,6 +85,8 @@ pub mod flag {
     }
 }
 
+/// Set on local replies: the reason in kebab case.
+pub const DENIAL: HeaderName = HeaderName::from_static("x-isthmus-denial");
 /// In place of a denial: a gateway reports what a local client of an unmeshed pod would have seen for itself.
 pub(crate) const POD_RESET: &str = "pod-reset";
 

@@ -15,4 +15,3 @@ pub mod serve;
 pub mod target;
 pub(crate) mod timing;
 pub(crate) mod unpooled;
-pub(crate) mod upgrade;

@@ -26,10 +26,10 @@ use mesh::model::{AppEndpoint, Denial, Protocol, Reason, SpiffeId, View, Workloa
 use mesh::request::{InboundDecision, InboundPeer, PortScope, parse_value};
 use tokio::net::TcpListener;
 
+use crate::directory::Directory;
 use crate::http::headers;
 use crate::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
 use crate::io::stream::{BoxFuture, Io};
-use crate::outbound::Directory;
 use crate::overload;
 use crate::per_view::PerView;
 use crate::policy::circuit_breaker::CircuitBreaker;

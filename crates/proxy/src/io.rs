@@ -11,3 +11,7 @@ pub mod socket;
 pub mod stream;
 pub mod when_woken;
 pub mod workers;
+
+/// Bytes of the largest frame between proxies. With its TLS records it fits into one buffer of the kernel (GSO), which
+/// holds 64 KiB with the headers; 64 KiB would take a second, tiny one through the whole stack.
+pub const LOCAL_FRAME: u32 = 62 * 1024;

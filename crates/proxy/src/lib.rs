@@ -14,14 +14,16 @@
 //! client's. **Invariant:** nothing here grows with the size of the mesh, only with what the workload connects to;
 //! every pool, buffer and label set has a bound.
 //!
-//! The engines use [`request`], [`policy`], [`records`] and [`transport`]; those use [`calls`], [`mod@http`], [`udp`] and
-//! [`tls`]; and all of them use [`io`] and [`overload`]. Start reading at [`outbound`].
+//! `ARCHITECTURE.md` has the order in which the modules use each other. Start reading at [`outbound`].
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests act as clients, which are not captured"))]
 
 pub mod calls;
+pub mod directory;
 pub mod error;
+pub mod hbone;
 pub mod http;
+pub mod http2;
 pub mod inbound;
 pub mod io;
 pub mod outbound;
@@ -32,5 +34,6 @@ pub mod request;
 pub mod tls;
 pub mod transport;
 pub mod udp;
+mod upgrade;
 
 pub mod per_view;

@@ -4,49 +4,23 @@
 //! [`Outbound::request`] forwards one HTTP request, [`Outbound::stream`] one captured stream. Both build a `RouteDecision`,
 //! then make attempts at the targets that `mesh::request::pick` chooses, as long as `mesh::request::retry` allows.
 
-mod attempt;
-mod connect;
 mod context;
-mod datagrams;
 pub mod debug;
 mod decide;
-mod destinations;
-mod directory;
-mod dns_cache;
-mod edits;
-mod exchange;
-mod export;
-mod external_auth;
-mod forward;
-mod gateway_limits;
-mod hostnames;
-mod http;
-mod inspect;
-mod mirror;
-mod outcome;
-mod outgoing;
-mod path_events;
-mod paths;
-mod pipeline;
-mod probe;
-mod proxy_requests;
-mod remote_dialer;
-mod remote_flows;
-mod remote_group;
-mod servers;
+mod flows;
+mod remote;
+mod requests;
 mod sessions;
-mod spillover;
-mod stream;
 mod target_key;
-mod upstream;
+mod targets;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use ::http::HeaderValue;
 use admin_api::proxy::{Division, EndpointRow, PoolEntry};
 use dial::Dialer;
+use http::HeaderValue;
 use identity::{Credentials, PeerIdentity};
 use mesh::model::{SpiffeId, View};
 use mesh::request::RouteDecision;
@@ -54,13 +28,14 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::calls::CallClient;
+use crate::directory::Directory;
+use crate::hbone::HboneConnection;
+use crate::http2::WatchedConnections;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
-use crate::transport::hbone::HboneConnection;
 use crate::transport::health::HealthTable;
-use crate::transport::http2::WatchedConnections;
 use crate::transport::pool::dial::{LocalKey, RemoteKey};
 use crate::transport::pool::direct::DirectPool;
 use crate::transport::pool::gateways::Gateways;
@@ -70,17 +45,15 @@ use crate::transport::pool::{Policy, Pool};
 use crate::transport::resolve::Resolve;
 
 pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext, gateway_source};
-pub use datagrams::REFUSED_FOR;
-pub use directory::{Directory, Lookup};
-pub(crate) use stream::note_copy;
+pub use flows::datagrams::REFUSED_FOR;
 
-use destinations::Destinations;
-use dns_cache::DnsCache;
-use path_events::on_path_event;
-use paths::Paths;
-use remote_dialer::RemoteDialer;
-use remote_flows::RemoteFlows;
+use remote::dialer::RemoteDialer;
+use remote::flows::RemoteFlows;
+use remote::path_events::on_path_event;
+use remote::paths::Paths;
 use target_key::TargetKey;
+use targets::destinations::Destinations;
+use targets::dns_cache::DnsCache;
 
 /// Configuration of the outbound engine.
 #[derive(Clone)]
@@ -105,7 +78,7 @@ pub struct OutboundConfig {
 #[derive(Clone)]
 pub struct Outbound(Arc<Engine>);
 
-struct Engine {
+pub(crate) struct Engine {
     config: OutboundConfig,
     limits: ListenerLimits,
     health: HealthTable<TargetKey>,

@@ -1,8 +1,6 @@
-//! Connections between proxies and to applications: HBONE, the tunnel's messages, and the pools.
+//! Connections between proxies and to applications: lanes, moves, the tunnel's messages, and the pools.
 
-pub mod hbone;
 pub mod health;
-pub mod http2;
 pub mod lane;
 pub mod migration;
 pub mod peers;

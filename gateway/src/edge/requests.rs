@@ -11,6 +11,7 @@ use mesh::request::{
     parse_value,
 };
 use proxy::error::flag;
+use proxy::hbone::Incoming;
 use proxy::http::body::Body;
 use proxy::http::grpc_web::GrpcWeb;
 use proxy::http::headers;
@@ -25,7 +26,6 @@ use proxy::policy::enforcer::{Admission, ConnectionRefusal, DownstreamInfo, Flow
 use proxy::policy::open_flow::TunnelWatch;
 use proxy::records::access::{ClosedBy, Downstream, OpenRecord, Record, Reporter};
 use proxy::request::{self, Entry, Sender, StartedRequest};
-use proxy::transport::hbone::Incoming;
 use proxy::transport::migration::MovableConnections;
 use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;

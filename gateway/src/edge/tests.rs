@@ -14,11 +14,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use mesh::model::{Labels, MtlsMode, Namespace, OriginateTls, Secret, TlsMaterial, View, Workload, WorkloadConfig};
+use proxy::hbone::H2Io;
 use proxy::io::listen::Lifecycle;
 use proxy::records::access::{Record, Recorder};
 use proxy::records::metrics::Metrics;
 use proxy::tls::TlsOriginator;
-use proxy::transport::hbone::H2Io;
 use proxy::transport::resolve::SystemResolver;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use serde_json::{Value, json};

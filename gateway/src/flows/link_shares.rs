@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use mesh::model::{ClusterName, Denial, SpiffeId};
+use proxy::http2::WAN_STREAM_WINDOW;
 use proxy::overload::{Cost, Direction, Share, Shares, Source};
-use proxy::transport::http2::WAN_STREAM_WINDOW;
 
 /// Streams of a link that flows leave to probes and pod watches: one in so many.
 const RESERVED_ONE_IN: usize = 128;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use mesh::transport::TunnelRequest;
-use proxy::transport::hbone::{Connecting, H2Io};
+use proxy::hbone::{Connecting, H2Io};
 use proxy::udp::capsule::{Capsule, CapsuleDecoder, DATAGRAM, TLS, put_capsule};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;

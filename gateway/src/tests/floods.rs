@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use identity::{PeerPolicy, connect_tls};
-use proxy::transport::hbone::{HboneConnection, Settings};
+use proxy::hbone::{HboneConnection, Settings};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpStream, UdpSocket};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::tunnel::{Reply, reply};
 use mesh::transport::{TunnelMode, TunnelRequest};
-use proxy::transport::hbone::Connecting;
+use proxy::hbone::Connecting;
 use proxy::transport::tunnel::{self, EventDecoder};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;

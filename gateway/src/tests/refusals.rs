@@ -125,12 +125,7 @@ async fn hbone_refuses_unauthenticated_peers() {
         let answered = match identity::connect_tls(config, stream, Duration::from_secs(5)).await {
             Err(_) => false,
             Ok((stream, _)) => {
-                match proxy::transport::hbone::HboneConnection::handshake(
-                    stream,
-                    &proxy::transport::hbone::Settings::default(),
-                )
-                .await
-                {
+                match proxy::hbone::HboneConnection::handshake(stream, &proxy::hbone::Settings::default()).await {
                     Err(_) => false,
                     Ok(hbone) => hbone.get("/isthmus/paths").await.is_ok(),
                 }
@@ -161,8 +156,8 @@ async fn answers_over_tcp(world: &World, credentials: &Credentials, alpn: &[u8])
     };
     let stream = tokio::net::TcpStream::connect(world.west.quic()).await.unwrap();
     let Ok((stream, _)) = identity::connect_tls(config, stream, Duration::from_secs(5)).await else { return false };
-    let settings = proxy::transport::hbone::Settings::default();
-    let Ok(hbone) = proxy::transport::hbone::HboneConnection::handshake(stream, &settings).await else { return false };
+    let settings = proxy::hbone::Settings::default();
+    let Ok(hbone) = proxy::hbone::HboneConnection::handshake(stream, &settings).await else { return false };
     let Ok(mut flow) = hbone.connect("gateway.isthmus.invalid:15443", Vec::new()).await else { return false };
     let frame = tunnel::to_frame(&Header::from(&probe())).unwrap();
     let _ = tokio::io::AsyncWriteExt::write_all(&mut flow.io, &frame).await;
@@ -204,7 +199,7 @@ async fn invalid_headers_are_denied() {
     let world = World::new(echo().await).await;
     let hbone = world.web().await;
     let answer = hbone.connect("reviews.default:9080", Vec::new()).await.unwrap().answer.await;
-    assert!(matches!(answer, Err(proxy::transport::hbone::ResponseError::Refused(_))));
+    assert!(matches!(answer, Err(proxy::hbone::ResponseError::Refused(_))));
     let config = world.trust.east_gateway().quic_client_config(PeerPolicy::AnyKnown, &[api::TUNNEL_ALPN]).unwrap();
     let connection = dial(&world, quinn::ClientConfig::new(config)).await.unwrap();
     for bytes in [&[0xff, 0xff, 0, 0][..], &[0, 3, 0xff, 0xff, 0xff]] {

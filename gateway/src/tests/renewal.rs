@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use identity::{ClusterCa, Credentials, Svid};
 use mesh::model::SpiffeId;
-use proxy::transport::hbone::{H2Io, HboneConnection, Settings};
+use proxy::hbone::{H2Io, HboneConnection, Settings};
 use proxy::transport::pool::dial::{self, LocalKey};
 use tokio::io::AsyncReadExt;
 use tokio::sync::watch;

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use identity::Credentials;
 use mesh::model::{Peering, Reach, View};
 use mesh::transport::Transport;
-use proxy::transport::hbone::{H2Io, HboneConnection};
+use proxy::hbone::{H2Io, HboneConnection};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 

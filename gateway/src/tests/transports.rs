@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use api::tunnel::{Reply, reply};
 use mesh::transport::Transport;
-use proxy::transport::hbone::{Connecting, H2Io, HboneConnection, ResponseError};
+use proxy::hbone::{Connecting, H2Io, HboneConnection, ResponseError};
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 

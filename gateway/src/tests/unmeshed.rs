@@ -11,7 +11,7 @@ use mesh::model::{
     Workload, WorkloadConfig, WorkloadPort,
 };
 use mesh::transport::{TunnelMode, TunnelRequest};
-use proxy::transport::hbone::{HboneConnection, Settings};
+use proxy::hbone::{HboneConnection, Settings};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 

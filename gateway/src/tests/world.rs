@@ -15,7 +15,7 @@ use mesh::model::{
     RemoteCluster, RemoteGateway, Service, ServiceName, ServicePort, SpiffeId, TrustDomain, View,
 };
 use mesh::transport::{TunnelMode, TunnelRequest};
-use proxy::transport::hbone::{Connecting, H2Io, HboneConnection, ResponseError, Settings};
+use proxy::hbone::{Connecting, H2Io, HboneConnection, ResponseError, Settings};
 use proxy::transport::tunnel;
 use telemetry::{AccessLog, Registry, Shutdown};
 use tempfile::TempDir;

@@ -2,7 +2,7 @@
 
 use http::{Method, StatusCode};
 use identity::Side;
-use proxy::transport::hbone::{self, HandshakeError, Incoming};
+use proxy::hbone::{self, HandshakeError, Incoming};
 use proxy::transport::renewal::Renewing;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;

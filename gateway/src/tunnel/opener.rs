@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use identity::Side;
 use mesh::transport::Transport;
+use proxy::hbone::HboneConnection;
 use proxy::io::stream::Io;
-use proxy::transport::hbone::HboneConnection;
 use proxy::transport::renewal::Renewing;
 use quinn::VarInt;
 

@@ -14,9 +14,9 @@ use bytes::{Buf, Bytes};
 use mesh::transport::{
     BULK_BYTES, DecayingByteCount, FlowClass, PacketCounts, StalledFlow, Transport, stalled_to_reset,
 };
+use proxy::hbone::H2Io;
 use proxy::io::copy::ChunkStream;
 use proxy::io::stream::BoxFuture;
-use proxy::transport::hbone::H2Io;
 use proxy::transport::lane::LaneStream;
 use quinn::{RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};

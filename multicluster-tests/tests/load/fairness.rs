@@ -37,7 +37,7 @@ const RATE: u32 = 50;
 const HOPS: [&str; 4] = ["east/web-1/sidecar", "east/gateway-1", "west/gateway-1", "west/reviews-1/sidecar"];
 /// What each may grow by while it waits for slow readers: for each the window between sidecars, in buffers of
 /// up to twice its size.
-const GROWTH: u64 = (SLOW as u64) * 2 * proxy::transport::http2::WAN_STREAM_WINDOW as u64;
+const GROWTH: u64 = (SLOW as u64) * 2 * proxy::http2::WAN_STREAM_WINDOW as u64;
 /// The size of the response for each slow reader.
 const BODY: usize = 100 << 20;
 /// The number of slow readers: more than one shared connection holds of unread responses.

@@ -274,8 +274,30 @@ fn no_new_cycle_among_modules() {
 }
 
 #[test]
-fn the_modules_of_the_gateway_and_the_compiler_use_only_lower_ones() {
-    let layers: [(&str, &[&str]); 2] = [
+fn the_modules_of_the_proxy_the_gateway_and_the_compiler_use_only_lower_ones() {
+    let layers: [(&str, &[&str]); 3] = [
+        (
+            "crates/proxy/src",
+            &[
+                "overload",
+                "io",
+                "directory",
+                "http2",
+                "hbone",
+                "error",
+                "tls",
+                "http",
+                "udp",
+                "records",
+                "transport",
+                "calls",
+                "policy",
+                "upgrade",
+                "request",
+                "inbound",
+                "outbound",
+            ],
+        ),
         ("gateway/src", &["records", "tunnel", "paths", "flows", "edge", "startup"]),
         ("crates/config/src", &["inventory", "resolve", "compile", "incremental", "analyze"]),
     ];

@@ -13,10 +13,10 @@ use http::header::{CONNECTION, CONTENT_LENGTH, HeaderValue, SEC_WEBSOCKET_ACCEPT
 use http::{Method, Request, Response, StatusCode, request};
 use tokio::sync::oneshot;
 
+use crate::hbone::H2Io;
 use crate::http::body::Body;
 use crate::http::{head_size, headers, reply};
-use crate::transport::hbone::H2Io;
-use crate::transport::http2::Receiver;
+use crate::http2::Receiver;
 
 /// Whether the head of an HTTP/2 request opens a WebSocket.
 pub(crate) fn is_websocket(head: &request::Parts) -> bool {

@@ -16,12 +16,12 @@ use http_body::{Body as HttpBody, Frame, SizeHint};
 use mesh::request::parse_value;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::hbone::Incoming;
 use crate::http::body::{Body, BodyError, CoalescingBody};
 use crate::http::interim::{self, InterimRelay};
 use crate::http::{head_size, reply};
+use crate::http2::{ConnectionMeter, PeerKind, Receiver};
 use crate::overload::Share;
-use crate::transport::hbone::Incoming;
-use crate::transport::http2::{ConnectionMeter, PeerKind, Receiver};
 use send::{SHED_REASON, send_request_body};
 
 pub(crate) use send::send_response_body;

@@ -57,7 +57,8 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::transport::http2::{LOCAL_FRAME, WAN_FRAME};
+    use crate::http2::WAN_FRAME;
+    use crate::io::LOCAL_FRAME;
 
     #[tokio::test]
     async fn the_largest_head_in_its_longest_encoding_is_accepted_as_the_first_of_a_connection() {

@@ -13,6 +13,8 @@ use mesh::request::{
 
 use crate::http::target::AbsoluteForm;
 
+pub use crate::error::DENIAL;
+
 /// Tells the server's sidecar the port: of the workload or of the service.
 pub const PORT: HeaderName = HeaderName::from_static("x-isthmus-port");
 /// From an ingress gateway to a server's sidecar: the address of the outside client. The address only divides the gateway's share.
@@ -24,8 +26,6 @@ pub(crate) const GATEWAY: HeaderName = HeaderName::from_static("x-isthmus-gatewa
 pub(crate) const SNI: HeaderName = HeaderName::from_static("x-isthmus-sni");
 /// Set on a local reply that a limit has caused.
 pub(crate) const OVERLOADED: HeaderName = HeaderName::from_static("x-envoy-overloaded");
-/// Set on local replies: the reason in kebab case.
-pub const DENIAL: HeaderName = HeaderName::from_static("x-isthmus-denial");
 /// The identity that the server's sidecar verified, for its application.
 pub const XFCC: HeaderName = HeaderName::from_static(XFCC_NAME);
 const XFCC_NAME: &str = "x-forwarded-client-cert";

@@ -116,7 +116,7 @@ impl ConnectionError {
             Self::Http1(error) => std::error::Error::source(error)
                 .and_then(|cause| slow_head(cause.downcast_ref()?))
                 .or_else(|| Http1ParseError::of(error).map(Http1ParseError::as_str)),
-            Self::Http2(error) => crate::transport::http2::shed_reason(error),
+            Self::Http2(error) => crate::http2::shed_reason(error),
             Self::ResetFlood => Some("resets"),
         }
     }

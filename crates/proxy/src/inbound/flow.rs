@@ -13,23 +13,22 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use super::downstream::add_server_names;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::flag;
+use crate::hbone::Incoming;
 use crate::http::headers::DENIAL;
 use crate::http::peer_report::PeerReport;
 use crate::http::serve;
+use crate::http2::WAN_STREAM_WINDOW;
 use crate::io::copy::copy_reporting;
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
 use crate::io::listen::AcceptedConnection;
 use crate::io::socket::Socket;
 use crate::io::stream::{AbortableStream, BoxedStream};
 use crate::io::when_woken::when_woken;
-use crate::outbound::note_copy;
 use crate::overload::{Cost, Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::policy::enforcer::{DownstreamInfo, EVADES_AUTHORIZER, FlowContent, evades_authorizer};
 use crate::policy::open_flow::{GRACE, UntilDenied};
 use crate::records::access::{ClosedBy, Record};
-use crate::transport::hbone::Incoming;
-use crate::transport::http2::WAN_STREAM_WINDOW;
 
 /// What is known about a connection before its bytes are relayed.
 pub(super) struct InboundConnection {
@@ -405,7 +404,7 @@ impl Engine {
             app.abort();
         }
         drop((io, app, permit));
-        note_copy(&mut record, &outcome, &share);
+        record.note_copy(&outcome, &share);
         if let Some(denied) = denied {
             denied.record(&mut record);
         }

@@ -20,7 +20,6 @@ use crate::http::headers;
 use crate::http::peer_report::PeerReport;
 use crate::http::reply;
 use crate::http::target;
-use crate::http::upgrade::{self, Switch, Upgrade};
 use crate::io::stream::BoxFuture;
 use crate::overload::{Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
@@ -29,6 +28,7 @@ use crate::policy::open_flow::TunnelWatch;
 use crate::records::access::{OpenRecord, Record, Reporter};
 use crate::request::{self, Entry, Sender, StartedRequest};
 use crate::transport::pool::connection::UpstreamProtocol;
+use crate::upgrade::{self, Switch, Upgrade};
 
 /// Ports whose name begins so belong to a forward proxy.
 const FORWARD_PROXY_PORT: &str = "http-proxy";

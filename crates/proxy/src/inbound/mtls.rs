@@ -9,15 +9,15 @@ use http::Method;
 use identity::PeerPolicy;
 
 use super::{Caller, CallerIdentity, Engine};
+use crate::hbone::{self, Incoming, Settings};
 use crate::http::body::chain;
 use crate::http::h2body;
+use crate::http2::STREAM_WINDOW;
 use crate::io::batch::ReadAhead;
 use crate::io::listen::AcceptedConnection;
 use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
 use crate::overload::{Cost, Share, Source};
-use crate::transport::hbone::{self, Incoming, Settings};
-use crate::transport::http2::STREAM_WINDOW;
 use crate::transport::migration::{Movable, MoveKey, Opening, SERVER_ALPN, read_opening};
 use crate::transport::pool::http::END_GRACE;
 use crate::transport::renewal;

@@ -8,13 +8,13 @@ use tokio::net::UdpSocket;
 use super::flow::{InboundConnection, refuse_connect};
 use super::{Caller, Engine};
 use crate::error::flag;
+use crate::hbone::{self, Incoming};
 use crate::io::copy::CopyProgress;
 use crate::io::when_woken::when_woken;
 use crate::overload::{SHED, Share};
 use crate::policy::enforcer::FlowContent;
 use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{ClosedBy, Record};
-use crate::transport::hbone::{self, Incoming};
 use crate::udp::flow::{self, DatagramCounters, FlowEnd, LocalEndpoint};
 use crate::udp::side_channel::DatagramChannel;
 

@@ -2,7 +2,7 @@
 //!
 //! The end of one direction is passed on (`FIN` ↔ `END_STREAM`) while the other flows on. A failure in either direction
 //! ends both, after what the failed side had sent is passed on. The caller then resets the two streams ([`CopyOutcome::error`] is set), so that a reset is never turned
-//! into a clean end. Dropping an [`crate::transport::hbone::H2Io`] resets it; for TCP there is [`abort_tcp`].
+//! into a clean end. Dropping an [`crate::hbone::H2Io`] resets it; for TCP there is [`abort_tcp`].
 
 mod chunks;
 mod pipe;

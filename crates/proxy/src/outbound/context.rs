@@ -45,7 +45,7 @@ pub struct RequestContext {
 }
 
 impl RequestContext {
-    pub(super) fn client(&self) -> IpAddr {
+    pub(crate) fn client(&self) -> IpAddr {
         self.remote_ip.unwrap_or(self.source.ip())
     }
 }
@@ -85,7 +85,7 @@ pub struct ExplainRequest {
 
 impl ExplainRequest {
     /// The header `host` without its port, else the host that was dialled.
-    pub(super) fn named_host(&self) -> String {
+    pub(crate) fn named_host(&self) -> String {
         let named = self.headers.get(http::header::HOST).and_then(|value| Authority::try_from(value.as_bytes()).ok());
         named.map_or_else(|| self.host.clone(), |authority| authority.host().to_owned())
     }
@@ -131,7 +131,7 @@ impl OriginalDestination {
 
 /// How a request or flow entered.
 #[derive(Debug, Clone)]
-pub(super) enum IngressKind {
+pub(crate) enum IngressKind {
     /// A request with an explicit host: from the workload at this address, or from the proxy.
     ExplicitHost(Option<SocketAddr>),
     /// On a captured connection.
@@ -146,21 +146,21 @@ pub(super) enum IngressKind {
 }
 
 impl IngressKind {
-    pub(super) fn entry(&self) -> EntryPoint {
+    pub(crate) fn entry(&self) -> EntryPoint {
         match self {
             Self::Gateway(context) => EntryPoint::Gateway(context.port),
             _ => EntryPoint::Workload,
         }
     }
 
-    pub(super) fn scheme(&self) -> &'static str {
+    pub(crate) fn scheme(&self) -> &'static str {
         match self {
             Self::Gateway(context) => context.scheme,
             _ => "http",
         }
     }
 
-    pub(super) fn original_destination(&self) -> Option<&OriginalDestination> {
+    pub(crate) fn original_destination(&self) -> Option<&OriginalDestination> {
         match self {
             Self::Captured(original_dst)
             | Self::CapturedByHost(original_dst)
@@ -170,7 +170,7 @@ impl IngressKind {
     }
 
     /// The host and the port that a request with this authority is for.
-    pub(super) fn host_and_port<'a>(&'a self, authority: &'a Authority) -> (&'a str, u16) {
+    pub(crate) fn host_and_port<'a>(&'a self, authority: &'a Authority) -> (&'a str, u16) {
         match self {
             Self::ExplicitHost(_) => (authority_host(authority), authority.port_u16().unwrap_or(80)),
             Self::CapturedByHost(original_dst) => (authority_host(authority), original_dst.port),
@@ -183,13 +183,13 @@ impl IngressKind {
 
     /// The name of a request's server, for TLS that the proxy originates. A captured client has resolved the name itself, so
     /// only its request has it (Istio's `auto_sni`).
-    pub(super) fn server_name<'a>(&'a self, authority: &'a Authority) -> &'a str {
+    pub(crate) fn server_name<'a>(&'a self, authority: &'a Authority) -> &'a str {
         let dialled = self.original_destination().map(|dialled| dialled.host.as_str());
         dialled.filter(|host| host.parse::<IpAddr>().is_err()).unwrap_or(authority.host())
     }
 
     /// The host of a flow: its original destination, or at a gateway the SNI or the address.
-    pub(super) fn host(&self) -> String {
+    pub(crate) fn host(&self) -> String {
         match self {
             Self::ExplicitHost(_) => String::new(),
             Self::Captured(original_dst)
@@ -203,7 +203,7 @@ impl IngressKind {
     }
 
     /// The port of a flow.
-    pub(super) fn port(&self) -> u16 {
+    pub(crate) fn port(&self) -> u16 {
         match self {
             Self::ExplicitHost(_) => 0,
             Self::Captured(original_dst)
@@ -214,7 +214,7 @@ impl IngressKind {
     }
 
     /// The client's authenticated identity, at a gateway.
-    pub(super) fn peer(&self) -> Option<&PeerIdentity> {
+    pub(crate) fn peer(&self) -> Option<&PeerIdentity> {
         match self {
             Self::Gateway(context) => context.peer.as_deref(),
             _ => None,
@@ -222,7 +222,7 @@ impl IngressKind {
     }
 
     /// Who the request or flow counts for.
-    pub(super) fn share_source(&self) -> Source {
+    pub(crate) fn share_source(&self) -> Source {
         match self {
             Self::Gateway(context) => gateway_source(context.peer.as_deref(), context.client()),
             _ => Source::Own,
@@ -230,25 +230,25 @@ impl IngressKind {
     }
 
     /// The value of [`CLIENT`](crate::http::headers::CLIENT), at a gateway whose client is outside the mesh.
-    pub(super) fn outside_client(&self) -> Option<HeaderValue> {
+    pub(crate) fn outside_client(&self) -> Option<HeaderValue> {
         let Self::Gateway(context) = self else { return None };
         context.peer.is_none().then(|| crate::http::headers::address_value(context.client()))
     }
 
     /// The value of [`GATEWAY`](crate::http::headers::GATEWAY), at a gateway.
-    pub(super) fn gateway_kind(&self, decision: &RouteDecision) -> Option<HeaderValue> {
+    pub(crate) fn gateway_kind(&self, decision: &RouteDecision) -> Option<HeaderValue> {
         let kind = if decision.rule.is_some() { "http" } else { "tcp" };
         matches!(self, Self::Gateway(_)).then(|| HeaderValue::from_static(kind))
     }
 
     /// The client's certificate, at a gateway.
-    pub(super) fn certificate(&self) -> Option<Arc<ClientCertificate>> {
+    pub(crate) fn certificate(&self) -> Option<Arc<ClientCertificate>> {
         let Self::Gateway(context) = self else { return None };
         context.peer.as_deref().map(certificate_of_peer).or_else(|| context.certificate.clone())
     }
 
     /// The claims of the request's verified token; sidecars route before tokens are verified.
-    pub(super) fn claims(&self) -> Option<&Claims> {
+    pub(crate) fn claims(&self) -> Option<&Claims> {
         match self {
             Self::Gateway(context) => context.claims.as_deref(),
             _ => None,
@@ -256,7 +256,7 @@ impl IngressKind {
     }
 
     /// Adds the verdict of a gateway's own policies and the route decision to a record.
-    pub(super) fn record_decision(&self, record: &mut Record, decision: &RouteDecision) {
+    pub(crate) fn record_decision(&self, record: &mut Record, decision: &RouteDecision) {
         record.set_decision(decision);
         if let Self::Gateway(context) = self {
             record.audit = context.policy_verdict.audit;
@@ -266,7 +266,7 @@ impl IngressKind {
         }
     }
 
-    pub(super) fn facts(&self) -> ConnectionFacts<'_> {
+    pub(crate) fn facts(&self) -> ConnectionFacts<'_> {
         match self {
             Self::ExplicitHost(source) => {
                 ConnectionFacts { source_ip: source.map(|source| source.ip()), ..ConnectionFacts::default() }
@@ -285,14 +285,14 @@ impl IngressKind {
     }
 
     /// The client's connection, for telemetry settings.
-    pub(super) fn downstream(&self) -> Downstream {
+    pub(crate) fn downstream(&self) -> Downstream {
         let ConnectionFacts { destination_ip: ip, sni, .. } = self.facts();
         let port = Some(self.port()).filter(|port| *port != 0);
         Downstream { ip, port, server_name: sni.map(str::to_owned), mutual_tls: self.peer().is_some() }
     }
 
     /// The client behind trusted hops, at a gateway.
-    pub(super) fn remote_ip(&self) -> Option<IpAddr> {
+    pub(crate) fn remote_ip(&self) -> Option<IpAddr> {
         match self {
             Self::Gateway(context) => context.remote_ip,
             _ => None,
@@ -300,7 +300,7 @@ impl IngressKind {
     }
 
     /// The address that the client connected to; `None` if it gave this proxy a name.
-    pub(super) fn dialled(&self, view: &View) -> Option<SocketAddr> {
+    pub(crate) fn dialled(&self, view: &View) -> Option<SocketAddr> {
         let port = match self {
             Self::Gateway(context) => {
                 view.workload.as_ref()?.config.gateway.as_ref()?.listener(context.port)?.target_port
@@ -311,7 +311,7 @@ impl IngressKind {
     }
 
     /// The downstream address, for the PROXY protocol.
-    pub(super) fn source(&self) -> Option<SocketAddr> {
+    pub(crate) fn source(&self) -> Option<SocketAddr> {
         match self {
             Self::ExplicitHost(source) => *source,
             Self::Captured(original_dst)

@@ -10,20 +10,21 @@ use mesh::model::{Host, ServiceName, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision, RouteRequest};
 
 use super::context::{ExplainRequest, IngressKind, RequestContext};
-use super::{Engine, Lookup, Outbound};
+use super::{Engine, Outbound};
+use crate::directory::Lookup;
 use crate::http::target::AbsoluteForm;
 
 /// A decision may need one service after another (host, destination, mirrors), but not for ever.
 const ROUNDS_MAX: usize = 6;
 
 /// The input of a route decision.
-pub(super) struct RouteQuery<'a> {
-    pub(super) host: Host,
-    pub(super) port: u16,
-    pub(super) http: Option<HttpRequest<'a>>,
-    pub(super) connection: ConnectionFacts<'a>,
-    pub(super) claims: Option<&'a Claims>,
-    pub(super) entry: EntryPoint,
+pub(crate) struct RouteQuery<'a> {
+    pub(crate) host: Host,
+    pub(crate) port: u16,
+    pub(crate) http: Option<HttpRequest<'a>>,
+    pub(crate) connection: ConnectionFacts<'a>,
+    pub(crate) claims: Option<&'a Claims>,
+    pub(crate) entry: EntryPoint,
 }
 
 impl Outbound {
@@ -83,7 +84,7 @@ impl Outbound {
 
 impl Engine {
     /// A host as the workload names it: short names are in its namespace.
-    pub(super) fn host(&self, view: &View, host: &str) -> Host {
+    pub(crate) fn host(&self, view: &View, host: &str) -> Host {
         match &view.workload {
             Some(workload) => workload.parse_host(host),
             None => Host::parse(host, &self.config.namespace),
@@ -91,7 +92,7 @@ impl Engine {
     }
 
     /// The decision for a connection of which only host and port are known.
-    pub(super) async fn decide_connection(
+    pub(crate) async fn decide_connection(
         &self,
         view: &mut Arc<View>,
         host: &str,
@@ -104,7 +105,7 @@ impl Engine {
     }
 
     /// The decision for a request.
-    pub(super) async fn decide_http(
+    pub(crate) async fn decide_http(
         &self,
         view: &mut Arc<View>,
         head: &Parts,
@@ -159,12 +160,12 @@ impl Engine {
         self.decide(view, &RouteQuery { host, ..query }).await
     }
 
-    pub(super) async fn decide(&self, view: &mut Arc<View>, query: &RouteQuery<'_>) -> RouteDecision {
+    pub(crate) async fn decide(&self, view: &mut Arc<View>, query: &RouteQuery<'_>) -> RouteDecision {
         self.decide_with(view, query, super::sessions::route).await
     }
 
     /// The decision of `route`, after demanding the services that it needs.
-    pub(super) async fn decide_with(
+    pub(crate) async fn decide_with(
         &self,
         view: &mut Arc<View>,
         query: &RouteQuery<'_>,
@@ -232,7 +233,7 @@ impl Engine {
 }
 
 /// A request as route decisions see it.
-pub(super) fn facts<'a>(head: &'a Parts, authority: &'a Authority, ingress: &IngressKind) -> HttpRequest<'a> {
+pub(crate) fn facts<'a>(head: &'a Parts, authority: &'a Authority, ingress: &IngressKind) -> HttpRequest<'a> {
     HttpRequest {
         method: head.method.as_str(),
         scheme: ingress.scheme(),

@@ -18,7 +18,7 @@ const TOKENS_MAX: usize = 4;
 const TOKEN_LENGTH_MAX: usize = 512;
 
 /// Routes a request, and keeps it in its session. Only the matching rule says where the token is.
-pub(super) fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
+pub(crate) fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
     let mut decision = mesh::request::route(view, request);
     if let Some(tokens) = Tokens::of(view, &decision)
         && let Some(session) = request.http.and_then(|http| tokens.read(http.headers))
@@ -29,7 +29,7 @@ pub(super) fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
 }
 
 /// Reads and writes the tokens of one rule.
-pub(super) struct Tokens<'a> {
+pub(crate) struct Tokens<'a> {
     view: &'a View,
     decision: &'a RouteDecision,
     persistence: &'a SessionPersistence,
@@ -37,7 +37,7 @@ pub(super) struct Tokens<'a> {
 
 impl<'a> Tokens<'a> {
     /// `None` if the decision's rule has no sessions.
-    pub(super) fn of(view: &'a View, decision: &'a RouteDecision) -> Option<Self> {
+    pub(crate) fn of(view: &'a View, decision: &'a RouteDecision) -> Option<Self> {
         Some(Self { view, decision, persistence: decision.rule.as_ref()?.sessions.as_ref()? })
     }
 
@@ -51,12 +51,12 @@ impl<'a> Tokens<'a> {
     }
 
     /// The response header after `pod` behind `target` has answered, if the client needs a new token.
-    pub(super) fn header(&self, target: &Target, pod: &str, scheme: &str) -> Option<TokenHeader> {
+    pub(crate) fn header(&self, target: &Target, pod: &str, scheme: &str) -> Option<TokenHeader> {
         self.header_for(&session_after(self.decision, target, pod, unix_millis())?, scheme)
     }
 
     /// The response header after no pod of the session's backend could be reached.
-    pub(super) fn header_without_pod(&self, scheme: &str) -> Option<TokenHeader> {
+    pub(crate) fn header_without_pod(&self, scheme: &str) -> Option<TokenHeader> {
         self.header_for(&abandoned_session(self.decision)?, scheme)
     }
 
@@ -100,13 +100,13 @@ impl<'a> Tokens<'a> {
 }
 
 /// Gives a client its token.
-pub(super) struct TokenHeader {
+pub(crate) struct TokenHeader {
     name: HeaderName,
     value: HeaderValue,
 }
 
 impl TokenHeader {
-    pub(super) fn add_to(self, response: &mut HeaderMap) {
+    pub(crate) fn add_to(self, response: &mut HeaderMap) {
         if self.name == SET_COOKIE {
             response.append(self.name, self.value);
         } else {

@@ -9,7 +9,7 @@ use crate::transport::pool::dial::RemoteKey;
 
 /// The key of an upstream's health.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum TargetKey {
+pub(crate) enum TargetKey {
     Local(SocketAddr),
     Named(String, u16),
     Remote(RemoteKey),
@@ -33,22 +33,22 @@ impl std::fmt::Display for TargetKey {
 }
 
 impl TargetKey {
-    pub(super) fn remote(&self) -> Option<&RemoteKey> {
+    pub(crate) fn remote(&self) -> Option<&RemoteKey> {
         if let Self::Remote(key) = self { Some(key) } else { None }
     }
 
-    pub(super) fn is_pod_of(&self, group: &Self) -> bool {
+    pub(crate) fn is_pod_of(&self, group: &Self) -> bool {
         let both = self.remote().zip(group.remote());
         both.is_some_and(|(own, group)| own.pod.is_some() && own.cluster == group.cluster && own.group == group.group)
     }
 
     /// The key under which a session remembers that a target's cluster is unreachable. With a key for each pod, it would
     /// try them all before another cluster, and change its pod when their backoffs end at different times.
-    pub(super) fn of_cluster(decision: &RouteDecision, target: &Target) -> Option<Self> {
+    pub(crate) fn of_cluster(decision: &RouteDecision, target: &Target) -> Option<Self> {
         target.cluster().filter(|_| decision.is_sticky()).cloned().map(Self::Cluster)
     }
 
-    pub(super) fn of(decision: &RouteDecision, target: &Target) -> Option<Self> {
+    pub(crate) fn of(decision: &RouteDecision, target: &Target) -> Option<Self> {
         match target {
             Target::Local { address, .. } => Some(Self::Local(*address)),
             Target::Hostname { host, port, .. } => Some(Self::Named(host.clone(), *port)),

@@ -12,15 +12,15 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
+use crate::hbone::{self, Incoming, Settings};
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
 use crate::http::timing::report_duration;
+use crate::http2::STREAM_WINDOW;
 use crate::io::batch::ReadAhead;
 use crate::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, run_in_cpu_slot};
 use crate::io::stream::BoxFuture;
 use crate::overload::{Cost, Share, Source};
-use crate::transport::hbone::{self, Incoming, Settings};
-use crate::transport::http2::STREAM_WINDOW;
 use crate::transport::migration::{Movable, MovableConnections, MoveKey, Opening, SERVER_ALPN, read_opening};
 use crate::transport::pool::http::END_GRACE;
 use crate::transport::renewal::{self, Renewing};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use http::{HeaderValue, StatusCode};
 use identity::PeerPolicy;
 use mesh::model::{Denial, MTLS_PORT, Protocol};
-use proxy::transport::hbone;
+use proxy::hbone;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 

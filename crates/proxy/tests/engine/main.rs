@@ -40,6 +40,7 @@ mod ingress;
 mod interim;
 #[cfg(test)]
 mod kept_connections;
+#[cfg(test)]
 mod late_clients;
 #[cfg(test)]
 mod odd_responses;

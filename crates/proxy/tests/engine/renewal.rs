@@ -6,10 +6,11 @@ use std::time::{Duration, SystemTime};
 
 use identity::{Credentials, EndReason, PeerPolicy, Renewal, RenewalError, Side, Svid, TrustBundles};
 use mesh::model::{MTLS_PORT, MtlsMode, Protocol, Revocations, SpiffeId};
+use proxy::hbone;
 use proxy::io::detect::HTTP2_PREFACE;
 use proxy::io::stream::Io;
 use proxy::transport::pool::gateways::Gateways;
-use proxy::transport::{hbone, renewal};
+use proxy::transport::renewal;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;

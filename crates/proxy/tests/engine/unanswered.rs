@@ -4,9 +4,10 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use mesh::model::{Namespace, Protocol, ServiceName, View};
+use proxy::directory::{Directory, Lookup};
 use proxy::io::listen::Lifecycle;
 use proxy::io::stream::BoxFuture;
-use proxy::outbound::{Directory, Lookup, OriginalDestination, Outbound, OutboundConfig};
+use proxy::outbound::{OriginalDestination, Outbound, OutboundConfig};
 use proxy::transport::resolve::SystemResolver;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::watch;

@@ -14,7 +14,7 @@ use std::time::Duration;
 use api::tunnel::{Accepted, Header, Reply, reply};
 use bytes::{Bytes, BytesMut};
 use mesh::model::Denial;
-use proxy::transport::hbone::{H2Reader, Responder};
+use proxy::hbone::{H2Reader, Responder};
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;

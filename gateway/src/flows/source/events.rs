@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use api::tunnel::{Departure, PathEvent};
-use proxy::transport::hbone::Incoming;
+use proxy::hbone::Incoming;
 use proxy::transport::tunnel::encode_event;
 use tokio::io::AsyncWriteExt;
 use tokio::sync::broadcast::error::RecvError;

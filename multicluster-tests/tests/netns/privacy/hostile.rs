@@ -14,7 +14,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use identity::{ClusterCa, Credentials, PeerPolicy, TrustBundles, connect_tls};
 use mesh::model::SpiffeId;
 use multicluster_tests::{Scenario, run_in_namespace, step, with_netns_fleet};
-use proxy::transport::hbone::{HboneConnection, Settings};
+use proxy::hbone::{HboneConnection, Settings};
 use proxy::transport::tunnel::{read_frame, to_frame};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, join};
 use tokio::net::TcpStream;

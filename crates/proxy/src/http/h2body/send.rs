@@ -12,8 +12,8 @@ use http_body_util::BodyExt;
 use tokio::time::{sleep, timeout};
 
 use crate::http::body::{Body, BodyError, chain};
+use crate::http2::{PeerKind, QueuedFrames, StreamMeter};
 use crate::overload::{Direction, Share};
-use crate::transport::http2::{PeerKind, QueuedFrames, StreamMeter};
 
 /// The error code with which the stream of a shed request is reset.
 pub(super) const SHED_REASON: Reason = Reason::ENHANCE_YOUR_CALM;

@@ -18,10 +18,10 @@ use crate::http::body::{self, Body};
 use crate::http::extended_connect::{self, PendingWebSocket};
 use crate::http::h2body::{self, H2Body};
 use crate::http::interim::InterimRelay;
+use crate::http2::{ConnectionMeter, PeerKind, Receiver, Server, ServerState, Settings};
 use crate::io::listen::ListenerLimits;
 use crate::io::stream::BoxedStream;
 use crate::overload::Share;
-use crate::transport::http2::{ConnectionMeter, PeerKind, Receiver, Server, ServerState, Settings};
 
 /// Serves requests until the client closes, or until the last stream has ended after `drain` has resolved.
 pub(super) async fn serve(

@@ -9,8 +9,8 @@ use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::pipe::Pipe;
+use crate::io::LOCAL_FRAME;
 use crate::overload::pressure::poll_may_read;
-use crate::transport::http2::LOCAL_FRAME;
 
 /// A buffer's first size in bytes; most flows never need more.
 const BUFFER_MIN: usize = LOCAL_FRAME as usize / 4;

@@ -8,7 +8,7 @@ use mesh::request::{Claims, InboundPeer};
 use tokio::sync::watch;
 
 use super::{DownstreamInfo, PolicyEnforcer, PolicyEvaluation, clone_head, evades_authorizer, with_access_request};
-use crate::outbound::Directory;
+use crate::directory::Directory;
 use crate::policy::open_flow::{FlowDenial, UntilDenied, relevant_changes};
 
 /// What is needed to authorize a flow again.

@@ -13,10 +13,10 @@ use super::{AttemptedServer, ClosedBy, Record, Recorder};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, UploadWatch};
 use crate::http::{headers, reply};
+use crate::http2::WAN_STREAM_WINDOW;
 use crate::overload::{Cost, Direction, OverShare, SHED, Share, Shares, Source};
 use crate::records::metrics::HeadSizes;
 use crate::records::trace::OpenSpan;
-use crate::transport::http2::WAN_STREAM_WINDOW;
 
 type Received = Box<dyn Fn() -> u64 + Send>;
 

@@ -16,7 +16,8 @@ use super::move_count::MoveCount;
 use super::party::Party;
 use super::record_telemetry::RecordTelemetry;
 use crate::error::flag;
-use crate::io::copy::Side;
+use crate::io::copy::{CopyOutcome, Side};
+use crate::overload::{SHED, Share};
 use crate::records::trace::context::TraceId;
 use crate::records::trace::open_span::OpenSpan;
 
@@ -269,6 +270,23 @@ fn emptied(text: &mut String) -> String {
 }
 
 impl Record {
+    /// Adds the outcome of a copy between client (first) and server (second).
+    pub(crate) fn note_copy(&mut self, outcome: &CopyOutcome, share: &Share) {
+        self.bytes_received = outcome.a_to_b;
+        self.bytes_sent = outcome.b_to_a;
+        self.closed_by = ClosedBy::of_copy(outcome.closed_by);
+        if share.is_shed() && outcome.error.is_some() {
+            self.set_overloaded(SHED.to_owned());
+        } else if let Some(error) = &outcome.error {
+            self.error = Some(error.to_string());
+            self.flags = match self.closed_by {
+                ClosedBy::Downstream => flag::DOWNSTREAM_CONNECTION_TERMINATION,
+                ClosedBy::Upstream => flag::UPSTREAM_CONNECTION_TERMINATION,
+                ClosedBy::Us => flag::UPSTREAM_REQUEST_TIMEOUT,
+            };
+        }
+    }
+
     /// Begins the record of a request, in the memory of a finished one if this thread has any.
     pub(crate) fn begin_request(reporter: Reporter, authority: &str) -> Box<Self> {
         let Some(mut spare) = SPARE.with_borrow_mut(Vec::pop) else {

@@ -13,9 +13,9 @@ use tokio::time::Instant;
 use super::negotiation::{DialLane, Negotiation, Outcome};
 use super::offers::LaneOffer;
 use super::phase::{LaneState, Phase};
+use crate::hbone::H2Io;
 use crate::io::copy::{ChunkBuffer, ChunkStream, Pipe};
 use crate::overload::SHED;
-use crate::transport::hbone::H2Io;
 
 /// The stream on which a flow begins.
 pub trait LaneStream: ChunkStream {

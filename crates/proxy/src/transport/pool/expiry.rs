@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use identity::{Credentials, PeerIdentity};
 
-use crate::transport::http2::ClientState;
+use crate::http2::ClientState;
 
 /// How long a connection may continue after its peer's identity expired. This leaves time to close the connection
 /// within the 5 s that docs/concepts/open-connections.md#certificate-expiry-and-renewal promises.

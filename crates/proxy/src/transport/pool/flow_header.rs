@@ -8,8 +8,8 @@ use identity::Credentials;
 use mesh::model::{ClusterName, Denial, GroupKey, ServiceName};
 
 use crate::error::UpstreamError;
+use crate::hbone::ResponseError;
 use crate::http::body::chain;
-use crate::transport::hbone::ResponseError;
 use crate::transport::tunnel::{reply_of, to_header_value};
 
 /// A group of servers in another cluster.

@@ -18,9 +18,9 @@ use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
 use crate::http::head_size::SHARED_HEADER_LIST;
+use crate::http2::{Client, ClientState, IsRemoved, Pings, STREAM_WINDOW, Settings, Watchdog};
 use crate::per_view::PerView;
 use crate::records::access::{GatewayPath, Server};
-use crate::transport::http2::{Client, ClientState, IsRemoved, Pings, STREAM_WINDOW, Settings, Watchdog};
 
 /// An HTTP/2 client connection.
 pub struct HttpConnection {
@@ -215,7 +215,7 @@ mod tests {
 
     use super::*;
     use crate::http::body;
-    use crate::transport::http2;
+    use crate::http2;
 
     async fn connect(pings: Option<Pings>) -> (HttpConnection, DuplexStream) {
         let (io, server) = tokio::io::duplex(4096);

@@ -15,8 +15,8 @@ use tokio_util::sync::CancellationToken;
 use super::flow_header::{RemoteKey, accepted, connect_headers, refusal, tunnel_header};
 use super::gateways::{Gateways, Tunnel, TunnelHold, TunnelLease};
 use crate::error::UpstreamError;
+use crate::hbone::H2Io;
 use crate::records::access::MoveCount;
-use crate::transport::hbone::H2Io;
 use crate::transport::lane::Laned;
 use crate::transport::migration::{ENTER, MoveHandle, MoveKey, Verdict};
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use mesh::model::ConnectionPool;
 
-use crate::transport::http2::{CONNECTION_WINDOW, WAN_STREAM_WINDOW};
+use crate::http2::{CONNECTION_WINDOW, WAN_STREAM_WINDOW};
 
 /// How a pool grows and shrinks.
 #[derive(Debug, Clone, Copy)]

@@ -14,7 +14,7 @@ use super::http1::Http1Pool;
 use super::{Policy, Pool};
 use crate::error::UpstreamError;
 use crate::http::{head_size, target};
-use crate::transport::http2::Pings;
+use crate::http2::Pings;
 
 /// The kind of connection that a request needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -1,0 +1,406 @@
+//! Connections for opaque flows: to sidecars, through gateways, to servers without either.
+
+use std::any::Any;
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use mesh::model::{Endpoint, Protocol, SpiffeId, View};
+use mesh::request::{Failure, RouteDecision, RouteOutcome, ShunnedPods, Target};
+use tokio_util::sync::CancellationToken;
+
+use crate::error::UpstreamError;
+use crate::hbone::{H2Io, HboneConnection, Settings};
+use crate::http::body::{UploadWatch, chain};
+use crate::http::headers::{CLIENT, GATEWAY, SNI};
+use crate::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
+use crate::io::stream::BoxedStream;
+use crate::outbound::Engine;
+use crate::outbound::context::IngressKind;
+use crate::outbound::remote::flows::FlowRequest;
+use crate::outbound::requests::exchange::{is_pod_ending, reported_sni};
+use crate::outbound::requests::upstream::Origin;
+use crate::outbound::targets::attempt::selected::AVOIDED_FOR_TCP;
+use crate::outbound::targets::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
+use crate::outbound::targets::servers::{server_party, unmeshed_server_label, unreached_server};
+use crate::overload::{Cost, Direction, Share, Source};
+use crate::policy::circuit_breaker::Permit;
+use crate::records::access::{AttemptedServer, INTRODUCTION, Party, Record, Server};
+use crate::records::metrics::MetricEvent;
+use crate::transport::pool::dial::{self, LocalKey};
+use crate::transport::pool::expiry::end_with_identity;
+use crate::transport::pool::origin;
+use crate::udp::side_channel::DatagramChannel;
+
+/// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
+pub(crate) struct Connected {
+    /// The upstream stream. For a UDP flow it carries datagrams as capsules.
+    pub(crate) upstream: BoxedStream,
+    /// Set for a UDP flow to another cluster.
+    pub(crate) datagrams: Option<Box<RemoteDatagrams>>,
+    pub(crate) server: Server,
+    pub(crate) cost: Cost,
+    /// Leases of the underlying connections.
+    pub(crate) hold: Box<dyn Any + Send>,
+}
+
+impl Connected {
+    /// Tells the flow's share what the connection takes.
+    pub(crate) fn adjust(&self, share: &Share) {
+        share.set_cost(self.cost);
+        if self.server.via.is_some() {
+            share.set_window(Direction::ToClient, WAN_STREAM_WINDOW);
+        }
+    }
+}
+
+/// What a UDP flow to another cluster has besides its stream.
+pub(crate) struct RemoteDatagrams {
+    /// `None` for a later flow on a shared connection, whose datagrams go on its stream.
+    pub(crate) channel: Option<DatagramChannel>,
+    pub(crate) pod_unready: Arc<CancellationToken>,
+    pub(crate) path_down: Arc<CancellationToken>,
+}
+
+/// A connection that was opened for a decision.
+pub(crate) struct Established {
+    pub(crate) connected: Connected,
+    /// Keeps the target counted as busy.
+    pub(crate) chosen: Option<SelectedTarget>,
+    /// The circuit breaker's permit.
+    pub(crate) permit: Option<Permit>,
+    pub(crate) attempts: u32,
+}
+
+/// The first bytes of a client. To another cluster they are sent with the CONNECT, which saves a round trip.
+#[derive(Default)]
+pub(crate) struct EarlyData<'a> {
+    /// What has arrived so far; `None` where the flow may not be used.
+    peek: Option<&'a mut (dyn FnMut() -> Bytes + Send)>,
+    /// They may have reached an application, so no other target gets them.
+    pub(crate) is_in_doubt: bool,
+}
+
+impl<'a> EarlyData<'a> {
+    pub(crate) fn of(peek: &'a mut (dyn FnMut() -> Bytes + Send)) -> Self {
+        Self { peek: Some(peek), is_in_doubt: false }
+    }
+
+    fn send(&mut self, io: &mut H2Io) {
+        if let Some(bytes) = self.peek.as_mut().map(|peek| peek()).filter(|bytes| !bytes.is_empty()) {
+            io.send_early(bytes);
+            self.is_in_doubt = true;
+        }
+    }
+}
+
+/// What all attempts to connect one flow have in common.
+#[derive(Clone, Copy)]
+struct OutgoingFlow<'a> {
+    view: &'a View,
+    decision: &'a RouteDecision,
+    ingress: &'a IngressKind,
+    attempted: &'a AttemptedServer,
+}
+
+impl Engine {
+    /// Like [`Engine::establish`], if the source has room for one more flow. The record gets the servers that failed.
+    pub(crate) async fn establish_within(
+        &self,
+        (share, source): (&Share, Source),
+        routed: (&View, &RouteDecision),
+        ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
+        record: &mut Record,
+    ) -> Result<Established, UpstreamError> {
+        self.config.life.shares.admit(share, source, Cost::FLOW).map_err(UpstreamError::overflow)?;
+        let mut attempted = AttemptedServer::default();
+        let established = Box::pin(self.establish(routed, &ingress.host(), ingress, early, &attempted)).await;
+        attempted.note_retried(record);
+        let established = established.inspect_err(|_| attempted.blame(record))?;
+        established.connected.adjust(share);
+        Ok(established)
+    }
+
+    /// Connects to a target of the decision, or to the host that the client named when it is outside the mesh.
+    pub(crate) async fn establish(
+        &self,
+        (view, decision): (&View, &RouteDecision),
+        host: &str,
+        ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
+        attempted: &AttemptedServer,
+    ) -> Result<Established, UpstreamError> {
+        match &decision.outcome {
+            RouteOutcome::Refuse | RouteOutcome::Redirect { .. } | RouteOutcome::Direct => Err(refusal_error(decision)),
+            RouteOutcome::Passthrough => {
+                let permit = self
+                    .destinations
+                    .of(decision)
+                    .circuit_breaker
+                    .admit_connection(&decision.policy.pool)
+                    .map_err(UpstreamError::overflow)?;
+                let addresses = self.passthrough_addresses(decision, host, ingress).await?;
+                let origin = Origin { host, addresses: &addresses, server: &|at| Server::at(at, Party::default()) };
+                let connected = self.connect_origin((view, decision), origin, ingress).await?;
+                Ok(Established { connected, chosen: None, permit: Some(permit), attempts: 1 })
+            }
+            RouteOutcome::Forward { .. } => self.connect((view, decision), host, ingress, early, attempted).await,
+        }
+    }
+
+    /// Where traffic goes that is passed through: to what the client dialled, or else to the host that it named.
+    pub(crate) async fn passthrough_addresses(
+        &self,
+        decision: &RouteDecision,
+        named: &str,
+        ingress: &IngressKind,
+    ) -> Result<Vec<SocketAddr>, UpstreamError> {
+        let host = ingress.original_destination().map_or(named, |dialled| &dialled.host);
+        self.dns_cache.addresses(&*self.config.resolver, host, decision.passthrough_port(), false).await
+    }
+
+    /// Connects to the first address of a server without a sidecar that accepts.
+    async fn connect_origin(
+        &self,
+        (view, decision): (&View, &RouteDecision),
+        origin: Origin<'_>,
+        ingress: &IngressKind,
+    ) -> Result<Connected, UpstreamError> {
+        if ingress.facts().udp {
+            return self.connect_udp_origin(decision, origin).await;
+        }
+        let Origin { host, addresses, server } = origin;
+        let mut failed = None;
+        for &address in addresses {
+            let target = origin.target(address, view, decision, ingress);
+            match origin::connect(self.direct.connector(), view, &target).await {
+                Ok(io) => {
+                    let io = match &decision.policy.tunnel {
+                        Some(settings) => origin::tunnel(io, settings, decision.connect_timeout).await?,
+                        None => io,
+                    };
+                    let server = Arc::unwrap_or_clone(server(address));
+                    return Ok(Connected {
+                        upstream: Box::new(io),
+                        datagrams: None,
+                        server,
+                        cost: Cost::FLOW,
+                        hold: Box::new(()),
+                    });
+                }
+                Err(error) => failed.get_or_insert(error),
+            };
+        }
+        Err(failed.unwrap_or_else(|| UpstreamError::connect(format!("{host} has no address"))))
+    }
+
+    async fn connect(
+        &self,
+        (view, decision): (&View, &RouteDecision),
+        host: &str,
+        ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
+        attempted: &AttemptedServer,
+    ) -> Result<Established, UpstreamError> {
+        let mut attempts = Attempts::new(self, decision, UploadWatch::default());
+        let permit =
+            attempts.destination.circuit_breaker.admit_connection(&decision.policy.pool).map_err(|overflow| {
+                attempts.count(MetricEvent::Overflow);
+                UpstreamError::overflow(overflow)
+            })?;
+        loop {
+            let Some(chosen) = attempts.next() else { return Err(attempts.no_target_error()) };
+            attempted.retry();
+            let flow = OutgoingFlow { view, decision, ingress, attempted };
+            let connecting = Box::pin(self.connect_to(flow, (&attempts, &chosen), host, early));
+            match attempts.within_upstream_wait(connecting).await {
+                Ok(connected) => {
+                    attempts.record_connected(&chosen);
+                    let (chosen, permit) = (Some(chosen), Some(permit));
+                    return Ok(Established { connected, chosen, permit, attempts: attempts.made });
+                }
+                Err(error) => {
+                    tracing::debug!(%error, attempt = attempts.made, "an attempt to connect failed");
+                    let blame = attempts.record_failure(&chosen, &error);
+                    attempted.set_if_unknown(|| unreached_server(view, decision, &chosen.target));
+                    let repeatable = RetrySafety { idempotent: true, replayable: !early.is_in_doubt };
+                    if attempts.retry(chosen, &error, blame, repeatable).await.is_err() {
+                        return Err(error);
+                    }
+                }
+            }
+        }
+    }
+
+    async fn connect_to(
+        &self,
+        flow: OutgoingFlow<'_>,
+        (attempts, chosen): (&Attempts<'_>, &SelectedTarget),
+        named: &str,
+        early: &mut EarlyData<'_>,
+    ) -> Result<Connected, UpstreamError> {
+        let OutgoingFlow { view, decision, ingress, attempted } = flow;
+        let target = &chosen.target;
+        match target {
+            Target::Local { endpoint, address, expected: Some(expected), .. } => {
+                let key = LocalKey::of(*address, expected);
+                let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
+                let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
+                let io = send_connect(&lease, (&host, address.port()), (view, decision), ingress, None, early).await;
+                let party = server_party(view, decision, target, endpoint, Some(expected));
+                let upstream = key.address.to_string().into();
+                let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
+                let io = io.inspect_err(|error| note_refusal(attempted, &server, error))?;
+                Ok(Connected {
+                    upstream: Box::new(io),
+                    datagrams: None,
+                    server,
+                    cost: Cost::MULTIPLEXED_FLOW,
+                    hold: Box::new(lease),
+                })
+            }
+            Target::Local { endpoint, address, expected: None, .. } => {
+                let server = &|at| Server::at(at, server_party(view, decision, target, endpoint, None));
+                let origin = Origin { host: named, addresses: &[*address], server };
+                self.connect_origin((view, decision), origin, ingress).await
+            }
+            Target::Hostname { host, port, one_address, .. } => {
+                let addresses = self.addresses_of(decision, host, *port, *one_address).await?;
+                let server = &|at| Server::at(at, server_party(view, decision, target, host, None));
+                let origin = Origin { host, addresses: &addresses, server };
+                self.connect_origin((view, decision), origin, ingress).await
+            }
+            Target::Remote { expected, .. } => {
+                Box::pin(self.connect_remote(flow, chosen, (expected, &attempts.shunned_pods(chosen)), early)).await
+            }
+        }
+    }
+
+    async fn connect_remote(
+        &self,
+        OutgoingFlow { view, decision, ingress, attempted }: OutgoingFlow<'_>,
+        chosen: &SelectedTarget,
+        (expected, shunned): (&BTreeSet<SpiffeId>, &ShunnedPods),
+        early: &mut EarlyData<'_>,
+    ) -> Result<Connected, UpstreamError> {
+        let target = &chosen.target;
+        let (key, group) = chosen.remote()?;
+        let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
+        let (timeout, ended) = (decision.connect_timeout, &self.config.life.ended);
+        let request = FlowRequest { key, group, expected, pods: target.pods(), shunned, timeout, pings, ended };
+        let lease = self.remote_flows.lease(&self.remote_dialer, request).await?;
+        chosen.bind(&lease.pod);
+        // Early data saves little on a near path, and would forbid a retry if the pooled connection turns out to be dead.
+        let mut none = EarlyData::default();
+        let early = if lease.is_near() { &mut none } else { early };
+        let host = key.service.clusterset_host();
+        let authority = format!("{host}:{}", key.port);
+        let opening = async {
+            let mut first = Some(lease.datagrams.lock().await).filter(|channel| channel.is_some());
+            let channel = first.as_mut().and_then(|channel| channel.take());
+            let io = send_connect(&lease.hbone, (&host, key.port), (view, decision), ingress, pings, early).await?;
+            Ok((io, channel))
+        };
+        let opened: Result<_, UpstreamError> = tokio::select! {
+            biased;
+            () = lease.lost.cancelled() => Err(dial::path_lost(&authority)),
+            opened = opening => opened,
+            // With early data, no other connection could take the flow.
+            () = lease.hbone.silent(), if lease.is_near() => Err(dial::path_lost(&authority)),
+        };
+        let server = Server {
+            party: server_party(view, decision, target, &lease.pod, Some(&lease.server)),
+            upstream: authority.into(),
+            via: Some(Arc::clone(&lease.via)),
+            mutual_tls: true,
+            unmeshed: unmeshed_server_label(target, Some(&lease.via)),
+            is_unreached: false,
+        };
+        let (io, channel) = opened.inspect_err(|error| {
+            note_refusal(attempted, &server, error);
+            if is_pod_ending(error) || (error.denial.is_none() && error.failure == Failure::Connect) {
+                self.remote_flows.avoid(key, std::slice::from_ref(&lease.pod));
+                if !key.udp {
+                    chosen.record_refusal(AVOIDED_FOR_TCP);
+                }
+            }
+        })?;
+        let datagrams = key.udp.then(|| {
+            let pod_unready = self.remote_dialer.paths.unready_token(key, &lease.pod);
+            Box::new(RemoteDatagrams { channel, pod_unready, path_down: Arc::clone(&lease.lost) })
+        });
+        let cost = if lease.is_dedicated() { Cost::DEDICATED_FLOW } else { Cost::MULTIPLEXED_FLOW };
+        Ok(Connected { upstream: Box::new(io), datagrams, server, cost, hold: Box::new(lease) })
+    }
+
+    async fn dial_opaque(&self, decision: &RouteDecision, key: &LocalKey) -> Result<HboneConnection, UpstreamError> {
+        let keep_alive = decision.policy.pool.keep_alive.as_ref();
+        let credentials = &self.config.credentials;
+        let (io, peer) =
+            dial::local(self.config.dialer, credentials, key, decision.connect_timeout, keep_alive).await?;
+        let (is_removed, round_trip) = (self.is_endpoint_removed(decision, key), io.round_trip());
+        let settings = Settings { is_removed, round_trip, ..Settings::default() };
+        let hbone =
+            HboneConnection::handshake(io, &settings).await.map_err(|error| UpstreamError::connect(chain(&error)))?;
+        end_with_identity(hbone.state(), credentials, peer);
+        Ok(hbone)
+    }
+
+    /// Whether the service of a decision no longer lists the pod of a sidecar. A view may drop a whole service that is not in
+    /// use, so its absence says nothing.
+    pub(crate) fn is_endpoint_removed(&self, decision: &RouteDecision, key: &LocalKey) -> IsRemoved {
+        let (directory, service, ip) = (self.config.directory.clone(), decision.service.clone(), key.address.ip());
+        IsRemoved::new(move || {
+            let view = directory.view();
+            let is_pod = |endpoint: &Endpoint| endpoint.address == ip || endpoint.other_addresses.contains(&ip);
+            let service = service.as_ref().and_then(|name| view.services.get(name));
+            service.is_some_and(|service| !service.endpoints.iter().any(is_pod))
+        })
+    }
+}
+
+/// Names the server of a flow that failed. Only an answer of its proxy shows that it was reached.
+fn note_refusal(attempted: &AttemptedServer, server: &Server, error: &UpstreamError) {
+    let is_reached = error.denial.is_some();
+    attempted.set(&Arc::new(Server { mutual_tls: is_reached, is_unreached: !is_reached, ..server.clone() }));
+}
+
+/// Sends the CONNECT of a flow, and waits until the server side is connected. That is asked to use `pings`.
+async fn send_connect(
+    hbone: &HboneConnection,
+    (host, port): (&str, u16),
+    (view, decision): (&View, &RouteDecision),
+    ingress: &IngressKind,
+    pings: Option<Pings>,
+    early: &mut EarlyData<'_>,
+) -> Result<H2Io, UpstreamError> {
+    // An IPv6 address needs brackets.
+    let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+    let authority = format!("{host}:{port}");
+    let mut headers = Vec::from_iter(Engine::introduction(view).map(|value| (INTRODUCTION, value)));
+    headers.extend(ingress.outside_client().map(|client| (CLIENT, client)));
+    headers.extend(ingress.gateway_kind(decision).map(|kind| (GATEWAY, kind)));
+    headers.extend(reported_sni(view, decision).map(|name| (SNI, name)));
+    let connecting = match decision.protocol {
+        Protocol::Udp => hbone.connect_udp(&host, port, headers).await,
+        _ => {
+            headers.extend(pings.and_then(Pings::to_header).map(|value| (KEEP_ALIVE, value)));
+            hbone.connect(&authority, headers).await
+        }
+    };
+    let mut connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &authority))?;
+    early.send(&mut connecting.io);
+    match tokio::time::timeout(decision.connect_timeout, connecting.answer).await {
+        Ok(Ok(_)) => Ok(connecting.io),
+        // It was accepted and reset at once, as by a policy on a port without a declared protocol. Its reads say so.
+        Ok(Err(error)) if early.is_in_doubt && error.is_cancellation() => Ok(connecting.io),
+        Ok(Err(error)) => {
+            // A sidecar reads nothing of a flow that it rejects.
+            early.is_in_doubt &= !error.is_refusal();
+            Err(UpstreamError::from_connect(&error, &authority))
+        }
+        Err(_) => Err(UpstreamError::connect_timeout(&authority)),
+    }
+}

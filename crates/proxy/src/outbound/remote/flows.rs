@@ -1,0 +1,208 @@
+//! The inner connections of TCP flows, UDP flows and WebSockets to other clusters.
+//!
+//! On a near path, TCP flows share one connection to each pod (ADR 27). Otherwise a flow has a connection of its own, and so
+//! its own QUIC stream, while few are open to its servers. Further flows share connections, because each connection takes a
+//! stream of the link and ten times the memory of a flow (ADR 26).
+
+use std::collections::BTreeSet;
+use std::ops::Deref;
+use std::sync::Arc;
+use std::time::Duration;
+
+use identity::KeyedSemaphore;
+use mesh::model::SpiffeId;
+use mesh::request::ShunnedPods;
+use mesh::transport::flows_per_connection;
+use tokio_util::sync::CancellationToken;
+
+use super::dialer::RemoteDialer;
+use super::group::RemoteGroup;
+use crate::error::UpstreamError;
+use crate::hbone::HboneConnection;
+use crate::http::body::chain;
+use crate::http2::{Pings, Settings};
+use crate::records::access::GatewayPath;
+use crate::transport::health::{HealthTable, LoadGuard};
+use crate::transport::pool::dial::{Remote, RemoteKey};
+use crate::transport::pool::expiry::end_with_identity;
+use crate::transport::pool::gateways::TunnelHold;
+use crate::transport::pool::preconnect::PoolRequest;
+use crate::transport::pool::{Lease, PODS_MAX, PodChoice, Policy, Pool, Pooled};
+use crate::udp::side_channel::DatagramChannel;
+
+/// How many flows are opened to one group of servers at once: 2,000 a second over a round trip of 100 ms, and a quarter of
+/// what a server's sidecar accepts from one gateway. The others queue.
+const OPENING_MAX: usize = 512;
+
+/// Inner mTLS and HTTP/2 to one pod.
+pub(crate) struct FlowConnection {
+    pub(crate) hbone: HboneConnection,
+    pub(crate) server: SpiffeId,
+    pub(crate) via: Arc<GatewayPath>,
+    pub(crate) pod: String,
+    /// Cancelled when the path between the gateways goes down.
+    pub(crate) lost: Arc<CancellationToken>,
+    /// The server gives the side channel to the first UDP flow that it gets, so that flow keeps the lock until it is open.
+    pub(crate) datagrams: tokio::sync::Mutex<Option<DatagramChannel>>,
+    tunnel: TunnelHold,
+}
+
+impl Pooled for FlowConnection {
+    fn is_usable(&self) -> bool {
+        self.hbone.is_usable() && self.tunnel.is_usable() && !self.lost.is_cancelled()
+    }
+
+    fn has_room(&self, leased: usize) -> bool {
+        self.hbone.has_room(leased)
+    }
+
+    fn pod(&self) -> &str {
+        &self.pod
+    }
+
+    fn is_light(&self) -> bool {
+        self.hbone.state().meter.is_light()
+    }
+}
+
+/// One flow's hold on its connection.
+pub(crate) struct FlowLease {
+    connection: Held,
+    _counted: LoadGuard,
+}
+
+enum Held {
+    Dedicated(Box<FlowConnection>),
+    Shared(Lease<FlowConnection>),
+    Near(Lease<FlowConnection>),
+}
+
+impl FlowLease {
+    pub(crate) fn is_dedicated(&self) -> bool {
+        matches!(self.connection, Held::Dedicated(_))
+    }
+
+    pub(crate) fn is_near(&self) -> bool {
+        matches!(self.connection, Held::Near(_))
+    }
+}
+
+impl Deref for FlowLease {
+    type Target = FlowConnection;
+
+    fn deref(&self) -> &FlowConnection {
+        match &self.connection {
+            Held::Dedicated(connection) => connection,
+            Held::Shared(lease) | Held::Near(lease) => lease,
+        }
+    }
+}
+
+/// What a flow needs of its connection.
+pub(crate) struct FlowRequest<'a> {
+    pub(crate) key: &'a RemoteKey,
+    pub(crate) expected: &'a BTreeSet<SpiffeId>,
+    /// The healthy pods among the servers.
+    pub(crate) pods: usize,
+    pub(crate) group: &'a Arc<RemoteGroup>,
+    pub(crate) shunned: &'a ShunnedPods,
+    pub(crate) timeout: Duration,
+    /// Set if the destination asks for more frequent pings.
+    pub(crate) pings: Option<Pings>,
+    /// Cancels dials that no flow waits for.
+    pub(crate) ended: &'a CancellationToken,
+}
+
+/// The connections of one proxy.
+pub(crate) struct RemoteFlows {
+    pub(crate) shared: Arc<Pool<RemoteKey, FlowConnection>>,
+    open: HealthTable<RemoteKey>,
+    opening: KeyedSemaphore<RemoteKey>,
+}
+
+impl RemoteFlows {
+    pub(crate) fn new() -> Self {
+        let shared = Arc::new(Pool::new(Policy::for_remote_flows(1)));
+        Self { shared, open: HealthTable::default(), opening: KeyedSemaphore::new(OPENING_MAX) }
+    }
+
+    /// A connection for one more flow.
+    pub(crate) async fn lease(
+        &self,
+        dialer: &RemoteDialer,
+        request: FlowRequest<'_>,
+    ) -> Result<FlowLease, UpstreamError> {
+        let FlowRequest { key, expected, pods, group, shunned, timeout, pings, ended } = request;
+        let _counted = self.open.entry(key).start();
+        let turn = tokio::time::timeout(timeout, self.opening.for_key(key.clone()).acquire_owned()).await;
+        let Ok(Ok(_turn)) = turn else {
+            return Err(UpstreamError::overflow("too many flows to the same servers are being opened"));
+        };
+        // If all pods have refused, one may be back.
+        let excluded = if key.udp { &shunned.avoided } else { &shunned.excluded };
+        if !excluded.is_empty() {
+            self.avoid(key, excluded);
+        }
+        let dial_avoiding = |avoided: Vec<String>| {
+            let (dialer, key, expected) = (dialer.clone(), key.clone(), expected.clone());
+            let group = Arc::clone(group);
+            async move {
+                start_http2(&dialer, dialer.open((&key, &group), &expected, &avoided, timeout).await?, pings).await
+            }
+        };
+        let late = |_| UpstreamError::connect_timeout(&format!("{} in {}", key.service, key.cluster));
+        // UDP flows need connections of their own for QUIC datagrams. With more pods, a pool would not reach them all.
+        let is_near = !key.udp && pods <= PODS_MAX && dialer.gateways.is_near(&key.cluster);
+        let connection = match flows_per_connection(self.open.get(key).active as usize) {
+            _ if is_near => {
+                let pods = PodChoice { count: pods, shunned, pick: None };
+                let request = PoolRequest { policy: Policy::NEAR_FLOWS, short_request: false, pods, ended };
+                let leasing = self.shared.get_preconnected(key, &request, dial_avoiding);
+                Held::Near(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
+            }
+            ..=1 => Held::Dedicated(Box::new(Box::pin(dial_avoiding(shunned.avoided.clone())).await?)),
+            flows => {
+                let policy = Policy::for_remote_flows(flows);
+                let leasing = self.shared.get_with_policy(key, policy, || dial_avoiding(shunned.avoided.clone()));
+                Held::Shared(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
+            }
+        };
+        let lease = FlowLease { connection, _counted };
+        // A shared connection may be older than the policy.
+        pings.inspect(|pings| lease.hbone.state().liveness.set_pings(*pings));
+        Ok(lease)
+    }
+
+    /// Gives no more flows to the connections to these pods. The other gateway picks a pod only for a new connection.
+    pub(crate) fn avoid(&self, key: &RemoteKey, pods: &[String]) {
+        self.shared.evict(|known| known == key, |connection| pods.contains(&connection.pod));
+    }
+}
+
+async fn start_http2(
+    dialer: &RemoteDialer,
+    remote: Remote,
+    pings: Option<Pings>,
+) -> Result<FlowConnection, UpstreamError> {
+    let settings = Settings {
+        round_trip: remote.io.round_trip(),
+        link_rate: remote.link_rate,
+        watchdog: Some(remote.watchdog),
+        ..Settings::default()
+    }
+    .for_client_across_clusters();
+    let settings = Settings { pings: pings.or(settings.pings), ..settings };
+    let hbone = HboneConnection::handshake(remote.io, &settings).await;
+    let hbone = hbone.map_err(|error| UpstreamError::connect(chain(&error)))?;
+    let server = remote.peer.id.clone();
+    end_with_identity(hbone.state(), &dialer.credentials, remote.peer);
+    Ok(FlowConnection {
+        hbone,
+        server,
+        via: remote.via.into(),
+        pod: remote.endpoint,
+        lost: remote.lost,
+        datagrams: remote.datagrams.into(),
+        tunnel: remote.hold,
+    })
+}

@@ -1,0 +1,100 @@
+//! Gathers what the load balancer needs to know about targets, and about the pods of other clusters.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use mesh::request::{Health, Load, ShunnedPods, Target, TieBreak, best_pod, pick_pod};
+
+use super::Attempts;
+use super::selected::SelectedTarget;
+use crate::outbound::remote::group::{Pod, RemoteGroup};
+use crate::outbound::target_key::TargetKey;
+
+impl Attempts<'_> {
+    /// A group is as usable as its best pod.
+    pub(super) fn load_of(&self, target: &Target, now: Instant) -> Load {
+        let Some(key) = TargetKey::of(self.decision, target) else { return Load::default() };
+        let own = self.load_of_endpoint(&key, &self.engine.health.get(&key), now);
+        let pod = self.best_pod_of(target, &key, now).unwrap_or_default();
+        let cluster = TargetKey::of_cluster(self.decision, target);
+        // A session falls back to the group when its pods fail, in case the export is out of date.
+        let follows_pods = cluster.is_none();
+        Load {
+            backing_off: own.backing_off
+                || (pod.backing_off && follows_pods)
+                || cluster.is_some_and(|it| self.engine.health.is_backing_off(&it)),
+            outlier_ejected: own.outlier_ejected || pod.outlier_ejected,
+            tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
+            capped: self.capped && target.cluster().is_some(),
+            age: self.destination.age(self.decision, &key),
+            ..own
+        }
+    }
+
+    fn load_of_endpoint(&self, key: &TargetKey, health: &Health, now: Instant) -> Load {
+        Load {
+            active: health.active,
+            failing: health.is_failing(now),
+            backing_off: health.is_backing_off(now) || (self.decision.protocol.is_udp() && health.is_refusing(now)),
+            outlier_ejected: self.destination.is_ejected(self.decision, key),
+            tried: self.tried.contains(key),
+            ..Load::default()
+        }
+    }
+
+    fn load_of_pod(&self, pod: &Pod, now: Instant) -> Load {
+        let health = *pod.health.lock();
+        let load = self.load_of_endpoint(&pod.key, &health, now);
+        Load { backing_off: load.backing_off || health.is_refusing(now), ..load }
+    }
+
+    /// `None` unless the target is a group.
+    pub(super) fn best_pod_of(&self, target: &Target, key: &TargetKey, now: Instant) -> Option<Load> {
+        let (Target::Remote { pod: None, expected, .. }, TargetKey::Remote(key)) = (target, key) else { return None };
+        let group = self.destination.group(key, &self.engine.health);
+        let mut known = group.lock();
+        let pods = known.by_name.values().map(|pod| self.load_of_pod(pod, now));
+        let best = best_pod(pods, known.count(target.pods(), now));
+        // No request would find the pods that replace the ejected ones.
+        if best.outlier_ejected
+            && let Some(avoided) = known.begin_search(now)
+        {
+            let dialer = self.engine.remote_dialer.clone();
+            let group = Arc::clone(&group);
+            let key = key.clone();
+            let expected = expected.clone();
+            let timeout = self.decision.connect_timeout;
+            telemetry::spawn(async move {
+                drop(dialer.open_http((&key, &group), &expected, &avoided, timeout, None).await)
+            });
+        }
+        Some(best)
+    }
+
+    pub(crate) fn shunned_pods(&self, chosen: &SelectedTarget) -> ShunnedPods {
+        let Some(group) = chosen.group.as_ref().filter(|_| !chosen.target.is_remote_pod()) else {
+            return ShunnedPods::default();
+        };
+        let now = Instant::now();
+        let known = group.lock();
+        let pods = known.by_name.iter().map(|(name, pod)| (name.as_str(), self.load_of_pod(pod, now)));
+        let min_health = self.decision.policy.outlier.as_ref().map_or(0, |it| it.min_health_percent as usize);
+        ShunnedPods::of(pods, known.count(chosen.target.pods(), now), min_health)
+    }
+
+    /// Applies the load balancer to the pods that have a connection. An attempt takes one turn, however often it asks.
+    pub(crate) fn pod_picker(&self, group: &RemoteGroup) -> impl Fn(&[&str]) -> Option<usize> + Sync {
+        let entropy: u64 = rand::random();
+        let mut known = group.lock();
+        known.turn += 1;
+        let round_robin_counter = known.turn;
+        move |names| {
+            let now = Instant::now();
+            let known = group.lock();
+            let load =
+                |index: usize| known.by_name.get(names[index]).map(|it| self.load_of_pod(it, now)).unwrap_or_default();
+            let tie_break = TieBreak { round_robin_counter, ..entropy.into() };
+            pick_pod(&self.decision.policy.balancer, names.len(), &load, &tie_break)
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! The spillover state of a destination: the share of the local cluster, and what is in flight to others.
+
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use mesh::request::{
+    CrossClusterRouting, LocalHealth, LocalShare, RouteDecision, RouteOutcome, SpilloverDecision, Target,
+};
+use tokio::time::Instant;
+
+/// How long the health of the local endpoints is cached.
+const HEALTH_TTL: Duration = Duration::from_millis(50);
+/// How often a request probes a local endpoint that has failed.
+const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The spillover state of one destination.
+#[derive(Debug, Default)]
+pub(crate) struct Spillover {
+    local: Mutex<LocalClusterHealth>,
+    in_flight: Arc<AtomicU32>,
+}
+
+/// The health of targets, as this proxy observes it.
+pub(crate) struct HealthView<'a> {
+    /// Whether a target is healthy.
+    pub(crate) is_healthy: &'a dyn Fn(&Target) -> bool,
+    /// Whether a target may have recovered, so that one request probes it.
+    pub(crate) may_probe_after_ejection: &'a dyn Fn(&Target) -> bool,
+}
+
+#[derive(Debug, Default)]
+struct LocalClusterHealth {
+    share: LocalShare,
+    /// When a request last probed a local endpoint.
+    last_probe: Option<Instant>,
+    /// The last check of the endpoints: its time, revision and results.
+    cached: Option<(Instant, u64, LocalHealth, f64)>,
+}
+
+/// One request or connection in flight to another cluster, or the permit for one.
+#[derive(Debug)]
+pub(crate) struct InFlightGuard(Arc<AtomicU32>);
+
+impl Drop for InFlightGuard {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+impl Spillover {
+    /// A permit for one more to another cluster; `None` when the limit is reached.
+    pub(crate) fn try_acquire(&self, limit: Option<u32>) -> Option<InFlightGuard> {
+        let limit = limit.unwrap_or(u32::MAX);
+        let below = |count: u32| (count < limit).then(|| count.saturating_add(1));
+        self.in_flight.fetch_update(Ordering::Relaxed, Ordering::Relaxed, below).ok()?;
+        Some(InFlightGuard(self.in_flight.clone()))
+    }
+
+    /// What is in flight to other clusters.
+    pub(crate) fn in_flight(&self) -> u32 {
+        self.in_flight.load(Ordering::Relaxed)
+    }
+
+    /// The health of the local cluster's part of a decision, and its share of the requests; `None` when nothing is divided by
+    /// health. `is_healthy` tells whether an endpoint is healthy.
+    pub(crate) fn local_health(
+        &self,
+        decision: &RouteDecision,
+        is_healthy: &dyn Fn(&Target) -> bool,
+    ) -> Option<(LocalHealth, f64)> {
+        let (Some(CrossClusterRouting { rules, local: Some(part) }), RouteOutcome::Forward { tiers }) =
+            (&decision.cross_cluster, &decision.outcome)
+        else {
+            return None;
+        };
+        let now = Instant::now();
+        let mut local = self.local.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((at, revision, health, share)) = local.cached
+            && revision == decision.revision
+            && now.duration_since(at) < HEALTH_TTL
+        {
+            return Some((health, share));
+        }
+        let targets = tiers.iter().take(part.tiers).flat_map(|tier| &tier.targets);
+        let health =
+            LocalHealth { healthy: targets.filter(|target| is_healthy(target)).count(), known: part.endpoints };
+        let share = local.share.observe(rules, health, now.into_std());
+        local.cached = Some((now, decision.revision, health, share));
+        Some((health, share))
+    }
+
+    /// How many tiers, from the first, a request tries after the others.
+    pub(crate) fn deprioritized_tiers(&self, decision: &RouteDecision, health_view: &HealthView<'_>) -> usize {
+        let Some((health, share)) = self.local_health(decision, health_view.is_healthy) else { return 0 };
+        let Some(CrossClusterRouting { rules, local: Some(part) }) = &decision.cross_cluster else { return 0 };
+        // Requests with the same affinity stay together.
+        let entropy = decision.affinity.as_ref().map_or_else(rand::random, |affinity| affinity.hash);
+        match mesh::request::decide_spillover(rules, share, health, entropy) {
+            SpilloverDecision::Local => 0,
+            // Without requests nobody would notice that an endpoint has recovered. A failed probe costs a retry elsewhere.
+            SpilloverDecision::Spill if self.probes_local(decision, part.tiers, health_view) => 0,
+            SpilloverDecision::Spill => part.tiers,
+        }
+    }
+
+    /// Whether this request probes the local endpoints.
+    fn probes_local(&self, decision: &RouteDecision, tiers: usize, health_view: &HealthView<'_>) -> bool {
+        let RouteOutcome::Forward { tiers: all } = &decision.outcome else { return false };
+        let mut local = self.local.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Instant::now();
+        let is_due = local.last_probe.is_none_or(|tried| now.duration_since(tried) >= PROBE_INTERVAL);
+        let mut targets = all.iter().take(tiers).flat_map(|tier| &tier.targets);
+        if !is_due || !targets.any(|target| (health_view.may_probe_after_ejection)(target)) {
+            return false;
+        }
+        local.last_probe = Some(now);
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_more_than_the_limit_are_in_flight() {
+        let spillover = Spillover::default();
+        let (one, two) = (spillover.try_acquire(Some(2)), spillover.try_acquire(Some(2)));
+        assert!(one.is_some() && two.is_some() && spillover.try_acquire(Some(2)).is_none());
+        drop(one);
+        assert!(spillover.try_acquire(Some(2)).is_some());
+        drop(two);
+        assert_eq!(spillover.in_flight(), 0);
+        assert!(spillover.try_acquire(None).is_some());
+    }
+}
