@@ -2,7 +2,7 @@
 # Tests the README's `cargo install` command against this repository's last commit, and runs the installed demo:
 # multicluster-tests/install.sh [OPTION OF CARGO INSTALL ...]
 #
-# It builds for release, which is too slow for CI. `--debug --target-dir target` reuses the dependencies of a dev build.
+# It builds for release, which is too slow for CI. `--debug` is faster, but it also compiles every dependency again.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
