@@ -15,6 +15,7 @@ mod nearness;
 mod open_flow;
 mod reachability;
 mod reverse;
+mod silence;
 mod stalled;
 mod window;
 
@@ -38,6 +39,7 @@ pub use migration::{ClaimOrder, Framing, LEAVE, Migration, ReadStep, TooManyFlow
 pub use nearness::{Nearness, PacketCounts};
 pub use open_flow::{exports_differ, withdrawn_export};
 pub use reachability::{Reachability, RemotePods};
-pub use reverse::{Heartbeat, accepts_relayed, may_relay, needs_reverse_connections};
+pub use reverse::{accepts_relayed, may_relay, needs_reverse_connections};
+pub use silence::Silence;
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};
 pub use window::{WindowDemand, initial_window_across_clusters, quic_stream_window, window_for_path};

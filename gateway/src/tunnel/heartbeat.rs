@@ -3,12 +3,14 @@
 use std::convert::Infallible;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use api::tunnel::ReverseHello;
-use mesh::transport::Heartbeat;
+use mesh::transport::{Observation, PathHealth};
+use proxy::io::stream::Io;
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::time::Instant;
 
 use super::stream::TunnelIo;
 use super::tcp::SocketBytes;
@@ -38,29 +40,79 @@ pub(crate) async fn echo(mut io: TunnelIo, is_unheard: &AtomicBool) -> io::Resul
 /// Sends heartbeats, and notes whether they are answered. Over TCP an answer may wait behind a transfer, so all bytes of the
 /// `socket` count. QUIC packets prove nothing, because they keep arriving when only the other direction is lost.
 pub(crate) async fn send(
-    mut io: TunnelIo,
-    rtt: Duration,
+    io: impl Io,
+    mut rtt: Duration,
     socket: Option<&SocketBytes>,
     is_silent: &AtomicBool,
 ) -> io::Result<Infallible> {
-    let mut heartbeat = Heartbeat::new(Instant::now(), rtt);
-    let mut received = None;
+    let mut sent_at = Instant::now();
+    let mut health = PathHealth::of_reverse_connection(sent_at.into_std());
+    let mut beats = 0;
+    let mut echoes = 0;
     let mut is_due = false;
-    let (mut reader, mut writer) = tokio::io::split(&mut io);
+    let (mut reader, mut writer) = tokio::io::split(io);
     loop {
-        let beat = [u8::from(is_silent.load(Ordering::Relaxed))];
         tokio::select! {
             biased;
-            echo = reader.read_u8() => echo.map(|_| heartbeat.on_echo(Instant::now()))?,
+            echo = reader.read_u8() => {
+                echo?;
+                echoes += 1;
+                if echoes == beats {
+                    rtt = (rtt + sent_at.elapsed()) / 2;
+                }
+            }
             // On a dead connection, this may never complete.
-            written = writer.write(&beat), if is_due => is_due = written? == 0,
+            written = writer.write_u8((!health.is_usable()).into()), if is_due => {
+                written?;
+                beats += 1;
+                sent_at = Instant::now();
+                is_due = false;
+            }
             () = next_tick(TICK) => {}
         }
-        let now = Instant::now();
-        if std::mem::replace(&mut received, socket.map(|it| it.totals().received_bytes)) != received {
-            heartbeat.on_progress(now);
+        let received = echoes + socket.map_or(0, |it| it.totals().received_bytes);
+        // The other end also learns at once when a silence begins or ends.
+        is_due |= !health.observe(Instant::now().into_std(), Observation { received, rtt, streams: 0 }).is_empty();
+        is_silent.store(!health.is_usable(), Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::VecDeque;
+
+    use super::*;
+
+    /// The seconds at which the other end is told that a silence begins or ends.
+    async fn changes(rtt: Duration, outages: &[std::ops::Range<u64>]) -> Vec<u64> {
+        let (near, mut far) = tokio::io::duplex(1024);
+        telemetry::spawn(async move { send(near, rtt, None, &AtomicBool::new(false)).await });
+        let start = Instant::now();
+        let mut echoes = VecDeque::new();
+        let mut changes = Vec::new();
+        while let second @ ..100 = start.elapsed().as_secs() {
+            let is_up = outages.iter().all(|outage| !outage.contains(&second));
+            while echoes.pop_front_if(|due| is_up && *due <= Instant::now()).is_some() {
+                far.write_u8(0).await.unwrap();
+            }
+            if let Ok(beat) = tokio::time::timeout(TICK, far.read_u8()).await {
+                echoes.push_back(Instant::now() + rtt);
+                changes.extend((usize::from(beat.unwrap()) != changes.len() % 2).then_some(second));
+            }
         }
-        is_due = is_due || heartbeat.take_due(now);
-        is_silent.store(heartbeat.is_silent(now), Ordering::Relaxed);
+        changes
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_outage_is_noticed_within_three_seconds_also_after_a_long_one() {
+        let changes = changes(TICK, &[10..70, 76..90]).await;
+        assert!(matches!(changes[..], [10..=13, 70, 76..=79, 90]), "{changes:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_long_round_trip_is_no_outage() {
+        for seconds in [1, 3] {
+            assert!(changes(Duration::from_secs(seconds), &[]).await.is_empty());
+        }
     }
 }

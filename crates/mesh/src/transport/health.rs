@@ -4,12 +4,13 @@
 //! whether this gateway can reach that cluster. See docs/concepts/tunnels.md#failure-handling.
 //!
 //! A path is probed (every 5 s idle, every 500 ms in use, every 2 s when it is busy) and ejected after max(1 s, 4 × smoothed
-//! RTT) in which something was sent and nothing was received. It returns when packets arrive again, with a slow start. The
-//! clock is an argument. Time in which the process did not run does not count: packets may wait to be read.
+//! RTT) in which something was sent and nothing was received. It returns when packets arrive again, with a slow start.
 
 use std::time::{Duration, Instant};
 
 use serde::Serialize;
+
+use super::Silence;
 
 /// Interval between probes of a path without streams.
 pub const PROBE_IDLE: Duration = Duration::from_secs(5);
@@ -20,8 +21,10 @@ pub const PROBE_IN_USE: Duration = Duration::from_millis(500);
 pub const PROBE_BUSY: Duration = Duration::from_secs(2);
 /// Minimum time without a received packet before a path is ejected.
 pub const EJECT_MIN: Duration = Duration::from_secs(1);
-/// The longest time between two observations that counts. Beyond it the process was stopped, or had no CPU.
-const MAX_OBSERVATION_GAP: Duration = Duration::from_millis(300);
+/// Interval between the probes of a gateway that only dials. A NAT that has forgotten its connection lets nothing in meanwhile.
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(2);
+/// How often connections are checked.
+const TICK: Duration = Duration::from_millis(100);
 /// How long a returned path takes to its full share.
 pub const SLOW_START: Duration = Duration::from_secs(5);
 
@@ -51,65 +54,59 @@ pub enum PathAction {
 /// The health of one path.
 #[derive(Debug, Clone)]
 pub struct PathHealth {
-    /// Packets received when the path was last alive.
-    received: u64,
+    silence: Silence,
+    /// Time between probes while no stream is open.
+    idle_interval: Duration,
     /// When the path was last alive.
     alive_at: Instant,
-    /// When the oldest data without a response was sent; `None` when there is none.
-    waiting_since: Option<Instant>,
     /// When a probe was last requested.
     probed_at: Instant,
     /// Whether the path takes no new streams.
     ejected: bool,
     /// When it last returned.
     returned_at: Option<Instant>,
-    /// When the transport was last observed.
-    observed_at: Instant,
 }
 
 impl PathHealth {
     /// A path whose handshake has just ended.
     pub fn new(now: Instant) -> Self {
         Self {
-            received: 0,
+            silence: Silence::new(now, 0, TICK),
+            idle_interval: PROBE_IDLE,
             alive_at: now,
-            waiting_since: None,
             probed_at: now,
             ejected: false,
             returned_at: None,
-            observed_at: now,
         }
+    }
+
+    /// A reverse connection, at the gateway that has dialled it. The other end cannot replace it.
+    pub fn of_reverse_connection(now: Instant) -> Self {
+        Self { idle_interval: HEARTBEAT_INTERVAL, ..Self::new(now) }
     }
 
     /// Takes an observation; called every 100 ms or so. Returns what to do, in order.
     pub fn observe(&mut self, now: Instant, observation: Observation) -> Vec<PathAction> {
         let mut actions = Vec::new();
-        let stopped = now.duration_since(self.observed_at).saturating_sub(MAX_OBSERVATION_GAP);
-        self.observed_at = now;
-        self.waiting_since = self.waiting_since.map(|since| (since + stopped).min(now));
-        if observation.received != self.received {
-            self.received = observation.received;
+        if self.silence.observe(now, observation.received) {
             self.alive_at = now;
-            self.waiting_since = None;
             if self.ejected {
                 self.ejected = false;
                 self.returned_at = Some(now);
                 actions.push(PathAction::Return);
             }
         }
-        let limit = EJECT_MIN.max(observation.rtt * 4);
-        let silent = self.waiting_since.map_or(Duration::ZERO, |since| now.duration_since(since));
-        if !self.ejected && silent >= limit {
+        if !self.ejected && self.silence(now) >= EJECT_MIN.max(observation.rtt * 4) {
             self.ejected = true;
             actions.push(PathAction::Eject);
         }
-        let pause = if observation.streams > 0 || self.ejected { PROBE_IN_USE } else { PROBE_IDLE };
+        let pause = if observation.streams > 0 || self.ejected { PROBE_IN_USE } else { self.idle_interval };
         // While a probe is unanswered, no new one is sent before the usual interval is over.
         let since_probe = now.duration_since(self.probed_at);
         let quiet = now.duration_since(self.alive_at) >= pause.min(PROBE_IN_USE / 2);
         if since_probe >= pause && (quiet || since_probe >= PROBE_BUSY) {
             self.probed_at = now;
-            self.waiting_since.get_or_insert(now);
+            self.silence.expect_answer(now);
             actions.push(PathAction::Probe);
         }
         actions
@@ -117,14 +114,14 @@ impl PathHealth {
 
     /// A stream was opened: its header must be acknowledged, so the timeout starts now.
     pub fn opened_stream(&mut self, now: Instant) {
-        self.waiting_since.get_or_insert(now);
+        self.silence.expect_answer(now);
     }
 
     /// Another connection to the same gateway is unresponsive: checks now whether this one is too.
     pub fn request_probe(&mut self, now: Instant) {
         let recent =
             now.duration_since(self.probed_at) < PROBE_IN_USE || now.duration_since(self.alive_at) < PROBE_IN_USE / 2;
-        if self.waiting_since.is_none() && !recent {
+        if self.silence.length(now).is_none() && !recent {
             // The next observation finds the probe overdue.
             self.probed_at = now.checked_sub(PROBE_IDLE).unwrap_or(self.probed_at);
         }
@@ -137,7 +134,7 @@ impl PathHealth {
 
     /// Time since data was sent without any response.
     pub fn silence(&self, now: Instant) -> Duration {
-        self.waiting_since.map_or(Duration::ZERO, |since| now.duration_since(since))
+        self.silence.length(now).unwrap_or_default()
     }
 
     /// The share of streams, 0.1 to 1: a returned path starts slowly.
@@ -150,8 +147,6 @@ impl PathHealth {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    const TICK: Duration = Duration::from_millis(100);
 
     /// Runs ticks until `end` with packets arriving while `alive(ms)`, and returns the actions with their milliseconds.
     fn run(streams: usize, rtt_ms: u64, end_ms: u64, alive: impl Fn(u64) -> bool) -> Vec<(u64, PathAction)> {

@@ -2,6 +2,7 @@
 //! TCP connections survive that.
 
 use std::fmt;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -9,9 +10,10 @@ use std::time::Duration;
 use h2::{Ping, PingPong};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use mesh::model::{Http2KeepAlive, TcpKeepAlive};
+use mesh::transport::Silence;
 use rustls::AlertDescription;
 use tokio::sync::{Mutex, watch};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, timeout};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFuture};
 
 /// On a CONNECT to another cluster: the `tcpKeepalive` of its service, as milliseconds between pings and to wait for an answer.
@@ -113,7 +115,6 @@ impl fmt::Debug for IsRemoved {
 pub(crate) struct Liveness {
     pings: watch::Sender<Option<Pings>>,
     is_removed: IsRemoved,
-    has_received: AtomicBool,
     reads: AtomicU64,
     /// The connection sends nothing more, not even a ping.
     pub(super) is_closing: AtomicBool,
@@ -131,7 +132,6 @@ impl Liveness {
         Arc::new(Self {
             pings: watch::Sender::new(pings),
             is_removed,
-            has_received: AtomicBool::new(false),
             reads: AtomicU64::new(0),
             is_closing: AtomicBool::new(false),
             alert: OnceLock::new(),
@@ -163,8 +163,7 @@ impl Liveness {
     }
 
     pub(super) fn note_received(&self) {
-        self.reads.fetch_add(1, Ordering::Relaxed);
-        if !self.has_received.swap(true, Ordering::Relaxed) {
+        if self.reads.fetch_add(1, Ordering::Relaxed) == 0 {
             self.heard.cancel();
         }
     }
@@ -184,44 +183,48 @@ impl Liveness {
         self.silent.cancelled()
     }
 
-    fn is_quiet(&self) -> bool {
-        !self.has_received.swap(false, Ordering::Relaxed)
-    }
-
     /// Pings the peer, and resolves when the connection is to be closed. Idle ones are pinged too, so that a dead one is
     /// found before its next stream.
     pub(crate) async fn until_dead(&self, peer: Option<PingPong>, is_in_use: impl Fn() -> bool) {
         *self.peer.lock().await = peer;
         let (mut changes, mut quiet_for) = (self.pings.subscribe(), Duration::ZERO);
         loop {
+            let reads = self.reads();
             let Some(pings) = *changes.borrow_and_update() else { return std::future::pending().await };
             if timeout(pings.in_use, changes.changed()).await.is_ok() {
                 continue;
             }
-            quiet_for = if self.is_quiet() { quiet_for + pings.in_use } else { Duration::ZERO };
+            quiet_for = if self.reads() == reads { quiet_for + pings.in_use } else { Duration::ZERO };
             if quiet_for.is_zero() || quiet_for < pings.idle && !is_in_use() {
                 continue;
             }
-            tokio::select! {
-                () = self.ping() => {}
-                () = self.until_silent_for_too_long(pings) => return,
+            let is_dead = |silence| {
+                if silence < pings.silent_after {
+                    return false;
+                }
+                self.set_silent();
+                silence >= pings.dead_after || self.is_removed.0.as_ref().is_some_and(|is_removed| is_removed())
+            };
+            if !self.answers(TICK.min(pings.silent_after), is_dead).await {
+                return;
             }
             quiet_for = Duration::ZERO;
-            self.has_received.store(false, Ordering::Relaxed);
         }
     }
 
-    /// Counts ticks instead of reading the clock: time in which this process stood still is not the peer's silence.
-    async fn until_silent_for_too_long(&self, pings: Pings) {
-        let (tick, mut silence) = (TICK.min(pings.silent_after), Duration::ZERO);
+    /// Pings the peer. Until it answers, `is_dead` judges its silence after each `tick`.
+    pub(super) async fn answers(&self, tick: Duration, mut is_dead: impl FnMut(Duration) -> bool) -> bool {
+        let now = || Instant::now().into_std();
+        let mut silence = Silence::new(now(), self.reads(), tick);
+        let mut answer = pin!(self.ping());
         loop {
-            sleep(tick).await;
-            silence = if self.is_quiet() { silence + tick } else { Duration::ZERO };
-            if silence >= pings.silent_after {
-                self.silent.cancel();
-                if silence >= pings.dead_after || self.is_removed.0.as_ref().is_some_and(|is_removed| is_removed()) {
-                    return;
-                }
+            silence.expect_answer(now());
+            if timeout(tick, &mut answer).await.is_ok() {
+                return true;
+            }
+            silence.observe(now(), self.reads());
+            if silence.length(now()).is_some_and(&mut is_dead) {
+                return false;
             }
         }
     }

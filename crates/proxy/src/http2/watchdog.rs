@@ -17,7 +17,7 @@ use super::keep_alive::{LONG_SILENCE, Liveness};
 use super::meter::ConnectionMeter;
 use crate::overload::pressure::is_memory_tight;
 
-/// Silence is counted in ticks, so that time in which this process stood still does not count.
+/// How often a ping without an answer is looked at.
 const TICK: Duration = Duration::from_millis(100);
 /// The least time between two checks of all connections.
 const ALARM_INTERVAL: Duration = Duration::from_secs(1);
@@ -93,14 +93,27 @@ impl Watchdog {
     async fn watch_answers(&self, peer: &Liveness) {
         let mut alarm = self.all.alarm.subscribe();
         loop {
-            let is_first_in_doubt = tokio::select! {
+            let mut may_raise_alarm = tokio::select! {
                 () = self.until_answer_is_late(peer) => true,
                 _ = alarm.changed() => false,
             };
-            tokio::select! {
-                biased;
-                () = peer.ping() => {}
-                () = self.count_silence(peer, is_first_in_doubt) => return,
+            let is_dead = |silence| {
+                if peer.is_closing.load(Ordering::Relaxed) {
+                    return false;
+                }
+                if silence >= self.patience.late_after && std::mem::take(&mut may_raise_alarm) {
+                    self.all.raise_alarm();
+                }
+                // While memory is tight, this proxy may itself have stopped reading.
+                if silence >= self.patience.stalled_after && !peer.was_silent() && !is_memory_tight() {
+                    self.retire();
+                    (self.on_stall)();
+                    peer.set_silent();
+                }
+                silence >= LONG_SILENCE
+            };
+            if !peer.answers(TICK, is_dead).await {
+                return;
             }
         }
     }
@@ -112,27 +125,6 @@ impl Watchdog {
             sleep(self.patience.late_after).await;
             if peer.reads() == reads {
                 return;
-            }
-        }
-    }
-
-    async fn count_silence(&self, peer: &Liveness, mut may_raise_alarm: bool) {
-        let mut silence = Duration::ZERO;
-        while silence < LONG_SILENCE {
-            let reads = peer.reads();
-            sleep(TICK).await;
-            if peer.is_closing.load(Ordering::Relaxed) {
-                return std::future::pending().await;
-            }
-            silence = if peer.reads() == reads { silence + TICK } else { Duration::ZERO };
-            if silence >= self.patience.late_after && std::mem::take(&mut may_raise_alarm) {
-                self.all.raise_alarm();
-            }
-            // While memory is tight, this proxy may itself have stopped reading.
-            if silence >= self.patience.stalled_after && !peer.was_silent() && !is_memory_tight() {
-                self.retire();
-                (self.on_stall)();
-                peer.set_silent();
             }
         }
     }
