@@ -17,6 +17,7 @@ mod peer;
 mod peers;
 mod pod_in_use;
 mod probe;
+pub(crate) mod redial;
 mod relay;
 mod reports;
 mod reverse;

@@ -1,9 +1,6 @@
 //! Gets a new connection for a path: dials the gateway, asks a relay, or waits until the gateway dials.
 
-use std::time::Duration;
-
 use api::tunnel::RelayTarget;
-use backoff::Backoff;
 use identity::{DUMMY_SERVER_NAME, PeerIdentity, Renewal};
 use mesh::model::Reach;
 use mesh::transport::Transport;
@@ -19,13 +16,6 @@ use crate::tunnel::quic::client_config;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::tcp::{Connector, Dialled};
 use crate::tunnel::ticks::{TICK, next_tick};
-
-/// How long connecting may take, its first probe included.
-pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// The first and the longest backoff between attempts to connect; each is a random value in the upper half of its step.
-/// An attempt sends packets after 0, 1 and 3 s (RFC 9002 §6.2.2, RFC 6298 §5), so that they reach a gateway that is
-/// back within 3 s.
-pub(crate) const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
 
 pub(super) async fn establish(
     context: &PathsContext,

@@ -6,16 +6,17 @@ use std::time::{Duration, Instant};
 use mesh::transport::{PathAction, Transport};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
-use tokio::time::{interval, sleep, timeout};
+use tokio::time::{interval, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::connection::{ConnectionState, Origin};
 use super::connection_slot::ConnectionSlot;
-use super::dial::{BACKOFF, CONNECT_TIMEOUT, establish};
+use super::dial::establish;
 use super::drain::{PROBE_TIMEOUT, drain_connection};
 use super::peer::Peer;
 use super::peers::Peers;
 use super::probe::{probe, watch_pods};
+use super::redial::Redial;
 use super::{Connection, PathState, PathsContext};
 use crate::records::metrics::TransportKindLabels;
 use crate::tunnel::quic::renewal::QuicRenewals;
@@ -47,7 +48,8 @@ pub(super) async fn keep_up(context: &Arc<PathsContext>, peers: &Peers, peer: &A
             slot: Arc::clone(slot),
             enabled: wanted,
         };
-        supervisors.spawn(supervisor.run());
+        supervisor.publish_state();
+        supervisors.spawn(async move { supervisor.keep_connected().await });
     }
     let updating = async {
         loop {
@@ -77,33 +79,53 @@ struct Supervisor {
     enabled: watch::Receiver<bool>,
 }
 
-impl Supervisor {
-    /// Keeps the connection up while it is enabled. Never returns; dropping it leaves the connection to the caller.
-    async fn run(mut self) {
-        let mut backoff = BACKOFF;
-        loop {
-            self.publish_state();
-            if self.enabled.wait_for(|wanted| *wanted).await.is_err() {
-                return std::future::pending().await;
-            }
-            self.stagger_dial().await;
-            match self.connect().await {
-                Ok(connection) => {
-                    backoff.reset();
-                    self.monitor(connection).await;
-                }
-                Err(error) => {
-                    self.slot.record_failure(&error);
-                    // The end that dials backs off.
-                    if self.slot.arrival_key.is_none() {
-                        let delay = backoff.next_delay(&mut rand::rng());
-                        sleep(delay).await;
-                    }
-                }
-            }
-        }
+impl Redial for Supervisor {
+    type Connection = Arc<Connection>;
+
+    fn is_passive(&self) -> bool {
+        self.slot.arrival_key.is_some()
     }
 
+    async fn until_wanted(&self) {
+        if self.enabled.clone().wait_for(|wanted| *wanted).await.is_err() {
+            return std::future::pending().await;
+        }
+        self.stagger_dial().await;
+    }
+
+    /// A connection that has answered a probe, with a task that ends it when its peer is no longer trusted.
+    async fn connect(&self) -> Result<Arc<Connection>, String> {
+        let mut established = establish(&self.context, &self.peers, &self.peer.target, &self.slot).await?;
+        let peer = established.peer.clone();
+        let renewals = established.renewals.take();
+        let renew_at = Instant::now() + self.context.credentials.time_to_max_age(&peer);
+        let labels = self.peer.labels.clone();
+        let counters = self.peer.counters.clone();
+        let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, established, renew_at));
+        // With TLS 1.3 a client is connected before the server has verified it: only a response shows success. A reverse
+        // connection had one. If it was abandoned here, its dialler would never replace it.
+        if self.is_passive() {
+            self.apply(&connection, PathAction::Probe);
+        } else {
+            probe(&self.context, &self.peer.target, &connection).await?;
+        }
+        self.follow_certificates(&connection, peer.clone(), renewals);
+        self.close_when_untrusted(&connection, peer);
+        Ok(connection)
+    }
+
+    async fn hold(&self, connection: Arc<Connection>) {
+        self.monitor(connection).await;
+        self.publish_state();
+    }
+
+    fn record_failure(&self, error: &str) {
+        self.slot.record_failure(error);
+        self.publish_state();
+    }
+}
+
+impl Supervisor {
     /// The first connection of a transport dials at once, the others as soon as one is up, so that a gateway that is
     /// gone is not dialled several times over. They also follow one by one, in case only the first one's path is
     /// broken.
@@ -116,34 +138,6 @@ impl Supervisor {
             }
         };
         let _ = timeout(delay, followed).await;
-    }
-
-    /// A connection that has answered a probe, with a task that ends it when its peer is no longer trusted.
-    async fn connect(&self) -> Result<Arc<Connection>, String> {
-        let connecting = async {
-            let mut established = establish(&self.context, &self.peers, &self.peer.target, &self.slot).await?;
-            let peer = established.peer.clone();
-            let renewals = established.renewals.take();
-            let renew_at = Instant::now() + self.context.credentials.time_to_max_age(&peer);
-            let labels = self.peer.labels.clone();
-            let counters = self.peer.counters.clone();
-            let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, established, renew_at));
-            // With TLS 1.3 a client is connected before the server has verified it: only a response shows success. A reverse
-            // connection had one. If it was abandoned here, its dialler would never replace it.
-            if self.slot.arrival_key.is_some() {
-                self.apply(&connection, PathAction::Probe);
-            } else {
-                probe(&self.context, &self.peer.target, &connection).await?;
-            }
-            self.follow_certificates(&connection, peer.clone(), renewals);
-            self.close_when_untrusted(&connection, peer);
-            Ok(connection)
-        };
-        match timeout(CONNECT_TIMEOUT, Box::pin(connecting)).await {
-            Ok(result) => result,
-            Err(_) if self.slot.arrival_key.is_some() => Err("the outbound-only gateway has not dialled".to_owned()),
-            Err(_) => Err("connecting took too long".to_owned()),
-        }
     }
 
     /// Keeps the connection in use while both gateways renew their certificates on it, and has it replaced in a rotation,
@@ -232,12 +226,12 @@ impl Supervisor {
             }
             // The dialler has given up on the current connection.
             if self.slot.arrival_key.as_ref().is_some_and(|key| self.context.arrivals.contains(key))
-                && let Ok(arrived) = self.connect().await
+                && let Some(arrived) = self.attempt().await
             {
                 self.drain(std::mem::replace(&mut current, self.install(arrived)));
             }
             let unusable = current.state() != ConnectionState::Usable || !current.is_usable();
-            let may_dial = enabled && self.slot.arrival_key.is_none();
+            let may_dial = enabled && !self.is_passive();
             unusable_since = unusable.then(|| unusable_since.unwrap_or(now));
             if may_dial && unusable_since.is_some_and(|since| now.duration_since(since) >= REPLACE_AFTER) {
                 if let Some(replacement) = self.replace(&current, Connection::is_usable).await {
@@ -269,13 +263,7 @@ impl Supervisor {
         };
         tokio::select! {
             () = recovered => None,
-            connected = self.connect() => match connected {
-                Ok(connection) => Some(connection),
-                Err(error) => {
-                    self.slot.record_failure(&error);
-                    None
-                }
-            },
+            connected = self.attempt() => connected,
         }
     }
 

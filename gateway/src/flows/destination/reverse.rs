@@ -11,12 +11,11 @@ use std::time::Instant;
 
 use admin_api::gateway::ReverseRow;
 use mesh::transport::{Transport, TransportChoice, TransportObservation, needs_reverse_connections};
-use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::flows::context::Context;
 use crate::paths::Target;
-use crate::paths::dial::{BACKOFF, CONNECT_TIMEOUT};
+use crate::paths::redial::Redial;
 use crate::tunnel::ticks::{TICK, next_tick};
 use connection::ReverseConnection;
 
@@ -39,9 +38,15 @@ impl ReverseConnections {
             diallers.retain(|target, _| targets.contains(target));
             for target in targets {
                 diallers.entry(target).or_insert_with_key(|target| {
-                    let dialler =
-                        Arc::new(Dialler { target: target.clone(), quic: Slot::default(), tcp: Slot::default() });
-                    let task = telemetry::spawn(Arc::clone(&dialler).run(Arc::clone(&context)));
+                    let slot = |transport| Slot {
+                        context: Arc::clone(&context),
+                        target: target.clone(),
+                        transport,
+                        is_wanted: AtomicBool::new(false),
+                        state: Mutex::default(),
+                    };
+                    let dialler = Arc::new(Dialler { quic: slot(Transport::Quic), tcp: slot(Transport::Tcp) });
+                    let task = telemetry::spawn(Arc::clone(&dialler).run());
                     (dialler, AbortOnDropHandle::new(task))
                 });
             }
@@ -61,14 +66,15 @@ impl ReverseConnections {
 
 /// The connections to one gateway.
 struct Dialler {
-    target: Target,
     quic: Slot,
     tcp: Slot,
 }
 
 /// The newest connection over one transport.
-#[derive(Default)]
 struct Slot {
+    context: Arc<Context>,
+    target: Target,
+    transport: Transport,
     is_wanted: AtomicBool,
     state: Mutex<SlotState>,
 }
@@ -89,10 +95,39 @@ impl Slot {
     }
 }
 
+impl Redial for Slot {
+    type Connection = ReverseConnection;
+
+    async fn until_wanted(&self) {
+        while self.is_up() || !self.is_wanted.load(Ordering::Relaxed) {
+            next_tick(TICK).await;
+        }
+    }
+
+    /// It continues if the old connection recovers, because the other end may have switched already.
+    async fn connect(&self) -> Result<ReverseConnection, String> {
+        ReverseConnection::dial(&self.context, &self.target, self.transport).await
+    }
+
+    async fn hold(&self, connection: ReverseConnection) {
+        *self.state() = SlotState { current: Some(connection), last_error: None };
+        self.until_wanted().await;
+    }
+
+    fn record_failure(&self, error: &str) {
+        if self.state().last_error.replace(error.to_owned()).as_deref() != Some(error) {
+            let Target { cluster, gateway, .. } = &self.target;
+            let transport = self.transport.as_str();
+            tracing::warn!(%cluster, gateway = gateway.name, transport, error, "cannot dial a reverse connection");
+        }
+    }
+}
+
 impl Dialler {
-    async fn run(self: Arc<Self>, context: Arc<Context>) {
+    async fn run(self: Arc<Self>) {
+        let Slot { context, target, .. } = &self.quic;
         context.credentials.ready().await;
-        let is_proxied = context.paths.context().proxy_to(&self.target).is_some();
+        let is_proxied = context.paths.context().proxy_to(target).is_some();
         let may_fall_back = context.paths.context().tunnel.fallback;
         self.quic.is_wanted.store(!is_proxied, Ordering::Relaxed);
         let choose = async {
@@ -106,50 +141,15 @@ impl Dialler {
                 next_tick(TICK).await;
             }
         };
-        tokio::join!(choose, self.keep_up(&context, Transport::Quic), self.keep_up(&context, Transport::Tcp));
-    }
-
-    fn slot(&self, transport: Transport) -> &Slot {
-        if transport == Transport::Quic { &self.quic } else { &self.tcp }
-    }
-
-    /// An attempt continues if the old connection recovers, because the other end may have switched already.
-    async fn keep_up(&self, context: &Arc<Context>, transport: Transport) {
-        let slot = self.slot(transport);
-        let mut backoff = BACKOFF;
-        loop {
-            let attempted_at = Instant::now();
-            while slot.is_up() || !slot.is_wanted.load(Ordering::Relaxed) {
-                next_tick(TICK).await;
-            }
-            if attempted_at.elapsed() > CONNECT_TIMEOUT {
-                backoff.reset();
-            }
-            let dialling = Box::pin(ReverseConnection::dial(context, &self.target, transport));
-            match timeout(CONNECT_TIMEOUT, dialling).await {
-                Ok(Ok(connection)) => *slot.state() = SlotState { current: Some(connection), last_error: None },
-                Ok(Err(error)) => self.record_failure(transport, error),
-                Err(_) => self.record_failure(transport, "connecting took too long".to_owned()),
-            }
-            let delay = backoff.next_delay(&mut rand::rng());
-            sleep(delay).await;
-        }
-    }
-
-    fn record_failure(&self, transport: Transport, error: String) {
-        if self.slot(transport).state().last_error.replace(error.clone()).as_ref() != Some(&error) {
-            let Target { cluster, gateway, .. } = &self.target;
-            let transport = transport.as_str();
-            tracing::warn!(%cluster, gateway = gateway.name, transport, error, "cannot dial a reverse connection");
-        }
+        tokio::join!(choose, self.quic.keep_connected(), self.tcp.keep_connected());
     }
 
     fn row(&self) -> ReverseRow {
-        let transport = [Transport::Quic, Transport::Tcp].into_iter().find(|it| self.slot(*it).is_up());
+        let transport = [&self.quic, &self.tcp].iter().find(|slot| slot.is_up()).map(|slot| slot.transport);
         let last_error = [&self.tcp, &self.quic].iter().find_map(|slot| slot.state().last_error.clone());
         ReverseRow {
-            cluster: self.target.cluster.to_string(),
-            remote_gateway: self.target.gateway.name.clone(),
+            cluster: self.quic.target.cluster.to_string(),
+            remote_gateway: self.quic.target.gateway.name.clone(),
             transport: transport.map(Into::into),
             last_error: last_error.filter(|_| transport.is_none()),
         }
