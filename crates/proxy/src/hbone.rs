@@ -1,18 +1,18 @@
 //! HTTP/2 CONNECT streams (HBONE) and plain requests on crate `h2`, so that data may be sent before the response.
 //!
-//! [`HboneConnection`] is the client side of one connection, [`serve`] the server side. Both represent flows as [`H2Io`]: an
+//! [`H2Client`] is the client side of one connection, [`serve`] the server side. Both represent flows as [`H2Io`]: an
 //! `AsyncRead + AsyncWrite` whose reads release flow control as they happen, whose writes wait for capacity, whose shutdown
 //! is `END_STREAM` and whose drop before the end is `RST_STREAM(CANCEL)`.
 //!
-//! The streams below are already TLS: this module does not handle certificates. Start reading at [`HboneConnection::connect`]
+//! The streams below are already TLS: this module does not handle certificates. Start reading at [`H2Client::connect`]
 //! and [`Incoming`].
 
 mod client;
 mod io;
 mod server;
 
-pub use crate::http2::Settings;
-pub use client::{ConnectResponse, Connecting, HandshakeError, HboneConnection, RequestError, ResponseError};
+pub use crate::http2::{H2Client, HandshakeError, Settings};
+pub use client::{ConnectResponse, Connecting, RequestError, ResponseError};
 pub use io::{H2Io, H2Reader, H2Writer};
 pub use server::{Incoming, Responder, serve};
 

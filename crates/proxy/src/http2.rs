@@ -14,7 +14,8 @@ mod unanswered;
 mod watchdog;
 mod window;
 
-pub(crate) use client::{Client, ClientState};
+pub(crate) use client::ClientState;
+pub use client::{H2Client, HandshakeError};
 pub(crate) use keep_alive::KEEP_ALIVE;
 pub use keep_alive::{IsRemoved, Pings};
 pub(crate) use meter::{ConnectionMeter, StreamMeter};

@@ -217,7 +217,7 @@ impl Inbound {
         let pod = config.application.as_ref().map(|application| application.address);
         let engine = Arc::new(Engine {
             reauthorizer: Reauthorizer::start(config.policy_enforcer.clone(), config.directory.clone()),
-            plain: PlainPool::new(config.credentials.clone(), APP_CONNECT_TIMEOUT, config.dialer, pod),
+            plain: PlainPool::new(APP_CONNECT_TIMEOUT, config.dialer, pod),
             handshakes: config.limits.handshakes(),
             movable: MovableConnections::default(),
             remote_pod: OnceLock::new(),

@@ -29,18 +29,18 @@ use tokio_util::sync::CancellationToken;
 
 use crate::calls::CallClient;
 use crate::directory::Directory;
-use crate::hbone::HboneConnection;
 use crate::http2::WatchedConnections;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
 use crate::transport::health::HealthTable;
-use crate::transport::pool::dial::{LocalKey, RemoteKey};
+use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::direct::DirectPool;
 use crate::transport::pool::gateways::Gateways;
-use crate::transport::pool::http::HttpConnection;
+use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::origin::OriginConnector;
+use crate::transport::pool::peer::PeerConnection;
 use crate::transport::pool::{Policy, Pool};
 use crate::transport::resolve::Resolve;
 
@@ -83,14 +83,14 @@ pub(crate) struct Engine {
     limits: ListenerLimits,
     health: HealthTable<TargetKey>,
     /// HTTP to sidecars in the local cluster.
-    local: Pool<LocalKey, HttpConnection>,
+    local: Pool<LocalKey, PeerConnection>,
     /// HTTP to sidecars in other clusters.
-    remote: Arc<Pool<RemoteKey, HttpConnection>>,
+    remote: Arc<Pool<RemoteKey, PeerConnection>>,
     /// Opaque flows to sidecars in other clusters.
     remote_flows: RemoteFlows,
     remote_dialer: RemoteDialer,
     /// Opaque flows to sidecars in the local cluster.
-    opaque: Pool<LocalKey, HboneConnection>,
+    opaque: Pool<LocalKey, PeerConnection>,
     /// Servers without a sidecar.
     direct: DirectPool,
     destinations: Destinations,
@@ -156,7 +156,7 @@ impl Outbound {
         let remote = Arc::new(Pool::new(Policy::REMOTE));
         let directory = config.directory.clone();
         let remote_flows = RemoteFlows::new();
-        let pools = (Arc::downgrade(&remote), Arc::downgrade(&remote_flows.shared));
+        let pools = [&remote, &remote_flows.shared].map(Arc::downgrade);
         let on_path_event = on_path_event(paths.clone(), health.clone(), pools);
         let view = Arc::new(move || directory.view());
         let remotes = RemoteDialer {
@@ -177,7 +177,7 @@ impl Outbound {
             remote_flows,
             remote_dialer: remotes,
             opaque: Pool::new(Policy::SHARED),
-            direct: DirectPool::new(config.credentials.clone(), OriginConnector::new(config.dialer)),
+            direct: DirectPool::new(OriginConnector::new(config.dialer)),
             destinations: Destinations::default(),
             dns_cache: DnsCache::default(),
             mirrors: Arc::new(Semaphore::new(MIRRORS_MAX)),
@@ -237,7 +237,7 @@ impl Outbound {
         let mut add = |kind: &str, to: String, path: String, active| {
             entries.push(PoolEntry { kind: kind.to_owned(), to, path, active });
         };
-        let path = |connection: &HttpConnection| {
+        let path = |connection: &PeerConnection| {
             connection.via.as_ref().map(|via| format!("{}:{}", via.source_gateway, via.path)).unwrap_or_default()
         };
         self.0.local.for_each(|key, _, active| add("local", key.address.to_string(), String::new(), active));

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use identity::{PeerPolicy, connect_tls};
-use proxy::hbone::{HboneConnection, Settings};
+use proxy::hbone::{H2Client, Settings};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpStream, UdpSocket};
@@ -101,12 +101,12 @@ async fn a_peer_with_too_many_connections_is_refused_more_over_both_transports()
     until(Duration::from_secs(10), "a free permit", || west.running.context.peer_connections.in_use() == 1).await;
 }
 
-async fn over_tcp(gateway: &Gateway, trust: &Trust) -> HboneConnection {
+async fn over_tcp(gateway: &Gateway, trust: &Trust) -> H2Client {
     let credentials = trust.east_gateway();
     let config = credentials.client_config(PeerPolicy::AnyKnown, &[api::TUNNEL_TCP_ALPN]).unwrap();
     let stream = TcpStream::connect(gateway.quic()).await.unwrap();
     let (stream, _) = connect_tls(config, stream, Duration::from_secs(5)).await.unwrap();
-    HboneConnection::handshake(stream, &Settings::default()).await.unwrap()
+    H2Client::handshake(stream, &Settings::default()).await.unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

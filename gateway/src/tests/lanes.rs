@@ -7,7 +7,7 @@ use std::time::{Duration, Instant, SystemTime};
 use api::tunnel::{Reply, reply};
 use identity::{Credentials, PeerPolicy};
 use mesh::transport::Handover;
-use proxy::hbone::{Connecting, H2Io, HboneConnection};
+use proxy::hbone::{Connecting, H2Client, H2Io};
 use proxy::overload::{Cost, OverloadReport, Resource, Share, Shares};
 use proxy::transport::lane::{self, Lane, LaneToken, Laned};
 use proxy::transport::tunnel;
@@ -33,7 +33,7 @@ struct Clusters {
     middlebox: Middlebox,
     server: TcpListener,
     web: Credentials,
-    hbone: HboneConnection,
+    hbone: H2Client,
 }
 
 /// One flow at both of its ends.

@@ -125,7 +125,7 @@ async fn hbone_refuses_unauthenticated_peers() {
         let answered = match identity::connect_tls(config, stream, Duration::from_secs(5)).await {
             Err(_) => false,
             Ok((stream, _)) => {
-                match proxy::hbone::HboneConnection::handshake(stream, &proxy::hbone::Settings::default()).await {
+                match proxy::hbone::H2Client::handshake(stream, &proxy::hbone::Settings::default()).await {
                     Err(_) => false,
                     Ok(hbone) => hbone.get("/isthmus/paths").await.is_ok(),
                 }
@@ -157,7 +157,7 @@ async fn answers_over_tcp(world: &World, credentials: &Credentials, alpn: &[u8])
     let stream = tokio::net::TcpStream::connect(world.west.quic()).await.unwrap();
     let Ok((stream, _)) = identity::connect_tls(config, stream, Duration::from_secs(5)).await else { return false };
     let settings = proxy::hbone::Settings::default();
-    let Ok(hbone) = proxy::hbone::HboneConnection::handshake(stream, &settings).await else { return false };
+    let Ok(hbone) = proxy::hbone::H2Client::handshake(stream, &settings).await else { return false };
     let Ok(mut flow) = hbone.connect("gateway.isthmus.invalid:15443", Vec::new()).await else { return false };
     let frame = tunnel::to_frame(&Header::from(&probe())).unwrap();
     let _ = tokio::io::AsyncWriteExt::write_all(&mut flow.io, &frame).await;

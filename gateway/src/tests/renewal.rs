@@ -6,8 +6,8 @@ use std::time::{Duration, SystemTime};
 
 use identity::{ClusterCa, Credentials, Svid};
 use mesh::model::SpiffeId;
-use proxy::hbone::{H2Io, HboneConnection, Settings};
-use proxy::transport::pool::dial::{self, LocalKey};
+use proxy::hbone::{H2Client, H2Io, Settings};
+use proxy::transport::pool::local::{self, LocalKey};
 use tokio::io::AsyncReadExt;
 use tokio::sync::watch;
 
@@ -42,10 +42,10 @@ impl<'a> Renewable<'a> {
     }
 
     /// Connects as a sidecar does.
-    pub(crate) async fn connect(&self, address: SocketAddr, server: &str) -> HboneConnection {
+    pub(crate) async fn connect(&self, address: SocketAddr, server: &str) -> H2Client {
         let key = LocalKey { address, expected: id(server) };
-        let (io, _) = dial::local(::dial::Dialer::unmarked(), &self.credentials, &key, HOUR, None).await.unwrap();
-        HboneConnection::handshake(io, &Settings::default()).await.unwrap()
+        let dialer = dial::Dialer::unmarked();
+        local::connect(dialer, &self.credentials, (&key, server), HOUR, None, Settings::default()).await.unwrap().client
     }
 }
 

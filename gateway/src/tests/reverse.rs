@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use identity::Credentials;
 use mesh::model::{Peering, Reach, View};
 use mesh::transport::Transport;
-use proxy::hbone::{H2Io, HboneConnection};
+use proxy::hbone::{H2Client, H2Io};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -53,7 +53,7 @@ struct Central {
     trust: Trust,
     east: Gateway,
     middlebox: Middlebox,
-    hbone: HboneConnection,
+    hbone: H2Client,
 }
 
 impl Central {

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use api::tunnel::{Reply, reply};
 use mesh::transport::Transport;
-use proxy::hbone::{Connecting, H2Io, HboneConnection, ResponseError};
+use proxy::hbone::{Connecting, H2Client, H2Io, ResponseError};
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -18,7 +18,7 @@ pub(super) struct GatewaysWithMiddlebox {
     pub(super) middlebox: Middlebox,
     pub(super) east: Gateway,
     pub(super) west: Gateway,
-    pub(super) hbone: HboneConnection,
+    pub(super) hbone: H2Client,
 }
 
 pub(super) async fn start_with_middlebox(change: impl FnOnce(&Middlebox)) -> GatewaysWithMiddlebox {
@@ -34,7 +34,7 @@ pub(super) async fn start_with_middlebox(change: impl FnOnce(&Middlebox)) -> Gat
 
 /// Opens a flow and returns its connection. As sidecars do (`mesh::request::wait_for_healthy_upstream`), it retries
 /// while there is no usable path: on a slow machine TCP may take longer to connect than a gateway lets a flow wait.
-pub(super) async fn flow(hbone: &HboneConnection) -> (H2Io, String) {
+pub(super) async fn flow(hbone: &H2Client) -> (H2Io, String) {
     let begun = OwnTime::begin();
     let (io, parts) = loop {
         let Connecting { io, answer } = open(hbone, &request("reviews")).await;

@@ -11,7 +11,7 @@ use mesh::model::{
     Workload, WorkloadConfig, WorkloadPort,
 };
 use mesh::transport::{TunnelMode, TunnelRequest};
-use proxy::hbone::{HboneConnection, Settings};
+use proxy::hbone::{H2Client, Settings};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -90,7 +90,7 @@ fn unmeshed_request(name: &str) -> TunnelRequest {
 }
 
 /// Sends a word to reviews through `hbone`, as `credentials` inside, expecting `server`; returns the response.
-async fn say(hbone: &HboneConnection, credentials: &Credentials, server: &str) -> Result<Vec<u8>, String> {
+async fn say(hbone: &H2Client, credentials: &Credentials, server: &str) -> Result<Vec<u8>, String> {
     let flow = open(hbone, &unmeshed_request("reviews")).await;
     say_in(flow.io, credentials, server).await
 }
@@ -103,7 +103,7 @@ async fn say_in(
     let config = credentials.client_config(PeerPolicy::only(id(server)), &[b"h2"]).unwrap();
     let connecting = identity::connect_tls(config, flow, std::time::Duration::from_secs(10));
     let (stream, _) = connecting.await.map_err(|error| format!("{error:?}"))?;
-    let inner = HboneConnection::handshake(stream, &Settings::default()).await.map_err(|error| error.to_string())?;
+    let inner = H2Client::handshake(stream, &Settings::default()).await.map_err(|error| error.to_string())?;
     let authority = "reviews.default.svc.clusterset.local:9080";
     let mut inside = inner.connect(authority, Vec::new()).await.map_err(|error| error.to_string())?;
     inside.answer.await.map_err(|error| error.to_string())?;

@@ -15,7 +15,7 @@ use mesh::model::{
     RemoteCluster, RemoteGateway, Service, ServiceName, ServicePort, SpiffeId, TrustDomain, View,
 };
 use mesh::transport::{TunnelMode, TunnelRequest};
-use proxy::hbone::{Connecting, H2Io, HboneConnection, ResponseError, Settings};
+use proxy::hbone::{Connecting, H2Client, H2Io, ResponseError, Settings};
 use proxy::transport::tunnel;
 use telemetry::{AccessLog, Registry, Shutdown};
 use tempfile::TempDir;
@@ -350,18 +350,18 @@ impl World {
     }
 
     /// The workload's connection to its gateway.
-    pub(crate) async fn web(&self) -> HboneConnection {
+    pub(crate) async fn web(&self) -> H2Client {
         connect_hbone(self.east.hbone(), &self.trust.web()).await.unwrap()
     }
 }
 
 /// Connects to an HBONE listener.
-pub(crate) async fn connect_hbone(address: SocketAddr, credentials: &Credentials) -> Result<HboneConnection, String> {
+pub(crate) async fn connect_hbone(address: SocketAddr, credentials: &Credentials) -> Result<H2Client, String> {
     let config = credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).map_err(|error| error.to_string())?;
     let stream = TcpStream::connect(address).await.map_err(|error| error.to_string())?;
     let connected = connect_tls(config, stream, Duration::from_secs(5)).await;
     let (stream, _) = connected.map_err(|error| error.to_string())?;
-    HboneConnection::handshake(stream, &Settings::default()).await.map_err(|error| error.to_string())
+    H2Client::handshake(stream, &Settings::default()).await.map_err(|error| error.to_string())
 }
 
 /// A request of the workload `web`.
@@ -379,14 +379,14 @@ pub(crate) fn request(name: &str) -> TunnelRequest {
     }
 }
 
-pub(crate) async fn open(hbone: &HboneConnection, request: &TunnelRequest) -> Connecting {
+pub(crate) async fn open(hbone: &H2Client, request: &TunnelRequest) -> Connecting {
     let value = tunnel::to_header_value(&Header::from(request)).unwrap();
     let headers: Vec<(HeaderName, HeaderValue)> = vec![(HeaderName::from_static(api::TUNNEL_HEADER), value)];
     hbone.connect("reviews.default.svc.clusterset.local:9080", headers).await.unwrap()
 }
 
 /// The denial of a flow that must be denied.
-pub(crate) async fn denial(hbone: &HboneConnection, request: &TunnelRequest) -> Denied {
+pub(crate) async fn denial(hbone: &H2Client, request: &TunnelRequest) -> Denied {
     match open(hbone, request).await.answer.await {
         Err(ResponseError::Refused(parts)) => match tunnel::reply_of(&parts.headers) {
             Some(Reply { reply: Some(reply::Reply::Denied(denied)) }) => denied,
@@ -397,7 +397,7 @@ pub(crate) async fn denial(hbone: &HboneConnection, request: &TunnelRequest) -> 
 }
 
 /// Sends `question`, ends, and reads the whole answer.
-pub(crate) async fn ask(hbone: &HboneConnection, question: &[u8]) -> Result<Vec<u8>, String> {
+pub(crate) async fn ask(hbone: &H2Client, question: &[u8]) -> Result<Vec<u8>, String> {
     let Connecting { io, answer } = open(hbone, &request("reviews")).await;
     let (mut reader, mut writer): (_, _) = H2Io::split(io);
     let sending = async {

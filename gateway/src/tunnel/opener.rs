@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use identity::Side;
 use mesh::transport::Transport;
-use proxy::hbone::HboneConnection;
+use proxy::hbone::H2Client;
 use proxy::io::stream::Io;
 use proxy::transport::renewal::Renewing;
 use quinn::VarInt;
@@ -22,7 +22,7 @@ const AUTHORITY: &str = "gateway.isthmus.invalid:15443";
 #[derive(Debug, Clone)]
 pub(crate) enum Opener {
     Quic(quinn::Connection),
-    Tcp { hbone: HboneConnection, remote: SocketAddr, bytes: Arc<SocketBytes> },
+    Tcp { hbone: H2Client, remote: SocketAddr, bytes: Arc<SocketBytes> },
 }
 
 impl Opener {
@@ -43,7 +43,7 @@ impl Opener {
         bytes: Arc<SocketBytes>,
         settings: &TunnelSettings,
     ) -> Result<Self, String> {
-        let hbone = HboneConnection::handshake(stream, &http2_settings(settings)).await;
+        let hbone = H2Client::handshake(stream, &http2_settings(settings)).await;
         Ok(Self::Tcp { hbone: hbone.map_err(|error| error.to_string())?, remote, bytes })
     }
 

@@ -1,6 +1,5 @@
-//! The client side: one connection shared by many flows.
+//! Opens flows on an HTTP/2 connection.
 
-use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -11,22 +10,10 @@ use h2::client::ResponseFuture;
 use h2::{RecvStream, SendStream};
 use http::{HeaderName, HeaderValue, Request, Response, response};
 use rustls::AlertDescription;
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::oneshot;
 
-use super::{H2Io, H2Reader, H2Writer, Settings};
-use crate::http2::{Client, ClientState, Receiver};
-
-/// Why a connection could not be established.
-#[derive(Debug, thiserror::Error)]
-pub enum HandshakeError {
-    /// The peer does not speak HTTP/2, or went away.
-    #[error("the HTTP/2 handshake failed")]
-    Http2(#[source] h2::Error),
-    /// The peer did not respond.
-    #[error("the HTTP/2 handshake timed out")]
-    Timeout,
-}
+use super::{H2Io, H2Reader, H2Writer};
+use crate::http2::{ClientState, H2Client, Receiver};
 
 /// Why a request could not be sent; no byte of it reached the peer's application.
 #[derive(Debug, thiserror::Error)]
@@ -73,69 +60,7 @@ impl ResponseError {
     }
 }
 
-/// The client side of one HTTP/2 connection; clones share it. It ends when the last clone and the last flow are dropped.
-#[derive(Clone)]
-pub struct HboneConnection(Client);
-
-impl fmt::Debug for HboneConnection {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("HboneConnection")
-            .field("usable", &self.is_usable())
-            .field("streams", &self.active_streams())
-            .finish()
-    }
-}
-
-impl HboneConnection {
-    /// Starts HTTP/2 on `io` and a task that drives it.
-    pub async fn handshake<T>(io: T, settings: &Settings) -> Result<Self, HandshakeError>
-    where
-        T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    {
-        let handshake = tokio::time::timeout(settings.handshake_timeout, Client::handshake(Box::new(io), settings));
-        handshake.await.map_err(|_| HandshakeError::Timeout)?.map(Self).map_err(HandshakeError::Http2)
-    }
-
-    /// Whether new streams can be opened: the connection lives, is not retired, its peer has not been silent, and no GOAWAY
-    /// was received.
-    pub fn is_usable(&self) -> bool {
-        self.0.is_usable() && !self.0.state.liveness.was_silent()
-    }
-
-    /// Whether one more stream can be opened at once, beside `leased` ones.
-    pub(crate) fn has_room(&self, leased: usize) -> bool {
-        self.0.has_room(leased)
-    }
-
-    /// Resolves when the peer has not answered for a short time.
-    pub(crate) async fn silent(&self) {
-        self.0.state.liveness.silent().await;
-    }
-
-    /// Open flows, without [`HboneConnection::get`] requests.
-    pub fn active_streams(&self) -> usize {
-        self.0.state.flows.count()
-    }
-
-    /// Resolves when the connection has ended, for whatever reason.
-    pub async fn closed(&self) {
-        self.0.state.ended.cancelled().await;
-    }
-
-    /// Whether the connection has ended; after a GOAWAY it has not, as long as it has flows.
-    pub fn is_closed(&self) -> bool {
-        self.0.state.ended.is_cancelled()
-    }
-
-    /// Ends the connection at once, with all its flows.
-    pub fn abort(&self) {
-        self.0.state.abort("the connection was aborted".to_owned());
-    }
-
-    pub(crate) fn state(&self) -> &Arc<ClientState> {
-        &self.0.state
-    }
-
+impl H2Client {
     /// Opens a flow by CONNECT. The flow takes bytes at once; its reads wait for the response.
     pub async fn connect(
         &self,
@@ -177,10 +102,10 @@ impl HboneConnection {
         let (response, stream) = self.send(request, false).await?;
         let (answer_tx, answer) = oneshot::channel();
         let (body_tx, body) = oneshot::channel();
-        self.0.state.begin_request();
-        tokio::spawn(await_answer(response, answer_tx, body_tx, Arc::clone(&self.0.state)));
-        let reader = H2Reader::awaiting(body, Arc::new(self.0.state.flows.enter()));
-        let io = H2Io::join(reader, H2Writer::new(stream).metered(self.0.state.meter.writer()));
+        self.state.begin_request();
+        tokio::spawn(await_answer(response, answer_tx, body_tx, Arc::clone(&self.state)));
+        let reader = H2Reader::awaiting(body, Arc::new(self.state.flows.enter()));
+        let io = H2Io::join(reader, H2Writer::new(stream).metered(self.state.meter.writer()));
         Ok(Connecting { io, answer: ConnectResponse(answer) })
     }
 
@@ -192,12 +117,12 @@ impl HboneConnection {
             RequestError::Connection(error, alert) => ResponseError::Failed(error, alert),
             RequestError::Target(_) => ResponseError::Gone,
         })?;
-        response.await.map_err(|error| ResponseError::Failed(error, self.0.state.alert()))
+        response.await.map_err(|error| ResponseError::Failed(error, self.state.alert()))
     }
 
     async fn send(&self, request: Request<()>, end: bool) -> Result<(ResponseFuture, SendStream<Bytes>), RequestError> {
-        let failed = |error| RequestError::Connection(error, self.0.state.alert());
-        let mut requests = self.0.requests.clone().ready().await.map_err(failed)?;
+        let failed = |error| RequestError::Connection(error, self.state.alert());
+        let mut requests = self.requests.clone().ready().await.map_err(failed)?;
         requests.send_request(request, end).map_err(failed)
     }
 }

@@ -7,14 +7,14 @@ use tokio_util::sync::CancellationToken;
 use super::*;
 
 /// A connection whose server runs `handler` for every stream.
-async fn connection<H, F>(drain: CancellationToken, handler: H) -> HboneConnection
+async fn connection<H, F>(drain: CancellationToken, handler: H) -> H2Client
 where
     H: Fn(Incoming) -> F + Send + Sync + 'static,
     F: Future<Output = ()> + Send + 'static,
 {
     let (client, server) = pipe();
     telemetry::spawn(async move { serve(server, &Settings::default(), drain, handler).await });
-    HboneConnection::handshake(client, &Settings::default()).await.unwrap()
+    H2Client::handshake(client, &Settings::default()).await.unwrap()
 }
 
 fn pipe() -> (DuplexStream, DuplexStream) {
@@ -189,7 +189,7 @@ async fn draining_refuses_new_flows_and_finishes_open_ones() {
 #[tokio::test(start_paused = true)]
 async fn a_silent_peer_gets_no_new_flows_and_loses_its_open_ones_much_later() {
     let (client, server) = pipe();
-    let hbone = HboneConnection::handshake(client, &Settings::default()).await.unwrap();
+    let hbone = H2Client::handshake(client, &Settings::default()).await.unwrap();
     let mut io = hbone.connect("a:1", Vec::new()).await.unwrap().io;
     let begun = tokio::time::Instant::now();
     hbone.silent().await;

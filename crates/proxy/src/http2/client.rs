@@ -1,5 +1,6 @@
 //! The client's side of a connection, for requests and for flows.
 
+use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll, Waker};
@@ -17,15 +18,26 @@ use super::unanswered::Unanswered;
 use super::watchdog::Watchdog;
 use super::window::StreamWindow;
 use crate::io::batch::Corked;
-use crate::io::stream::BoxedIo;
+use crate::io::stream::{BoxedIo, Io};
 use crate::io::when_woken::when_woken;
 
 /// Streams that are opened before the peer's settings arrive; RFC 9113 §6.5.2 recommends that it allows as many.
 const INITIAL_STREAMS: usize = 100;
 
+/// Why a connection could not be established.
+#[derive(Debug, thiserror::Error)]
+pub enum HandshakeError {
+    /// The peer does not speak HTTP/2, or went away.
+    #[error("the HTTP/2 handshake failed")]
+    Http2(#[source] h2::Error),
+    /// The peer did not respond.
+    #[error("the HTTP/2 handshake timed out")]
+    Timeout,
+}
+
 /// One connection; clones share it. It ends when the last clone and the last stream are dropped.
 #[derive(Clone)]
-pub(crate) struct Client {
+pub struct H2Client {
     pub(crate) requests: SendRequest<Bytes>,
     pub(crate) state: Arc<ClientState>,
 }
@@ -49,9 +61,20 @@ pub(crate) struct ClientState {
     abort_reason: OnceLock<String>,
 }
 
-impl Client {
+impl fmt::Debug for H2Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("H2Client").field("usable", &self.is_usable()).field("streams", &self.active_streams()).finish()
+    }
+}
+
+impl H2Client {
     /// Starts HTTP/2 on `io`, and a task that drives it.
-    pub(crate) async fn handshake(io: BoxedIo, settings: &Settings) -> Result<Self, h2::Error> {
+    pub async fn handshake(io: impl Io, settings: &Settings) -> Result<Self, HandshakeError> {
+        let handshake = tokio::time::timeout(settings.handshake_timeout, Self::start(Box::new(io), settings));
+        handshake.await.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)
+    }
+
+    async fn start(io: BoxedIo, settings: &Settings) -> Result<Self, h2::Error> {
         let window = StreamWindow::new(settings, tokio::time::Instant::now());
         let mut builder = settings.client_builder(window.current());
         builder.initial_max_send_streams(INITIAL_STREAMS);
@@ -112,10 +135,11 @@ impl Client {
         Ok(Self { requests, state })
     }
 
-    /// Whether new streams can be opened: the connection lives, is not retired, and has received no GOAWAY.
-    pub(crate) fn is_usable(&self) -> bool {
+    /// Whether new streams can be opened: the connection lives, is not retired, and its peer has neither been silent nor sent a GOAWAY.
+    pub fn is_usable(&self) -> bool {
         !self.state.is_retired.load(Ordering::Acquire)
             && self.state.watchdog.as_ref().is_none_or(|watchdog| !watchdog.is_retired())
+            && !self.state.liveness.was_silent()
             && !self.state.unanswered.is_at_limit()
             // A clone has no stream of its own that is pending, so this never waits.
             && !matches!(self.requests.clone().poll_ready(&mut Context::from_waker(Waker::noop())), Poll::Ready(Err(_)))
@@ -125,6 +149,31 @@ impl Client {
     pub(crate) fn has_room(&self, leased: usize) -> bool {
         // A peer that allows none gets one that waits, not a new connection for each request.
         leased < self.requests.current_max_send_streams().clamp(1, STREAMS_MAX)
+    }
+
+    /// Resolves when the peer has not answered for a short time.
+    pub(crate) async fn silent(&self) {
+        self.state.liveness.silent().await;
+    }
+
+    /// Open flows, without [`H2Client::get`] requests.
+    pub fn active_streams(&self) -> usize {
+        self.state.flows.count()
+    }
+
+    /// Resolves when the connection has ended, for whatever reason.
+    pub async fn closed(&self) {
+        self.state.ended.cancelled().await;
+    }
+
+    /// Whether the connection has ended; after a GOAWAY it has not, as long as it has flows.
+    pub fn is_closed(&self) -> bool {
+        self.state.ended.is_cancelled()
+    }
+
+    /// Ends the connection at once, with all its flows.
+    pub fn abort(&self) {
+        self.state.abort("the connection was aborted".to_owned());
     }
 }
 

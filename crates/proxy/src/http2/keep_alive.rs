@@ -125,6 +125,8 @@ pub(crate) struct Liveness {
     /// Cancelled by the first bytes.
     heard: CancellationToken,
     silent: CancellationToken,
+    /// Reading the token takes a lock, and pools ask all their connections for each request.
+    was_silent: AtomicBool,
 }
 
 impl Liveness {
@@ -138,6 +140,7 @@ impl Liveness {
             peer: Mutex::default(),
             heard: CancellationToken::new(),
             silent: CancellationToken::new(),
+            was_silent: AtomicBool::new(false),
         })
     }
 
@@ -155,6 +158,7 @@ impl Liveness {
     }
 
     pub(super) fn set_silent(&self) {
+        self.was_silent.store(true, Ordering::Release);
         self.silent.cancel();
     }
 
@@ -175,7 +179,7 @@ impl Liveness {
 
     /// Whether the peer has been silent, now or earlier.
     pub(crate) fn was_silent(&self) -> bool {
-        self.silent.is_cancelled()
+        self.was_silent.load(Ordering::Acquire)
     }
 
     /// Resolves when [`Liveness::was_silent`].

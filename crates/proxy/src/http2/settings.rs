@@ -114,11 +114,11 @@ impl Settings {
         }
     }
 
-    /// Like [`Settings::across_clusters`], for the client. Only it may allow larger frames: h2 would then accept fewer frames
-    /// of one head, and a client sends its first head before it knows the server's frame size.
+    /// Like [`Settings::across_clusters`], for the client, which keeps its pings. Only it may allow larger frames: h2 would then
+    /// accept fewer frames of one head, and a client sends its first head before it knows the server's frame size.
     #[must_use]
     pub(crate) fn for_client_across_clusters(self) -> Self {
-        Self { max_frame: self.download_frame(), ..self.across_clusters() }
+        Self { max_frame: self.download_frame(), pings: self.pings, ..self.across_clusters() }
     }
 
     /// Bytes of the largest frame from a server in another cluster.

@@ -29,7 +29,7 @@ async fn exchange_with_pings(window: usize, ping_at: usize) {
     let settings = Settings { stream_window: 64 << 20, ..Settings::default() };
     let transfer = Bytes::from(vec![0; TRANSFER]);
     let (near, far) = path(window);
-    let mut client = Client::handshake(Box::new(near), &settings).await.unwrap();
+    let mut client = H2Client::handshake(near, &settings).await.unwrap();
     let server = Server::handshake(Box::new(far), &settings).await.unwrap();
     let (accept, mut accepted) = mpsc::unbounded_channel();
     telemetry::spawn(server.run(std::future::pending::<()>(), move |request, respond, state| {

@@ -19,7 +19,7 @@ use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
 use crate::overload::{Cost, Share, Source};
 use crate::transport::migration::{Movable, MoveKey, Opening, SERVER_ALPN, read_opening};
-use crate::transport::pool::http::END_GRACE;
+use crate::transport::pool::expiry::END_GRACE;
 use crate::transport::renewal;
 use crate::udp::datagram_protection::TlsRole;
 use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel};

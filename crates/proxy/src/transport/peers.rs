@@ -22,7 +22,7 @@ use crate::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, run_in_cp
 use crate::io::stream::BoxFuture;
 use crate::overload::{Cost, Share, Source};
 use crate::transport::migration::{Movable, MovableConnections, MoveKey, Opening, SERVER_ALPN, read_opening};
-use crate::transport::pool::http::END_GRACE;
+use crate::transport::pool::expiry::END_GRACE;
 use crate::transport::renewal::{self, Renewing};
 
 /// Handles what peers send.

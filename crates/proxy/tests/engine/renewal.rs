@@ -282,7 +282,7 @@ async fn proofs_pass_between_the_frames_of_a_busy_connection_and_do_not_disturb_
         };
         let draining = drain.clone();
         telemetry::spawn(async move { hbone::serve(far, &hbone::Settings::default(), draining, echo).await });
-        let connection = hbone::HboneConnection::handshake(near, &hbone::Settings::default()).await.unwrap();
+        let connection = hbone::H2Client::handshake(near, &hbone::Settings::default()).await.unwrap();
         let hbone::Connecting { io, answer } = connection.connect("a:1", Vec::new()).await.unwrap();
         answer.await.unwrap();
         drain.cancel();

@@ -14,7 +14,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use identity::{ClusterCa, Credentials, PeerPolicy, TrustBundles, connect_tls};
 use mesh::model::SpiffeId;
 use multicluster_tests::{Scenario, run_in_namespace, step, with_netns_fleet};
-use proxy::hbone::{HboneConnection, Settings};
+use proxy::hbone::{H2Client, Settings};
 use proxy::transport::tunnel::{read_frame, to_frame};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, join};
 use tokio::net::TcpStream;
@@ -51,7 +51,7 @@ struct Hostile {
 /// Either transport to the gateway of another cluster.
 enum Tunnel {
     Quic { connection: quinn::Connection, _endpoint: quinn::Endpoint },
-    Tcp(HboneConnection),
+    Tcp(H2Client),
 }
 
 /// One stream of it.
@@ -98,7 +98,7 @@ impl Hostile {
         let config = credentials.client_config(PeerPolicy::AnyKnown, &[api::TUNNEL_TCP_ALPN]).expect("a configuration");
         let stream = TcpStream::connect(gateway).await.expect("the gateway accepts");
         let (stream, _) = connect_tls(config, stream, TIMEOUT).await.expect("the credential is good");
-        let outer = HboneConnection::handshake(stream, &Settings::default()).await.expect("HTTP/2");
+        let outer = H2Client::handshake(stream, &Settings::default()).await.expect("HTTP/2");
         Self { credentials, tunnel: Tunnel::Tcp(outer) }
     }
 

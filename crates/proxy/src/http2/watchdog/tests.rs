@@ -4,7 +4,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::*;
-use crate::hbone::{H2Io, HboneConnection, Settings};
+use crate::hbone::{H2Client, H2Io, Settings};
 
 const ROUND_TRIP: Duration = Duration::from_millis(40);
 const UPLOAD: usize = 3 << 20;
@@ -34,7 +34,7 @@ impl Link {
 }
 
 /// A connection to a server that sends 4 MiB for `download`, and never answers `slow`. It reports the size of each upload.
-async fn connect(all: &Arc<WatchedConnections>) -> (HboneConnection, Link, mpsc::UnboundedReceiver<usize>) {
+async fn connect(all: &Arc<WatchedConnections>) -> (H2Client, Link, mpsc::UnboundedReceiver<usize>) {
     let link = Link::default();
     let (client, near) = duplex(16 << 20);
     let (far, server) = duplex(16 << 20);
@@ -66,8 +66,8 @@ async fn connect(all: &Arc<WatchedConnections>) -> (HboneConnection, Link, mpsc:
     });
     let watchdog = Some(Watchdog::new(ROUND_TRIP, Arc::clone(all), || {}));
     let settings = Settings { watchdog, stream_window: 4 << 20, ..settings };
-    let connection = HboneConnection::handshake(client, &settings).await.unwrap();
-    let ended = connection.state().ended.clone();
+    let connection = H2Client::handshake(client, &settings).await.unwrap();
+    let ended = connection.state.ended.clone();
     let reset = link.reset.clone().drop_guard();
     telemetry::spawn(async move {
         ended.cancelled().await;
@@ -77,7 +77,7 @@ async fn connect(all: &Arc<WatchedConnections>) -> (HboneConnection, Link, mpsc:
     (connection, link, uploads)
 }
 
-async fn open(connection: &HboneConnection, host: &str) -> H2Io {
+async fn open(connection: &H2Client, host: &str) -> H2Io {
     connection.connect(&format!("{host}:1"), Vec::new()).await.unwrap().io
 }
 
@@ -91,7 +91,7 @@ async fn one_request_finds_all_stalled_connections_and_a_slow_server_is_no_stall
     idle_link.stalled.cancel();
     let _flows = [open(&used, "slow").await, open(&healthy, "slow").await];
     sleep(Duration::from_secs(2)).await;
-    assert_eq!([&used, &idle, &healthy].map(HboneConnection::is_usable), [false, false, true]);
+    assert_eq!([&used, &idle, &healthy].map(H2Client::is_usable), [false, false, true]);
     assert!(!used.is_closed(), "its flows outlive a short outage");
     sleep(LONG_SILENCE).await;
     assert!(used.is_closed() && healthy.is_usable());

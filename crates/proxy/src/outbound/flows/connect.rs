@@ -11,26 +11,26 @@ use mesh::request::{Failure, RouteDecision, RouteOutcome, ShunnedPods, Target};
 use tokio_util::sync::CancellationToken;
 
 use crate::error::UpstreamError;
-use crate::hbone::{H2Io, HboneConnection, Settings};
-use crate::http::body::{UploadWatch, chain};
+use crate::hbone::{H2Client, H2Io, Settings};
+use crate::http::body::UploadWatch;
 use crate::http::headers::{CLIENT, GATEWAY, SNI};
 use crate::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
 use crate::io::stream::BoxedStream;
-use crate::outbound::Engine;
 use crate::outbound::context::IngressKind;
 use crate::outbound::remote::flows::FlowRequest;
 use crate::outbound::requests::exchange::{is_pod_ending, reported_sni};
 use crate::outbound::requests::upstream::Origin;
 use crate::outbound::targets::attempt::selected::AVOIDED_FOR_TCP;
 use crate::outbound::targets::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
-use crate::outbound::targets::servers::{server_party, unmeshed_server_label, unreached_server};
+use crate::outbound::targets::servers::{connected_server, server_party, unreached_server};
+use crate::outbound::{Engine, OutboundConfig};
 use crate::overload::{Cost, Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::access::{AttemptedServer, INTRODUCTION, Party, Record, Server};
 use crate::records::metrics::MetricEvent;
-use crate::transport::pool::dial::{self, LocalKey};
-use crate::transport::pool::expiry::end_with_identity;
-use crate::transport::pool::origin;
+use crate::transport::pool::local::{self, LocalKey};
+use crate::transport::pool::peer::PeerConnection;
+use crate::transport::pool::{dial, origin};
 use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
@@ -246,9 +246,11 @@ impl Engine {
         match target {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
-                let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
+                let lease =
+                    self.opaque.get(&key, || self.dial_local(decision, &key, endpoint, Settings::default())).await?;
                 let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
-                let io = send_connect(&lease, (&host, address.port()), (view, decision), ingress, None, early).await;
+                let io =
+                    send_connect(&lease.client, (&host, address.port()), (view, decision), ingress, None, early).await;
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
@@ -291,66 +293,67 @@ impl Engine {
         let (timeout, ended) = (decision.connect_timeout, &self.config.life.ended);
         let request = FlowRequest { key, group, expected, pods: target.pods(), shunned, timeout, pings, ended };
         let lease = self.remote_flows.lease(&self.remote_dialer, request).await?;
-        chosen.bind(&lease.pod);
+        chosen.bind(&lease.endpoint);
         // Early data saves little on a near path, and would forbid a retry if the pooled connection turns out to be dead.
         let mut none = EarlyData::default();
         let early = if lease.is_near() { &mut none } else { early };
         let host = key.service.clusterset_host();
         let authority = format!("{host}:{}", key.port);
         let opening = async {
-            let mut first = Some(lease.datagrams.lock().await).filter(|channel| channel.is_some());
+            let mut first = match &lease.datagrams {
+                Some(channel) => Some(channel.lock().await).filter(|channel| channel.is_some()),
+                None => None,
+            };
             let channel = first.as_mut().and_then(|channel| channel.take());
-            let io = send_connect(&lease.hbone, (&host, key.port), (view, decision), ingress, pings, early).await?;
+            let io = send_connect(&lease.client, (&host, key.port), (view, decision), ingress, pings, early).await?;
             Ok((io, channel))
         };
         let opened: Result<_, UpstreamError> = tokio::select! {
             biased;
-            () = lease.lost.cancelled() => Err(dial::path_lost(&authority)),
+            () = lease.path_down.cancelled() => Err(dial::path_lost(&authority)),
             opened = opening => opened,
             // With early data, no other connection could take the flow.
-            () = lease.hbone.silent(), if lease.is_near() => Err(dial::path_lost(&authority)),
+            () = lease.client.silent(), if lease.is_near() => Err(dial::path_lost(&authority)),
         };
-        let server = Server {
-            party: server_party(view, decision, target, &lease.pod, Some(&lease.server)),
-            upstream: authority.into(),
-            via: Some(Arc::clone(&lease.via)),
-            mutual_tls: true,
-            unmeshed: unmeshed_server_label(target, Some(&lease.via)),
-            is_unreached: false,
-        };
+        let server = connected_server(view, decision, target, &lease, authority);
         let (io, channel) = opened.inspect_err(|error| {
             note_refusal(attempted, &server, error);
             if is_pod_ending(error) || (error.denial.is_none() && error.failure == Failure::Connect) {
-                self.remote_flows.avoid(key, std::slice::from_ref(&lease.pod));
+                self.remote_flows.avoid(key, std::slice::from_ref(&lease.endpoint));
                 if !key.udp {
                     chosen.record_refusal(AVOIDED_FOR_TCP);
                 }
             }
         })?;
         let datagrams = key.udp.then(|| {
-            let pod_unready = self.remote_dialer.paths.unready_token(key, &lease.pod);
-            Box::new(RemoteDatagrams { channel, pod_unready, path_down: Arc::clone(&lease.lost) })
+            let pod_unready = self.remote_dialer.paths.unready_token(key, &lease.endpoint);
+            Box::new(RemoteDatagrams { channel, pod_unready, path_down: Arc::clone(&lease.path_down) })
         });
         let cost = if lease.is_dedicated() { Cost::DEDICATED_FLOW } else { Cost::MULTIPLEXED_FLOW };
         Ok(Connected { upstream: Box::new(io), datagrams, server, cost, hold: Box::new(lease) })
     }
 
-    async fn dial_opaque(&self, decision: &RouteDecision, key: &LocalKey) -> Result<HboneConnection, UpstreamError> {
+    /// Connects to the sidecar of a pod in the local cluster.
+    pub(crate) async fn dial_local(
+        &self,
+        decision: &RouteDecision,
+        key: &LocalKey,
+        pod: &str,
+        settings: Settings,
+    ) -> Result<PeerConnection, UpstreamError> {
+        let OutboundConfig { dialer, credentials, .. } = &self.config;
         let keep_alive = decision.policy.pool.keep_alive.as_ref();
-        let credentials = &self.config.credentials;
-        let (io, peer) =
-            dial::local(self.config.dialer, credentials, key, decision.connect_timeout, keep_alive).await?;
-        let (is_removed, round_trip) = (self.is_endpoint_removed(decision, key), io.round_trip());
-        let settings = Settings { is_removed, round_trip, ..Settings::default() };
-        let hbone =
-            HboneConnection::handshake(io, &settings).await.map_err(|error| UpstreamError::connect(chain(&error)))?;
-        end_with_identity(hbone.state(), credentials, peer);
-        Ok(hbone)
+        let settings = Settings { is_removed: self.is_endpoint_removed(decision, key), ..settings };
+        let name = key.address.to_string();
+        let mut connection =
+            local::connect(*dialer, credentials, (key, &name), decision.connect_timeout, keep_alive, settings).await?;
+        pod.clone_into(&mut connection.endpoint);
+        Ok(connection)
     }
 
     /// Whether the service of a decision no longer lists the pod of a sidecar. A view may drop a whole service that is not in
     /// use, so its absence says nothing.
-    pub(crate) fn is_endpoint_removed(&self, decision: &RouteDecision, key: &LocalKey) -> IsRemoved {
+    fn is_endpoint_removed(&self, decision: &RouteDecision, key: &LocalKey) -> IsRemoved {
         let (directory, service, ip) = (self.config.directory.clone(), decision.service.clone(), key.address.ip());
         IsRemoved::new(move || {
             let view = directory.view();
@@ -369,7 +372,7 @@ fn note_refusal(attempted: &AttemptedServer, server: &Server, error: &UpstreamEr
 
 /// Sends the CONNECT of a flow, and waits until the server side is connected. That is asked to use `pings`.
 async fn send_connect(
-    hbone: &HboneConnection,
+    hbone: &H2Client,
     (host, port): (&str, u16),
     (view, decision): (&View, &RouteDecision),
     ingress: &IngressKind,

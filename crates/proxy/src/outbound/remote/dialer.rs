@@ -10,11 +10,11 @@ use mesh::model::SpiffeId;
 use super::group::RemoteGroup;
 use crate::directory::Directory;
 use crate::error::UpstreamError;
-use crate::http2::{IsRemoved, Pings};
+use crate::http2::Settings;
 use crate::outbound::Paths;
 use crate::transport::pool::dial::{self, RemoteKey, RemoteRequest};
 use crate::transport::pool::gateways::Gateways;
-use crate::transport::pool::http::{ConnectionParts, HttpConnection};
+use crate::transport::pool::peer::PeerConnection;
 
 /// Opens connections to servers in other clusters; clones share it.
 #[derive(Clone)]
@@ -33,41 +33,16 @@ impl RemoteDialer {
         expected: &BTreeSet<SpiffeId>,
         avoided_pods: &[String],
         timeout: Duration,
-    ) -> Result<dial::Remote, UpstreamError> {
+        settings: Settings,
+    ) -> Result<PeerConnection, UpstreamError> {
         let paths = self.paths.clone();
         let path_down_token =
             Arc::new(move |gateway: &str, path: &str, at: Instant| paths.down_token(gateway, path, at));
-        let request = RemoteRequest { key, expected, avoided_pods, timeout, path_down_token };
+        let request = RemoteRequest { key, expected, avoided_pods, timeout, settings, path_down_token };
         let remote = dial::remote(&self.credentials, &self.gateways, &self.directory.view(), &request).await?;
         if key.pod.is_none() {
             group.record_pick(&remote.endpoint, avoided_pods);
         }
         Ok(remote)
-    }
-
-    /// Opens inner mTLS to a server, with HTTP/2 inside.
-    pub(crate) async fn open_http(
-        &self,
-        servers: (&RemoteKey, &RemoteGroup),
-        expected: &BTreeSet<SpiffeId>,
-        avoided_pods: &[String],
-        timeout: Duration,
-        pings: Option<Pings>,
-    ) -> Result<HttpConnection, UpstreamError> {
-        let remote = self.open(servers, expected, avoided_pods, timeout).await?;
-        let parts = ConnectionParts {
-            lost: remote.lost,
-            round_trip: remote.io.round_trip(),
-            link_rate: remote.link_rate,
-            watchdog: Some(remote.watchdog),
-            io: remote.io,
-            peer: Some(remote.peer),
-            via: Some(remote.via),
-            endpoint: remote.endpoint,
-            hold: Some(remote.hold),
-            pings,
-            is_removed: IsRemoved::default(),
-        };
-        HttpConnection::handshake(parts, &self.credentials).await
     }
 }

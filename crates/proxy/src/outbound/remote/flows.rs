@@ -18,52 +18,16 @@ use tokio_util::sync::CancellationToken;
 use super::dialer::RemoteDialer;
 use super::group::RemoteGroup;
 use crate::error::UpstreamError;
-use crate::hbone::HboneConnection;
-use crate::http::body::chain;
 use crate::http2::{Pings, Settings};
-use crate::records::access::GatewayPath;
 use crate::transport::health::{HealthTable, LoadGuard};
-use crate::transport::pool::dial::{Remote, RemoteKey};
-use crate::transport::pool::expiry::end_with_identity;
-use crate::transport::pool::gateways::TunnelHold;
+use crate::transport::pool::dial::RemoteKey;
+use crate::transport::pool::peer::PeerConnection;
 use crate::transport::pool::preconnect::PoolRequest;
-use crate::transport::pool::{Lease, PODS_MAX, PodChoice, Policy, Pool, Pooled};
-use crate::udp::side_channel::DatagramChannel;
+use crate::transport::pool::{Lease, PODS_MAX, PodChoice, Policy, Pool};
 
 /// How many flows are opened to one group of servers at once: 2,000 a second over a round trip of 100 ms, and a quarter of
 /// what a server's sidecar accepts from one gateway. The others queue.
 const OPENING_MAX: usize = 512;
-
-/// Inner mTLS and HTTP/2 to one pod.
-pub(crate) struct FlowConnection {
-    pub(crate) hbone: HboneConnection,
-    pub(crate) server: SpiffeId,
-    pub(crate) via: Arc<GatewayPath>,
-    pub(crate) pod: String,
-    /// Cancelled when the path between the gateways goes down.
-    pub(crate) lost: Arc<CancellationToken>,
-    /// The server gives the side channel to the first UDP flow that it gets, so that flow keeps the lock until it is open.
-    pub(crate) datagrams: tokio::sync::Mutex<Option<DatagramChannel>>,
-    tunnel: TunnelHold,
-}
-
-impl Pooled for FlowConnection {
-    fn is_usable(&self) -> bool {
-        self.hbone.is_usable() && self.tunnel.is_usable() && !self.lost.is_cancelled()
-    }
-
-    fn has_room(&self, leased: usize) -> bool {
-        self.hbone.has_room(leased)
-    }
-
-    fn pod(&self) -> &str {
-        &self.pod
-    }
-
-    fn is_light(&self) -> bool {
-        self.hbone.state().meter.is_light()
-    }
-}
 
 /// One flow's hold on its connection.
 pub(crate) struct FlowLease {
@@ -72,9 +36,9 @@ pub(crate) struct FlowLease {
 }
 
 enum Held {
-    Dedicated(Box<FlowConnection>),
-    Shared(Lease<FlowConnection>),
-    Near(Lease<FlowConnection>),
+    Dedicated(Box<PeerConnection>),
+    Shared(Lease<PeerConnection>),
+    Near(Lease<PeerConnection>),
 }
 
 impl FlowLease {
@@ -88,9 +52,9 @@ impl FlowLease {
 }
 
 impl Deref for FlowLease {
-    type Target = FlowConnection;
+    type Target = PeerConnection;
 
-    fn deref(&self) -> &FlowConnection {
+    fn deref(&self) -> &PeerConnection {
         match &self.connection {
             Held::Dedicated(connection) => connection,
             Held::Shared(lease) | Held::Near(lease) => lease,
@@ -115,7 +79,7 @@ pub(crate) struct FlowRequest<'a> {
 
 /// The connections of one proxy.
 pub(crate) struct RemoteFlows {
-    pub(crate) shared: Arc<Pool<RemoteKey, FlowConnection>>,
+    pub(crate) shared: Arc<Pool<RemoteKey, PeerConnection>>,
     open: HealthTable<RemoteKey>,
     opening: KeyedSemaphore<RemoteKey>,
 }
@@ -146,9 +110,8 @@ impl RemoteFlows {
         let dial_avoiding = |avoided: Vec<String>| {
             let (dialer, key, expected) = (dialer.clone(), key.clone(), expected.clone());
             let group = Arc::clone(group);
-            async move {
-                start_http2(&dialer, dialer.open((&key, &group), &expected, &avoided, timeout).await?, pings).await
-            }
+            let settings = Settings { pings: pings.or(Some(Pings::ACROSS_CLUSTERS)), ..Settings::default() };
+            async move { dialer.open((&key, &group), &expected, &avoided, timeout, settings).await }
         };
         let late = |_| UpstreamError::connect_timeout(&format!("{} in {}", key.service, key.cluster));
         // UDP flows need connections of their own for QUIC datagrams. With more pods, a pool would not reach them all.
@@ -169,40 +132,12 @@ impl RemoteFlows {
         };
         let lease = FlowLease { connection, _counted };
         // A shared connection may be older than the policy.
-        pings.inspect(|pings| lease.hbone.state().liveness.set_pings(*pings));
+        pings.inspect(|pings| lease.client.state.liveness.set_pings(*pings));
         Ok(lease)
     }
 
     /// Gives no more flows to the connections to these pods. The other gateway picks a pod only for a new connection.
     pub(crate) fn avoid(&self, key: &RemoteKey, pods: &[String]) {
-        self.shared.evict(|known| known == key, |connection| pods.contains(&connection.pod));
+        self.shared.evict(|known| known == key, |connection| pods.contains(&connection.endpoint));
     }
-}
-
-async fn start_http2(
-    dialer: &RemoteDialer,
-    remote: Remote,
-    pings: Option<Pings>,
-) -> Result<FlowConnection, UpstreamError> {
-    let settings = Settings {
-        round_trip: remote.io.round_trip(),
-        link_rate: remote.link_rate,
-        watchdog: Some(remote.watchdog),
-        ..Settings::default()
-    }
-    .for_client_across_clusters();
-    let settings = Settings { pings: pings.or(settings.pings), ..settings };
-    let hbone = HboneConnection::handshake(remote.io, &settings).await;
-    let hbone = hbone.map_err(|error| UpstreamError::connect(chain(&error)))?;
-    let server = remote.peer.id.clone();
-    end_with_identity(hbone.state(), &dialer.credentials, remote.peer);
-    Ok(FlowConnection {
-        hbone,
-        server,
-        via: remote.via.into(),
-        pod: remote.endpoint,
-        lost: remote.lost,
-        datagrams: remote.datagrams.into(),
-        tunnel: remote.hold,
-    })
 }

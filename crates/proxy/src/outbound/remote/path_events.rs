@@ -2,23 +2,20 @@
 
 use std::sync::{Arc, Weak};
 
-use super::flows::FlowConnection;
 use super::paths::Paths;
 use crate::outbound::TargetKey;
 use crate::transport::health::HealthTable;
 use crate::transport::pool::Pool;
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::gateways::OnPathEvent;
-use crate::transport::pool::http::HttpConnection;
-
-type WeakPool<C> = Weak<Pool<RemoteKey, C>>;
+use crate::transport::pool::peer::PeerConnection;
 
 /// Notifies the connections on a path that went down; when a path is usable again, the backoff of its cluster ends.
 /// Connections to a pod that is no longer ready leave their pools, and UDP flows to it end.
 pub(crate) fn on_path_event(
     paths: Paths,
     health: HealthTable<TargetKey>,
-    (requests, flows): (WeakPool<HttpConnection>, WeakPool<FlowConnection>),
+    pools: [Weak<Pool<RemoteKey, PeerConnection>>; 2],
 ) -> OnPathEvent {
     Arc::new(move |gateway, event| {
         if let Some(pod) = &event.withdrawn {
@@ -26,8 +23,9 @@ pub(crate) fn on_path_event(
                 (cluster.as_str(), service.namespace().as_str(), service.name())
                     == (pod.cluster.as_str(), pod.namespace.as_str(), pod.service.as_str())
             };
-            requests.upgrade().inspect(|pool| pool.evict(is_its_service, |connection| connection.endpoint == pod.name));
-            flows.upgrade().inspect(|pool| pool.evict(is_its_service, |connection| connection.pod == pod.name));
+            for pool in pools.iter().filter_map(Weak::upgrade) {
+                pool.evict(is_its_service, |connection| connection.endpoint == pod.name);
+            }
             paths.mark_unready(&[&pod.cluster, &pod.namespace, &pod.service, &pod.name].map(String::clone));
         } else if event.usable {
             paths.mark_up(gateway, &event.path);
@@ -72,7 +70,7 @@ mod tests {
     async fn a_path_that_goes_down_ends_its_connections_and_one_that_comes_back_lets_its_cluster_be_tried() {
         let paths = Paths::default();
         let health = HealthTable::default();
-        let on_event = on_path_event(paths.clone(), health.clone(), (Weak::new(), Weak::new()));
+        let on_event = on_path_event(paths.clone(), health.clone(), Default::default());
         let event =
             |usable| PathEvent { path: "to-west".into(), cluster: "west".into(), usable, ..PathEvent::default() };
         let requested_at = Instant::now();

@@ -18,7 +18,7 @@ use crate::outbound::targets::attempt::selected::AVOIDED_FOR_TCP;
 use crate::outbound::targets::attempt::{Attempts, SelectedTarget};
 use crate::records::access::{INTRODUCTION, Server};
 use crate::transport::pool::connection::Connection;
-use crate::transport::pool::http::HttpConnection;
+use crate::transport::pool::peer::PeerConnection;
 
 /// The head of a response, and everything that must outlive its body.
 pub(crate) struct Exchange {
@@ -75,7 +75,7 @@ impl Engine {
 
     async fn send_to_sidecar(
         attempts: &Attempts<'_>,
-        lease: &HttpConnection,
+        lease: &PeerConnection,
         port: u16,
         outgoing: &OutgoingRequest<'_>,
         server: &Arc<Server>,
@@ -160,7 +160,7 @@ impl Engine {
 /// Resolves when the path below a connection goes down, or its peer is silent, while its request can be repeated elsewhere.
 async fn path_down(
     attempts: &Attempts<'_>,
-    connection: &HttpConnection,
+    connection: &PeerConnection,
     outgoing: &OutgoingRequest<'_>,
 ) -> UpstreamError {
     if outgoing.idempotent {

@@ -19,10 +19,10 @@ use crate::outbound::targets::attempt::{Attempts, SelectedTarget};
 use crate::outbound::targets::servers::{server_over, server_party};
 use crate::records::access::Server;
 use crate::transport::pool::connection::{Connection, UpstreamProtocol};
-use crate::transport::pool::dial::{self, LocalKey};
 use crate::transport::pool::direct::Negotiation;
-use crate::transport::pool::http::{ConnectionParts, HttpConnection};
+use crate::transport::pool::local::LocalKey;
 use crate::transport::pool::origin::DialTarget;
+use crate::transport::pool::peer::PeerConnection;
 use crate::transport::pool::preconnect::PoolRequest;
 use crate::transport::pool::{Lease, PodChoice, Policy};
 
@@ -30,7 +30,7 @@ use crate::transport::pool::{Lease, PodChoice, Policy};
 pub(crate) enum Upstream {
     /// To a sidecar in any cluster, which must be told the port.
     Sidecar {
-        lease: Lease<HttpConnection>,
+        lease: Lease<PeerConnection>,
         port: u16,
         server: Arc<Server>,
     },
@@ -62,8 +62,11 @@ impl Engine {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
                 let policy = Policy::SHARED.within(&decision.policy.pool);
-                let lease =
-                    self.local.get_with_policy(&key, policy, || self.dial_local(decision, &key, endpoint)).await?;
+                let dial = || {
+                    let pings = decision.policy.pool.http2_keep_alive.map_or(Pings::REQUESTS, Pings::from);
+                    self.dial_local(decision, &key, endpoint, PeerConnection::request_settings(Some(pings)))
+                };
+                let lease = self.local.get_with_policy(&key, policy, dial).await?;
                 let server = server_over(outgoing.view, decision, target, &lease, || key.address.to_string());
                 Ok(Upstream::Sidecar { lease, port: address.port(), server })
             }
@@ -124,19 +127,21 @@ impl Engine {
         chosen: &SelectedTarget,
         expected: &BTreeSet<SpiffeId>,
         outgoing: &OutgoingRequest<'_>,
-    ) -> Result<Lease<HttpConnection>, UpstreamError> {
+    ) -> Result<Lease<PeerConnection>, UpstreamError> {
         let decision = attempts.decision;
         let (key, group) = chosen.remote()?;
         let pool = &decision.policy.pool;
         let of_tcp = || pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
         let timeout = decision.connect_timeout;
+        // By default there are none: requests outlive short outages, and the gateways watch the path.
         let pings = pool.http2_keep_alive.map(Pings::from).or_else(of_tcp);
         let dial = |avoided_pods: Vec<String>| {
             let group = Arc::clone(group);
             let remotes = self.remote_dialer.clone();
             let key = key.clone();
             let expected = expected.clone();
-            async move { remotes.open_http((&key, &group), &expected, &avoided_pods, timeout, pings).await }
+            let settings = PeerConnection::request_settings(pings);
+            async move { remotes.open((&key, &group), &expected, &avoided_pods, timeout, settings).await }
         };
         let (policy, short_request) = match self.remote_dialer.gateways.is_near(&key.cluster) {
             true => (Policy::NEAR.within(pool), true),
@@ -147,30 +152,6 @@ impl Engine {
         let pods = PodChoice { count: chosen.target.pods(), shunned, pick: Some(&pick) };
         let pool_request = PoolRequest { policy, short_request, pods, ended: &self.config.life.ended };
         self.remote.get_preconnected(key, &pool_request, dial).await
-    }
-
-    async fn dial_local(
-        &self,
-        decision: &RouteDecision,
-        key: &LocalKey,
-        endpoint: &str,
-    ) -> Result<HttpConnection, UpstreamError> {
-        let pool = &decision.policy.pool;
-        let credentials = &self.config.credentials;
-        let (io, peer) =
-            dial::local(self.config.dialer, credentials, key, decision.connect_timeout, pool.keep_alive.as_ref())
-                .await?;
-        let pings = Some(pool.http2_keep_alive.map_or(Pings::REQUESTS, Pings::from));
-        let is_removed = self.is_endpoint_removed(decision, key);
-        let parts = ConnectionParts {
-            peer: Some(peer),
-            endpoint: endpoint.to_owned(),
-            pings,
-            is_removed,
-            round_trip: io.round_trip(),
-            ..ConnectionParts::from(io)
-        };
-        HttpConnection::handshake(parts, &self.config.credentials).await
     }
 }
 

@@ -6,10 +6,10 @@ use mesh::model::{Labels, SpiffeId, View};
 use mesh::request::{RouteDecision, Target};
 
 use crate::records::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
-use crate::transport::pool::http::HttpConnection;
+use crate::transport::pool::peer::PeerConnection;
 
 /// The label of a server without a sidecar, for access records.
-pub(crate) fn unmeshed_server_label(target: &Target, via: Option<&GatewayPath>) -> Option<Arc<str>> {
+fn unmeshed_server_label(target: &Target, via: Option<&GatewayPath>) -> Option<Arc<str>> {
     let Target::Remote { cluster, unmeshed: true, .. } = target else { return None };
     let gateway = via.map(|via| via.gateway.as_str()).unwrap_or_default();
     Some(access::unmeshed(&format!("{cluster}/{gateway}")))
@@ -20,20 +20,31 @@ pub(crate) fn server_over(
     view: &Arc<View>,
     decision: &RouteDecision,
     target: &Target,
-    connection: &HttpConnection,
+    connection: &PeerConnection,
     upstream: impl FnOnce() -> String,
 ) -> Arc<Server> {
-    connection.server.get(view, &decision.service, || {
-        let identity = connection.peer.as_ref().map(|peer| &peer.id);
-        Arc::new(Server {
-            party: server_party(view, decision, target, &connection.endpoint, identity),
-            upstream: upstream().into(),
-            via: connection.via.clone().map(Arc::new),
-            mutual_tls: identity.is_some(),
-            unmeshed: unmeshed_server_label(target, connection.via.as_ref()),
-            is_unreached: false,
-        })
-    })
+    connection
+        .server
+        .get(view, &decision.service, || Arc::new(connected_server(view, decision, target, connection, upstream())))
+}
+
+/// Like [`server_over`], without the cache.
+pub(crate) fn connected_server(
+    view: &View,
+    decision: &RouteDecision,
+    target: &Target,
+    connection: &PeerConnection,
+    upstream: String,
+) -> Server {
+    let identity = connection.peer.as_ref().map(|peer| &peer.id);
+    Server {
+        party: server_party(view, decision, target, &connection.endpoint, identity),
+        upstream: upstream.into(),
+        via: connection.via.clone(),
+        mutual_tls: identity.is_some(),
+        unmeshed: unmeshed_server_label(target, connection.via.as_deref()),
+        is_unreached: false,
+    }
 }
 
 /// What is known about a server to which no connection could be made.

@@ -7,8 +7,8 @@ use http::uri::{Authority, Scheme};
 use http::{Request, Response};
 
 use super::Lease;
-use super::http::HttpConnection;
 use super::http1::Http1Lease;
+use super::peer::PeerConnection;
 use crate::error::UpstreamError;
 use crate::http::body::Body;
 use crate::http::{head_size, headers, unpooled};
@@ -30,7 +30,7 @@ pub enum Connection {
     /// Returns to the pool on drop.
     Http1(Http1Lease),
     /// Shared between requests. Some servers reset a request whose scheme differs from that of its connection.
-    Http2(Lease<HttpConnection>, Scheme),
+    Http2(Lease<PeerConnection>, Scheme),
     /// Ends with the response. `None` once the request is sent.
     Unpooled(Option<BoxedIo>),
 }

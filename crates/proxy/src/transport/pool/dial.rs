@@ -1,114 +1,37 @@
-//! Connects to a sidecar in the local cluster, and through a local gateway to a sidecar in another cluster.
+//! Connects through a local gateway to a sidecar in another cluster.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
-use dial::{Chooser, Dialer};
-use identity::{Credentials, PeerIdentity, PeerPolicy};
-use mesh::model::{Denial, LocalGateway, MTLS_PORT, SpiffeId, TcpKeepAlive, View};
-use mesh::request::Failure;
+use identity::{Credentials, PeerPolicy};
+use mesh::model::{Denial, LocalGateway, SpiffeId, View};
 use mesh::transport::{Framing, Handover};
-use tokio::net::TcpStream;
-use tokio_rustls::client::TlsStream;
 use tokio_util::sync::CancellationToken;
 
 pub use super::flow_header::RemoteKey;
 use super::flow_header::{accepted, connect_headers, refusal, tunnel_header};
-use super::gateways::{Gateways, TunnelHold};
+use super::gateways::Gateways;
+use super::local::wait_for_identity;
 use super::mover::{Mover, PathDownToken};
-use super::origin::set_keep_alive;
+use super::peer::PeerConnection;
+use super::tunnel_lease::TunnelHold;
 use crate::error::UpstreamError;
-use crate::hbone::H2Io;
 use crate::http::body::chain;
-use crate::http2::Watchdog;
-use crate::io::batch::ReadAhead;
+use crate::http2::Settings;
 use crate::records::access::{GatewayPath, MoveCount};
 use crate::transport::lane::Laned;
 use crate::transport::migration::{Movable, MoveKey};
-use crate::transport::renewal::{self, Renewing};
+use crate::transport::renewal;
 use crate::udp::datagram_protection::TlsRole;
-use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel};
+use crate::udp::side_channel::MaybeSideChannel;
 
 /// How long one gateway may take before the request is hedged with another.
 const GATEWAY_HEDGE_DELAY: Duration = Duration::from_secs(2);
 /// The same for a gateway that has failed lately, so that finding out whether it is back costs little.
 const DOUBTFUL_HEDGE_DELAY: Duration = Duration::from_millis(250);
-
-/// A sidecar in the local cluster: its address and its identity.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct LocalKey {
-    /// The address of the peer's mTLS port.
-    pub address: SocketAddr,
-    /// The identity that it must authenticate as.
-    pub expected: SpiffeId,
-}
-
-impl LocalKey {
-    /// For an endpoint whose application listens on `address`.
-    pub fn of(address: SocketAddr, expected: &SpiffeId) -> Self {
-        Self { address: SocketAddr::new(address.ip(), MTLS_PORT), expected: expected.clone() }
-    }
-}
-
-/// Opens mTLS to a sidecar in the local cluster; `keep_alive` sets how the system probes the connection.
-pub async fn local(
-    dialer: Dialer,
-    credentials: &Credentials,
-    key: &LocalKey,
-    timeout: Duration,
-    keep_alive: Option<&TcpKeepAlive>,
-) -> Result<(Renewing<TlsStream<ReadAhead<TcpStream>>>, PeerIdentity), UpstreamError> {
-    wait_for_identity(credentials).await?;
-    let peer = key.address;
-    let dial = async {
-        // A workload can be an endpoint of the service that it calls.
-        let connected = dialer.chosen_by(Chooser::Proxy).connect(key.address).await;
-        let stream = connected.map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
-        let _ = stream.set_nodelay(true);
-        if let Some(keep_alive) = keep_alive {
-            set_keep_alive(&stream, keep_alive).map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
-        }
-        let config = credentials
-            .client_config(PeerPolicy::only(key.expected.clone()), &[b"h2"])
-            .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))?;
-        renewal::connect_tls(credentials, config, ReadAhead::new(stream), timeout)
-            .await
-            .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))
-    };
-    tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(&peer.to_string()))?
-}
-
-/// How long a request waits for the sidecar's first certificate.
-const IDENTITY_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The stream to a sidecar in another cluster: inner mTLS on a tunnelled flow.
-pub type RemoteIo = Renewing<TlsStream<MaybeSideChannel<Movable<Laned<H2Io>>>>>;
-
-/// An open stream to a sidecar in another cluster.
-pub struct Remote {
-    /// The byte stream to the remote pod.
-    pub io: RemoteIo,
-    /// The datagrams on the side channel, for a UDP port.
-    pub datagrams: Option<DatagramChannel>,
-    /// The server's authenticated identity.
-    pub peer: PeerIdentity,
-    /// The gateways and the path.
-    pub via: GatewayPath,
-    /// The name of the pod that the remote gateway chose.
-    pub endpoint: String,
-    /// Must be kept as long as the stream.
-    pub hold: TunnelHold,
-    /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
-    pub lost: Arc<CancellationToken>,
-    /// Bytes per second that the link from the server's cluster carries, if that is known.
-    pub link_rate: Option<u64>,
-    /// For HTTP/2 on the stream.
-    pub watchdog: Arc<Watchdog>,
-}
 
 /// A request to the gateways.
 pub struct RemoteRequest<'a> {
@@ -120,6 +43,8 @@ pub struct RemoteRequest<'a> {
     pub avoided_pods: &'a [String],
     /// The timeout for all of it.
     pub timeout: Duration,
+    /// For HTTP/2 on the connection. The path adds its own.
+    pub settings: Settings,
     /// Follows the paths between the gateways.
     pub path_down_token: PathDownToken,
 }
@@ -132,12 +57,12 @@ pub async fn remote(
     gateways: &Arc<Gateways>,
     view: &View,
     request: &RemoteRequest<'_>,
-) -> Result<Remote, UpstreamError> {
+) -> Result<PeerConnection, UpstreamError> {
     wait_for_identity(credentials).await?;
     let RemoteKey { cluster, service, .. } = request.key;
     let failures = &gateways.failures;
     let order = gateways.order(view, cluster, service);
-    let mut pending: Vec<PendingGateway<'_, Result<Remote, UpstreamError>>> = Vec::new();
+    let mut pending: Vec<PendingGateway<'_, Result<PeerConnection, UpstreamError>>> = Vec::new();
     let mut last: Option<UpstreamError> = None;
     let mut left = order.iter();
     let over = tokio::time::sleep(request.timeout);
@@ -211,25 +136,13 @@ async fn first_answer<'a, T>(
     .await
 }
 
-/// Waits briefly for the proxy's own certificate: without one every peer would reject the connection and count as failed.
-async fn wait_for_identity(credentials: &Credentials) -> Result<(), UpstreamError> {
-    if credentials.svid().is_some() {
-        return Ok(());
-    }
-    tokio::time::timeout(IDENTITY_TIMEOUT, credentials.ready()).await.map_err(|_| UpstreamError {
-        // No other target would do better.
-        failure: Failure::Rejected,
-        ..UpstreamError::connect("this sidecar has no certificate yet: its agent has not responded")
-    })
-}
-
 async fn open_through(
     credentials: &Credentials,
     gateways: &Arc<Gateways>,
     gateway: &Arc<LocalGateway>,
     request: &RemoteRequest<'_>,
     timeout: Duration,
-) -> Result<Remote, UpstreamError> {
+) -> Result<PeerConnection, UpstreamError> {
     let key = request.key;
     let upstream = format!("{} in {} through {}", key.service, key.cluster, gateway.name);
     let headers = connect_headers(&tunnel_header(key, request.avoided_pods, credentials), &upstream)?;
@@ -271,7 +184,8 @@ async fn open_through(
         },
     };
     let (mut io, peer) = tls.map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-    let export = |output, label: &[u8]| io.tls().get_ref().1.export_keying_material(output, label, None);
+    let session = io.tls().get_ref().1;
+    let export = |output, label: &[u8]| session.export_keying_material(output, label, None);
     let datagrams = raw.map(|raw| raw.protect(TlsRole::Client, export)).transpose();
     let datagrams = datagrams.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
     let accepted = accepted(&parts.headers);
@@ -323,7 +237,15 @@ async fn open_through(
             mover.start(lease)
         }
     };
-    Ok(Remote { io, datagrams, peer, via, endpoint: accepted.endpoint, hold, lost, link_rate, watchdog })
+    let settings =
+        Settings { round_trip: io.round_trip(), link_rate, watchdog: Some(watchdog), ..request.settings.clone() };
+    let mut connection = PeerConnection::handshake(io, &settings.for_client_across_clusters()).await?;
+    connection.via = Some(Arc::new(via));
+    connection.endpoint = accepted.endpoint;
+    connection.hold = Some(Arc::new(hold));
+    connection.path_down = lost;
+    connection.datagrams = datagrams.map(|channel| Box::new(Some(channel).into()));
+    Ok(connection.authenticated(credentials.clone(), peer))
 }
 
 /// The path between the gateways went down before anything of a request or flow was sent: another path is needed.

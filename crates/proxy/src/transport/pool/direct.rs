@@ -10,7 +10,6 @@ use std::time::{Duration, Instant};
 
 use http::request;
 use http::uri::Scheme;
-use identity::Credentials;
 use mesh::model::{ClientTls, TrafficPolicy, View};
 
 use super::connection::{Connection, UpstreamProtocol};
@@ -86,8 +85,8 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl DirectPool {
     /// An empty pool.
-    pub fn new(credentials: Credentials, connector: OriginConnector) -> Self {
-        Self { pool: ServerPool::new(credentials), negotiated: Mutex::default(), connector }
+    pub fn new(connector: OriginConnector) -> Self {
+        Self { pool: ServerPool::new(), negotiated: Mutex::default(), connector }
     }
 
     /// Opens connections.

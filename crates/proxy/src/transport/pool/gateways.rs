@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Weak};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 
 use api::tunnel::{Accepted, PathEvent};
 use dial::{Chooser, Dialer};
@@ -18,54 +17,25 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::departures::Departures;
-use super::expiry::end_with_identity;
 use super::gateway_failures::GatewayFailures;
-use super::reported_paths::{NearClusters, ReportedPaths, UsablePaths};
-use super::{Lease, Policy, Pool, Pooled};
+use super::local::{self, LocalKey};
+use super::reported_paths::{NearClusters, UsablePaths};
+use super::tunnel_lease::{GatewayConnection, TunnelLease};
+use super::{Policy, Pool};
 use crate::error::UpstreamError;
-use crate::hbone::{Connecting, H2Io, HboneConnection, Settings};
+use crate::hbone::{Connecting, H2Client, H2Io, Settings};
 use crate::http::body::chain;
 use crate::http2::{IsRemoved, STREAM_WINDOW, Watchdog, WatchedConnections};
-use crate::io::batch::ReadAhead;
 use crate::overload::{Cost, Shares, Source};
 use crate::records::metrics::MoveMetrics;
-use crate::transport::health::{HealthTable, LoadGuard};
+use crate::transport::health::HealthTable;
 use crate::transport::lane::{self, DialLane, LaneToken, Laned};
-use crate::transport::renewal;
 use crate::transport::tunnel::EventDecoder;
 
 /// The URL path on an HBONE connection that streams the health of the gateway's paths.
 pub const PATHS: &str = "/isthmus/paths";
 /// The most connections to one service that move at once: 1,600 a second over a round trip of 40 ms.
 const MOVING_MAX: usize = 64;
-
-impl Pooled for HboneConnection {
-    fn is_usable(&self) -> bool {
-        HboneConnection::is_usable(self)
-    }
-
-    fn has_room(&self, leased: usize) -> bool {
-        HboneConnection::has_room(self, leased)
-    }
-}
-
-/// A connection to a gateway. Its events are followed for as long as it is in the pool or has a flow.
-struct GatewayConnection {
-    hbone: HboneConnection,
-    paths: ReportedPaths,
-    departures: Departures,
-    _events: AbortOnDropHandle<()>,
-}
-
-impl Pooled for GatewayConnection {
-    fn is_usable(&self) -> bool {
-        self.hbone.is_usable()
-    }
-
-    fn has_room(&self, leased: usize) -> bool {
-        self.hbone.has_room(leased)
-    }
-}
 
 /// The newest view.
 pub type CurrentView = Arc<dyn Fn() -> Arc<View> + Send + Sync>;
@@ -98,73 +68,6 @@ pub struct Tunnel {
     pub connecting: Connecting,
     /// Keeps the HBONE connection for as long as the flow lasts.
     pub hold: TunnelLease,
-}
-
-/// The lease of a tunnelled flow on its HBONE connection.
-pub struct TunnelLease {
-    lease: Lease<GatewayConnection>,
-    _load: LoadGuard,
-    /// Until when the connection between the gateways accepts new flows, if the gateway reported it.
-    until: Option<Instant>,
-    /// The id of that connection.
-    path: String,
-    was_lossy: bool,
-    /// The path is followed only while its token is held.
-    pub(super) path_down: Arc<CancellationToken>,
-    /// The number of the connection between the gateways.
-    tunnel: u64,
-    is_departing: AtomicBool,
-}
-
-/// What a pool knows of the flow on which an inner connection began.
-pub enum TunnelHold {
-    /// The connection cannot move, and keeps its flow.
-    Fixed(TunnelLease),
-    /// Its mover keeps the flow until the first move.
-    Movable(Weak<TunnelLease>),
-}
-
-impl TunnelHold {
-    /// Whether the connection should get new requests. One that moves only finishes those that it has.
-    pub fn is_usable(&self) -> bool {
-        match self {
-            Self::Fixed(lease) => lease.is_usable(),
-            Self::Movable(lease) => lease.upgrade().is_some_and(|lease| lease.is_usable()),
-        }
-    }
-}
-
-impl TunnelLease {
-    /// Whether the gateway, and the connection behind it, still accept flows; if not, requests should move to another flow
-    /// before this one is reset.
-    pub fn is_usable(&self) -> bool {
-        self.lease.is_usable()
-            && !self.is_departing.load(Ordering::Relaxed)
-            && !self.lease.paths.is_spoilt(&self.path, self.was_lossy)
-            && self.until.is_none_or(|until| Instant::now() < until)
-    }
-
-    /// Resolves when one of the flow's gateways is leaving. The lease is no longer usable then.
-    pub(super) async fn departure(&self) {
-        self.lease.departures.announced(self.tunnel).await;
-        self.is_departing.store(true, Ordering::Relaxed);
-    }
-
-    /// Resolves when one of the flow's gateways is about to exit.
-    pub(super) async fn imminent_exit(&self) {
-        self.lease.departures.imminent(self.tunnel).await;
-    }
-
-    /// Notes the connection between the gateways on which the flow was accepted.
-    pub(super) fn set_accepted(&mut self, accepted: &Accepted, path_down: Arc<CancellationToken>) {
-        self.path_down = path_down;
-        self.tunnel = accepted.tunnel;
-        self.was_lossy = self.lease.paths.is_lossy(&accepted.path);
-        self.path.clone_from(&accepted.path);
-        self.until = Some(accepted.usable_for_ms)
-            .filter(|millis| *millis > 0)
-            .and_then(|millis| Instant::now().checked_add(Duration::from_millis(millis)));
-    }
 }
 
 impl Gateways {
@@ -254,17 +157,7 @@ impl Gateways {
         let load = self.load.entry(&address).start();
         let connecting = lease.hbone.connect(authority, headers).await;
         let connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &gateway.name))?;
-        let hold = TunnelLease {
-            lease,
-            _load: load,
-            until: None,
-            path: String::new(),
-            was_lossy: false,
-            path_down: Arc::default(),
-            tunnel: 0,
-            is_departing: AtomicBool::new(false),
-        };
-        Ok(Tunnel { connecting, hold })
+        Ok(Tunnel { connecting, hold: TunnelLease::new(lease, load) })
     }
 
     /// The check of an inner connection. If it stalls, the service avoids the gateway and `lost` is cancelled.
@@ -288,33 +181,12 @@ impl Gateways {
 
     async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<GatewayConnection, UpstreamError> {
         let upstream = format!("the gateway {} at {}", gateway.name, gateway.hbone_address);
-        let dial = async {
-            let connected = self.dialer.chosen_by(Chooser::Proxy).connect(gateway.hbone_address).await;
-            let stream = connected.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
-            let _ = stream.set_nodelay(true);
-            let config = self
-                .credentials
-                .client_config(PeerPolicy::only(gateway.identity.clone()), &[b"h2"])
-                .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-            let (tls, peer) = renewal::connect_tls(&self.credentials, config, ReadAhead::new(stream), timeout)
-                .await
-                .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-            let (view, address) = (Arc::clone(&self.view), gateway.hbone_address);
-            let is_removed = IsRemoved::new(move || view().gateways.values().all(|it| it.hbone_address != address));
-            let settings = Settings {
-                stream_window: STREAM_WINDOW,
-                round_trip: tls.round_trip(),
-                is_removed,
-                ..Settings::default()
-            };
-            let hbone = HboneConnection::handshake(tls, &settings)
-                .await
-                .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-            Ok((hbone, peer))
-        };
-        let (hbone, peer) =
-            tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(&upstream))??;
-        end_with_identity(hbone.state(), &self.credentials, peer);
+        let (view, address) = (Arc::clone(&self.view), gateway.hbone_address);
+        let is_removed = IsRemoved::new(move || view().gateways.values().all(|it| it.hbone_address != address));
+        let settings = Settings { stream_window: STREAM_WINDOW, is_removed, ..Settings::default() };
+        let key = LocalKey { address, expected: gateway.identity.clone() };
+        let hbone =
+            local::connect(self.dialer, &self.credentials, (&key, &upstream), timeout, None, settings).await?.client;
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
         let paths = UsablePaths::new(self.near.clone());
         let reported = paths.reported.clone();
@@ -338,7 +210,7 @@ impl Gateways {
 
 /// Follows the events of one HBONE connection until it ends. If the gateway is silent, all its paths count as down.
 async fn follow_events(
-    hbone: &HboneConnection,
+    hbone: &H2Client,
     gateway: &str,
     on_path_event: &OnPathEvent,
     mut paths: UsablePaths,
@@ -360,7 +232,7 @@ async fn follow_events(
     }
 }
 
-async fn read_events(hbone: &HboneConnection, gateway: &str, mut on_event: impl FnMut(PathEvent)) {
+async fn read_events(hbone: &H2Client, gateway: &str, mut on_event: impl FnMut(PathEvent)) {
     let response = match hbone.get(PATHS).await {
         Ok(response) if response.status().is_success() => response,
         Ok(response) => {

@@ -13,7 +13,8 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::flow_header::{RemoteKey, accepted, connect_headers, refusal, tunnel_header};
-use super::gateways::{Gateways, Tunnel, TunnelHold, TunnelLease};
+use super::gateways::{Gateways, Tunnel};
+use super::tunnel_lease::{TunnelHold, TunnelLease};
 use crate::error::UpstreamError;
 use crate::hbone::H2Io;
 use crate::records::access::MoveCount;

@@ -7,7 +7,6 @@ use std::time::Duration;
 use dial::{Dialer, Source};
 use http::uri::{Authority, Scheme};
 use http::{Request, Response};
-use identity::Credentials;
 use mesh::model::ConnectionPool;
 use mesh::request::in_other_family;
 
@@ -45,8 +44,8 @@ pub struct PlainPool {
 
 impl PlainPool {
     /// An empty pool. `pod` is the address of an application that may listen in this family only.
-    pub fn new(credentials: Credentials, connect_timeout: Duration, dialer: Dialer, pod: Option<IpAddr>) -> Self {
-        Self { pool: ServerPool::new(credentials), limits: ConnectionPool::default(), dialer, connect_timeout, pod }
+    pub fn new(connect_timeout: Duration, dialer: Dialer, pod: Option<IpAddr>) -> Self {
+        Self { pool: ServerPool::new(), limits: ConnectionPool::default(), dialer, connect_timeout, pod }
     }
 
     /// Takes a request and sends it to `address`; the server sees `authority` as the host.

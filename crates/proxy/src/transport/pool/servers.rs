@@ -4,13 +4,12 @@ use std::hash::Hash;
 
 use http::uri::Scheme;
 use http::{Extensions, HeaderMap, Uri};
-use identity::Credentials;
 use mesh::model::ConnectionPool;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::connection::{Connection, UpstreamProtocol};
-use super::http::{ConnectionParts, HttpConnection};
 use super::http1::Http1Pool;
+use super::peer::PeerConnection;
 use super::{Policy, Pool};
 use crate::error::UpstreamError;
 use crate::http::{head_size, target};
@@ -41,14 +40,12 @@ impl Kind {
 /// Connections by a key of those that are interchangeable.
 pub(super) struct ServerPool<K> {
     http1: Http1Pool<K>,
-    http2: Pool<(K, bool), HttpConnection>,
-    /// Only there because connections to sidecars have the same type.
-    credentials: Credentials,
+    http2: Pool<(K, bool), PeerConnection>,
 }
 
 impl<K: Clone + Eq + Hash + Send + Sync + 'static> ServerPool<K> {
-    pub(super) fn new(credentials: Credentials) -> Self {
-        Self { http1: Http1Pool::default(), http2: Pool::new(Policy::SHARED), credentials }
+    pub(super) fn new() -> Self {
+        Self { http1: Http1Pool::default(), http2: Pool::new(Policy::SHARED) }
     }
 
     /// A pooled connection, or one that `dial` opens.
@@ -68,11 +65,8 @@ impl<K: Clone + Eq + Hash + Send + Sync + 'static> ServerPool<K> {
             Kind::Http1 => self.http1.get(key, limits, dial).await.map(Connection::Http1),
             Kind::Unpooled => Ok(Connection::Unpooled(Some(Box::new(Box::pin(dial()).await?)))),
             Kind::Http2 { large_heads } => {
-                let dial = || async {
-                    let pings = limits.http2_keep_alive.map(Pings::from);
-                    let parts = ConnectionParts { pings, ..ConnectionParts::from(dial().await?) };
-                    HttpConnection::handshake(parts, &self.credentials).await
-                };
+                let pings = limits.http2_keep_alive.map(Pings::from);
+                let dial = || async { PeerConnection::unmeshed(dial().await?, pings).await };
                 let lease =
                     self.http2.get_with_policy(&(key, large_heads), Policy::SHARED.within(limits), dial).await?;
                 Ok(Connection::Http2(lease, scheme))

@@ -65,7 +65,7 @@ impl Attempts<'_> {
             let expected = expected.clone();
             let timeout = self.decision.connect_timeout;
             telemetry::spawn(async move {
-                drop(dialer.open_http((&key, &group), &expected, &avoided, timeout, None).await)
+                drop(dialer.open((&key, &group), &expected, &avoided, timeout, Default::default()).await)
             });
         }
         Some(best)

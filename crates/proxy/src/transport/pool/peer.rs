@@ -1,4 +1,4 @@
-//! One HTTP/2 connection for requests to a peer.
+//! A pooled HTTP/2 connection: to a sidecar in any cluster, a local gateway, or a server without a sidecar.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,30 +7,31 @@ use std::time::Duration;
 
 use http::{Request, Response};
 use identity::{Credentials, PeerIdentity};
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
-pub use super::expiry::END_GRACE;
 use super::expiry::end_with_identity;
-use super::gateways::TunnelHold;
+use super::tunnel_lease::TunnelHold;
 use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
 use crate::http::head_size::SHARED_HEADER_LIST;
-use crate::http2::{Client, ClientState, IsRemoved, Pings, STREAM_WINDOW, Settings, Watchdog};
+use crate::http2::{H2Client, Pings, STREAM_WINDOW, Settings};
+use crate::io::stream::Io;
 use crate::per_view::PerView;
 use crate::records::access::{GatewayPath, Server};
+use crate::udp::side_channel::DatagramChannel;
 
-/// An HTTP/2 client connection.
-pub struct HttpConnection {
-    client: Client,
+/// It carries either requests or flows.
+pub struct PeerConnection {
+    /// Opens flows.
+    pub client: H2Client,
     /// Held while a stream waits for the peer's limit. h2 would send the heads of all that wait, also of cancelled requests.
     opening: Arc<tokio::sync::Mutex<()>>,
     /// The peer's authenticated identity; `None` in plain text.
     pub peer: Option<PeerIdentity>,
     /// The path to another cluster.
-    pub via: Option<GatewayPath>,
+    pub via: Option<Arc<GatewayPath>>,
     /// The pod at the other end, when it is known.
     pub endpoint: String,
     /// What records say about the server, as a member of this service.
@@ -38,11 +39,16 @@ pub struct HttpConnection {
     /// Whether the peer has answered a request that introduced this proxy's workload.
     introduced: AtomicBool,
     /// The underlying flow, through a local gateway.
-    hold: Option<Arc<TunnelHold>>,
-    lost: Arc<CancellationToken>,
+    pub(super) hold: Option<Arc<TunnelHold>>,
+    /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
+    pub(crate) path_down: Arc<CancellationToken>,
+    /// Cancelled with `path_down`, and when a proxy is silent.
+    lost: CancellationToken,
+    /// The server gives the side channel to the first UDP flow that it gets, so that flow keeps the lock until it is open.
+    pub(crate) datagrams: Option<Box<tokio::sync::Mutex<Option<DatagramChannel>>>>,
 }
 
-impl Pooled for HttpConnection {
+impl Pooled for PeerConnection {
     fn is_usable(&self) -> bool {
         // A gateway that drains finishes its flows, but they have to end soon.
         self.hold.as_ref().is_none_or(|hold| hold.is_usable()) && !self.lost.is_cancelled() && self.client.is_usable()
@@ -61,94 +67,58 @@ impl Pooled for HttpConnection {
     }
 }
 
-/// The parts of a new connection.
-pub struct ConnectionParts<T> {
-    /// The stream, with TLS if it is to have any.
-    pub io: T,
-    /// The peer's identity.
-    pub peer: Option<PeerIdentity>,
-    /// The path to another cluster.
-    pub via: Option<GatewayPath>,
-    /// The pod, when it is known.
-    pub endpoint: String,
-    /// Cancelled when the path below goes down, or the peer is silent: the connection then accepts nothing new, and requests without a response are
-    /// better sent elsewhere.
-    pub lost: Arc<CancellationToken>,
-    /// Kept as long as the connection.
-    pub hold: Option<TunnelHold>,
-    /// Ping the peer; not across clusters unless a policy says so: flows outlive short outages there, and the gateways watch
-    /// the path.
-    pub pings: Option<Pings>,
-    /// Whether discovery has removed the peer.
-    pub is_removed: IsRemoved,
-    /// The round trip to a proxy; zero for any other peer.
-    pub round_trip: Duration,
-    /// Bytes per second that the link from another cluster carries, if that is known.
-    pub link_rate: Option<u64>,
-    /// Set for a connection to another cluster.
-    pub watchdog: Option<Arc<Watchdog>>,
-}
-
-impl<T> From<T> for ConnectionParts<T> {
-    /// A stream without metadata, and without pings.
-    fn from(io: T) -> Self {
-        Self {
-            io,
-            peer: None,
-            via: None,
-            endpoint: String::new(),
-            lost: Arc::default(),
-            hold: None,
-            pings: None,
-            is_removed: IsRemoved::default(),
-            round_trip: Duration::ZERO,
-            link_rate: None,
-            watchdog: None,
-        }
-    }
-}
-
 /// How long a new connection waits for the settings of a server without a sidecar, which may allow fewer.
 const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
 
-impl HttpConnection {
-    /// Starts HTTP/2 and a task that drives it. The connection ends when the peer's identity expires.
-    pub async fn handshake<T>(parts: ConnectionParts<T>, credentials: &Credentials) -> Result<Self, UpstreamError>
-    where
-        T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    {
-        let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, is_removed, round_trip, link_rate, watchdog } =
-            parts;
-        let local = Settings { stream_window: STREAM_WINDOW, round_trip, link_rate, watchdog, ..Settings::default() };
-        let of_peer = match (&via, &peer) {
-            (Some(_), _) => local.for_client_across_clusters(),
-            (None, Some(_)) => local,
-            (None, None) => Settings { linger: Duration::ZERO, ..local },
-        };
-        let settings = Settings { pings, is_removed, max_header_list: SHARED_HEADER_LIST, ..of_peer };
-        let client = Client::handshake(Box::new(io), &settings)
-            .await
-            .map_err(|error| UpstreamError::connect(format!("the HTTP/2 handshake failed: {}", chain(&error))))?;
-        let (state, hold) = (&client.state, hold.map(Arc::new));
-        tokio::spawn(follow(Arc::clone(state), Arc::clone(&lost), hold.clone()));
-        match &peer {
-            Some(peer) => end_with_identity(state, credentials, peer.clone()),
-            None => {
-                let settled = state.ended.run_until_cancelled(state.has_settings.cancelled());
-                let _ = tokio::time::timeout(SETTINGS_TIMEOUT, settled).await;
-            }
-        }
+impl PeerConnection {
+    /// The settings of a connection for requests.
+    pub(crate) fn request_settings(pings: Option<Pings>) -> Settings {
+        Settings { pings, stream_window: STREAM_WINDOW, max_header_list: SHARED_HEADER_LIST, ..Settings::default() }
+    }
+
+    pub(super) async fn handshake(io: impl Io, settings: &Settings) -> Result<Self, UpstreamError> {
         Ok(Self {
-            client,
+            client: H2Client::handshake(io, settings).await.map_err(|error| UpstreamError::connect(chain(&error)))?,
             opening: Arc::default(),
-            peer,
-            via,
-            endpoint,
+            peer: None,
+            via: None,
+            endpoint: String::new(),
             server: PerView::default(),
             introduced: AtomicBool::new(false),
-            hold,
-            lost,
+            hold: None,
+            path_down: Arc::default(),
+            lost: CancellationToken::new(),
+            datagrams: None,
         })
+    }
+
+    /// Starts HTTP/2 with a server that has no sidecar.
+    pub(super) async fn unmeshed(io: impl Io, pings: Option<Pings>) -> Result<Self, UpstreamError> {
+        let settings = Settings { linger: Duration::ZERO, ..Self::request_settings(pings) };
+        let connection = Self::handshake(io, &settings).await?;
+        let state = &connection.client.state;
+        let settled = state.ended.run_until_cancelled(state.has_settings.cancelled());
+        let _ = tokio::time::timeout(SETTINGS_TIMEOUT, settled).await;
+        Ok(connection)
+    }
+
+    /// Follows the identity and the silence of a proxy, and keeps the tunnel below until the connection has ended.
+    pub(super) fn authenticated(mut self, credentials: Credentials, peer: PeerIdentity) -> Self {
+        self.lost = self.path_down.child_token();
+        self.peer = Some(peer.clone());
+        let state = Arc::clone(&self.client.state);
+        let lost = self.lost.clone();
+        let tunnel = self.hold.clone();
+        telemetry::spawn(async move {
+            let silent = async {
+                state.liveness.silent().await;
+                lost.cancel();
+            };
+            let expired = end_with_identity(&state, &credentials, &peer);
+            state.ended.run_until_cancelled(async { tokio::join!(silent, expired) }).await;
+            drop(tunnel);
+        });
+        self
     }
 
     /// Sends one request and waits for the head of its response. Errors name the server as `peer`.
@@ -197,16 +167,6 @@ impl HttpConnection {
     }
 }
 
-/// Keeps the tunnel below a connection until that has ended, and cancels `lost` when its peer is silent.
-async fn follow(connection: Arc<ClientState>, lost: Arc<CancellationToken>, _tunnel: Option<Arc<TunnelHold>>) {
-    tokio::select! {
-        biased;
-        () = connection.liveness.silent() => lost.cancel(),
-        () = connection.ended.cancelled() => {}
-    }
-    connection.ended.cancelled().await;
-}
-
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
@@ -217,13 +177,9 @@ mod tests {
     use crate::http::body;
     use crate::http2;
 
-    async fn connect(pings: Option<Pings>) -> (HttpConnection, DuplexStream) {
+    async fn connect(pings: Option<Pings>) -> (PeerConnection, DuplexStream) {
         let (io, server) = tokio::io::duplex(4096);
-        let parts = ConnectionParts { pings, ..ConnectionParts::from(io) };
-        (
-            HttpConnection::handshake(parts, &Credentials::anonymous(identity::TrustBundles::new())).await.unwrap(),
-            server,
-        )
+        (PeerConnection::unmeshed(io, pings).await.unwrap(), server)
     }
 
     fn post(path: &str) -> Request<Body> {
@@ -244,7 +200,7 @@ mod tests {
         let (connection, _silent) = connect(Some(Pings::REQUESTS)).await;
         let begun = tokio::time::Instant::now();
         let lost = async {
-            connection.lost().await;
+            connection.client.silent().await;
             begun.elapsed().as_secs()
         };
         let (sent, lost_after) = tokio::join!(connection.send(post("/"), &"a"), lost);
