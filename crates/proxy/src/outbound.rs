@@ -3,10 +3,13 @@
 //!
 //! [`Outbound::request`] forwards one HTTP request, [`Outbound::stream`] one captured stream. Both build a `RouteDecision`,
 //! then make attempts at the targets that `mesh::request::pick` chooses, as long as `mesh::request::retry` allows.
+//!
+//! The entry points are in `requests::entry`, `flows::entry` and `explain`. The other modules are their steps.
 
 mod context;
 pub mod debug;
 mod decide;
+mod explain;
 mod flows;
 mod remote;
 mod requests;
@@ -14,16 +17,13 @@ mod sessions;
 mod target_key;
 mod targets;
 
-use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
-use admin_api::proxy::{Division, EndpointRow, PoolEntry};
 use dial::Dialer;
 use http::HeaderValue;
 use identity::{Credentials, PeerIdentity};
 use mesh::model::{SpiffeId, View};
-use mesh::request::RouteDecision;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
@@ -105,18 +105,6 @@ pub(crate) struct Engine {
     own_party: PerView<Option<SpiffeId>, Party>,
 }
 
-impl Outbound {
-    /// Sets the source of a gateway's record; `peer` is its client, if that is in the mesh.
-    pub fn set_source(&self, record: &mut Record, view: &Arc<View>, peer: Option<&PeerIdentity>) {
-        self.0.set_source(record, view, peer);
-    }
-
-    /// Counts a datagram of the workload that no flow took.
-    pub fn count_dropped_datagram(&self) {
-        self.0.config.recorder.metrics.datagrams("source", "to_server", "dropped", 1);
-    }
-}
-
 /// Mirrored requests in flight at once.
 const MIRRORS_MAX: usize = 256;
 /// Interval at which unused connections are closed.
@@ -193,64 +181,6 @@ impl Outbound {
             engine.config.life.ended.clone(),
         ));
         Self(engine)
-    }
-
-    /// The endpoints in use: those that are busy, ejected or in backoff, and those with an ejection history.
-    pub fn endpoints(&self) -> Vec<EndpointRow> {
-        let mut busy: BTreeMap<TargetKey, u32> = self.0.health.busy().into_iter().collect();
-        let row = |service: String, key: &TargetKey, active, ejected, ejections| EndpointRow {
-            service,
-            endpoint: key.to_string(),
-            active,
-            ejected,
-            ejections,
-            backing_off: self.0.health.is_backing_off(key),
-        };
-        let mut rows = Vec::new();
-        for destination in self.0.destinations.all() {
-            for (key, ejected, ejections) in destination.ejection_history() {
-                let active = busy.remove(&key).unwrap_or(0);
-                rows.push(row(destination.key.to_string(), &key, active, ejected, ejections));
-            }
-        }
-        rows.extend(busy.iter().map(|(key, active)| row(String::new(), key, *active, false, 0)));
-        rows.sort();
-        rows
-    }
-
-    /// How the requests of a decision are divided between clusters right now; `None` if they all stay in this one.
-    pub fn division(&self, decision: &RouteDecision) -> Option<Division> {
-        decision.cross_cluster.as_ref()?;
-        let destination = self.0.destinations.of(decision);
-        let local = destination.spillover.local_health(decision, &self.0.is_healthy(decision, &destination));
-        let (local, local_share) = local.unzip();
-        Some(Division {
-            local_share,
-            local: local.map(Into::into),
-            remote_under_way: destination.spillover.in_flight(),
-        })
-    }
-
-    /// The connections that are open, for the debug pages.
-    pub fn pools(&self) -> Vec<PoolEntry> {
-        let mut entries = Vec::new();
-        let mut add = |kind: &str, to: String, path: String, active| {
-            entries.push(PoolEntry { kind: kind.to_owned(), to, path, active });
-        };
-        let path = |connection: &PeerConnection| {
-            connection.via.as_ref().map(|via| format!("{}:{}", via.source_gateway, via.path)).unwrap_or_default()
-        };
-        self.0.local.for_each(|key, _, active| add("local", key.address.to_string(), String::new(), active));
-        self.0.opaque.for_each(|key, _, active| add("opaque", key.address.to_string(), String::new(), active));
-        self.0.remote.for_each(|key, connection, active| {
-            add("remote", format!("{} in {}", key.service, key.cluster), path(connection), active);
-        });
-        self.0
-            .remote_dialer
-            .gateways
-            .for_each(|address, active| add("gateway", address.to_string(), String::new(), active));
-        self.0.direct.for_each(|address, active| add("direct", address.to_string(), String::new(), active));
-        entries
     }
 }
 

@@ -9,8 +9,8 @@ use http::uri::Authority;
 use mesh::model::{Host, ServiceName, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision, RouteRequest};
 
-use super::context::{ExplainRequest, IngressKind, RequestContext};
-use super::{Engine, Outbound};
+use super::Engine;
+use super::context::IngressKind;
 use crate::directory::Lookup;
 use crate::http::target::AbsoluteForm;
 
@@ -25,61 +25,6 @@ pub(crate) struct RouteQuery<'a> {
     pub(crate) connection: ConnectionFacts<'a>,
     pub(crate) claims: Option<&'a Claims>,
     pub(crate) entry: EntryPoint,
-}
-
-impl Outbound {
-    /// The decision for a host and a port on the newest view, after demanding the service; what `explain` prints.
-    pub async fn decide(&self, host: &str, port: u16) -> RouteDecision {
-        self.0.decide_connection(&mut self.0.view(), host, port, &IngressKind::ExplicitHost(None)).await
-    }
-
-    /// The decision for a request, made as for a captured one: it goes to the host that its header names, if the mesh
-    /// knows that. Nothing is sent.
-    pub async fn explain(&self, question: &ExplainRequest) -> RouteDecision {
-        let http = question.http("http");
-        let (connection, entry) = (ConnectionFacts::default(), EntryPoint::Workload);
-        let view = &mut self.0.view();
-        let host = self.0.host(view, &question.named_host());
-        let query = RouteQuery { host, port: question.port, http: Some(http), connection, claims: None, entry };
-        self.0.decide_by_host(view, query, &question.host).await
-    }
-
-    /// The decision for an opaque connection, of which only the SNI is read.
-    pub async fn explain_connection(&self, question: &ExplainRequest) -> RouteDecision {
-        let connection = ConnectionFacts { sni: question.sni.as_deref(), ..ConnectionFacts::default() };
-        let view = &mut self.0.view();
-        let (host, entry) = (self.0.host(view, &question.host), EntryPoint::Workload);
-        self.0
-            .decide(view, &RouteQuery { host, port: question.port, http: None, connection, claims: None, entry })
-            .await
-    }
-
-    /// The decision for a UDP flow.
-    pub async fn explain_datagrams(&self, question: &ExplainRequest) -> RouteDecision {
-        let connection = ConnectionFacts { udp: true, ..ConnectionFacts::default() };
-        let view = &mut self.0.view();
-        let (host, entry) = (self.0.host(view, &question.host), EntryPoint::Workload);
-        self.0
-            .decide(view, &RouteQuery { host, port: question.port, http: None, connection, claims: None, entry })
-            .await
-    }
-
-    /// The decision at a port of a gateway; `http` tells whether it reads requests there or relays bytes.
-    pub async fn explain_at_gateway(
-        &self,
-        question: &ExplainRequest,
-        context: RequestContext,
-        http: bool,
-    ) -> RouteDecision {
-        let ingress = IngressKind::Gateway(Arc::new(context));
-        let http = http.then(|| question.http(ingress.scheme()));
-        let (connection, entry) = (ingress.facts(), ingress.entry());
-        let view = &mut self.0.view();
-        let host = self.0.host(view, &if http.is_some() { question.named_host() } else { question.host.clone() });
-        self.0
-            .decide(view, &RouteQuery { host, port: ingress.port(), http, connection, claims: ingress.claims(), entry })
-            .await
-    }
 }
 
 impl Engine {
@@ -151,7 +96,12 @@ impl Engine {
     }
 
     /// For the host of the query if the mesh knows it, else for the one that was dialled.
-    async fn decide_by_host(&self, view: &mut Arc<View>, query: RouteQuery<'_>, dialled: &str) -> RouteDecision {
+    pub(super) async fn decide_by_host(
+        &self,
+        view: &mut Arc<View>,
+        query: RouteQuery<'_>,
+        dialled: &str,
+    ) -> RouteDecision {
         let decision = self.decide(view, &query).await;
         if decision.is_for_known_host() {
             return decision;

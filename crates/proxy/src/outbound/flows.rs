@@ -2,6 +2,6 @@
 
 pub(super) mod connect;
 pub(super) mod datagrams;
+mod entry;
 mod inspect;
-mod probe;
 pub(super) mod stream;

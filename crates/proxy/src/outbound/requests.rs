@@ -1,12 +1,11 @@
-//! HTTP requests, from where they enter (`http`) through their steps (`pipeline`) to their attempts (`forward`).
+//! HTTP requests, from where they enter (`entry`) through their steps (`pipeline`) to their attempts (`forward`).
 
 mod edits;
+mod entry;
 pub(super) mod exchange;
-mod export;
 mod external_auth;
 mod forward;
 mod gateway_limits;
-mod http;
 mod mirror;
 mod outgoing;
 mod pipeline;

@@ -6,80 +6,46 @@
 
 mod route;
 
-use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use mesh::model::Reason;
 use mesh::request::{RouteDecision, RouteOutcome};
-use tokio::sync::mpsc;
 
 use super::connect::{Connected, EarlyData, Established, RemoteDatagrams};
 use super::stream::authority_of;
 use crate::error::UpstreamError;
 use crate::io::copy::CopyProgress;
-use crate::io::stream::BoxFuture;
 use crate::io::when_woken::when_woken;
-use crate::outbound::context::{IngressKind, OriginalDestination, RequestContext};
+use crate::outbound::Engine;
+use crate::outbound::context::IngressKind;
 use crate::outbound::requests::upstream::Origin;
 use crate::outbound::targets::attempt::selected::AVOIDED_FOR_UDP;
-use crate::outbound::{Engine, Outbound};
 use crate::overload::{Cost, SHED, Share};
-use crate::policy::open_flow::{UntilDenied, never_denied};
+use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{ClosedBy, Record, Reporter};
-use crate::udp::flow::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
-use crate::udp::flow_table::FlowTable;
+use crate::udp::flow::{self, DatagramCounters, FlowEnd, LocalEndpoint};
 use route::FlowRoute;
 
 /// How long datagrams to a rejected destination are dropped before the next attempt, so that a flood of them causes no flood
 /// of attempts.
 pub const REFUSED_FOR: Duration = Duration::from_secs(1);
 
-impl Outbound {
-    /// An empty table whose dropped datagrams count in this proxy's metrics.
-    pub fn flow_table<K: Eq + Hash + Clone>(&self, max_flows: usize) -> FlowTable<K> {
-        let outbound = self.clone();
-        FlowTable::new(max_flows, move || outbound.count_dropped_datagram())
-    }
-
-    /// Relays the datagrams of one flow until `from` closes, its destination changes or fails, or none is relayed for
-    /// [`flow::IDLE`]. When it returns, `from` is closed: a later datagram begins another flow.
-    pub fn datagrams(
-        &self,
-        from: mpsc::Receiver<Bytes>,
-        to: Deliver,
-        original_dst: OriginalDestination,
-    ) -> BoxFuture<'_, ()> {
-        let ingress = IngressKind::Captured(Arc::new(OriginalDestination { udp: true, ..original_dst }));
-        Box::pin(self.relay_datagrams(LocalEndpoint::Queue(from, to), ingress, never_denied()))
-    }
-
-    /// Like [`Self::datagrams`], for a flow that arrived at a gateway. It also ends when it is `denied`.
-    pub fn gateway_datagrams(
-        &self,
-        (from, to): (mpsc::Receiver<Bytes>, Deliver),
-        context: RequestContext,
-        denied: UntilDenied,
-    ) -> BoxFuture<'_, ()> {
-        let ingress = IngressKind::Gateway(Arc::new(RequestContext { udp: true, ..context }));
-        Box::pin(self.relay_datagrams(LocalEndpoint::Queue(from, to), ingress, denied))
-    }
-
-    async fn relay_datagrams(&self, local: LocalEndpoint, ingress: IngressKind, denied: UntilDenied) {
+impl Engine {
+    pub(super) async fn relay_datagrams(&self, local: LocalEndpoint, ingress: IngressKind, denied: UntilDenied) {
         let host = ingress.host();
-        let mut view = self.0.view();
-        let route = FlowRoute::new(&self.0, &view, &ingress);
+        let mut view = self.view();
+        let route = FlowRoute::new(self, &view, &ingress);
         let decision = route.decide(&mut view).await;
         let mut record = Record::begin(Reporter::Source, "udp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
-        self.0.set_source(&mut record, &view, ingress.peer());
+        self.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
         let (share, early) = (Share::default(), &mut EarlyData::default());
         let source = ingress.share_source();
         let established =
-            self.0.establish_within((&share, source), (&view, &decision), &ingress, early, &mut record).await;
+            self.establish_within((&share, source), (&view, &decision), &ingress, early, &mut record).await;
         drop(view);
         match established {
             Ok(Established { connected, chosen, permit, attempts }) => {
@@ -90,7 +56,7 @@ impl Outbound {
                         _ = denied => "a policy now denies it",
                     }
                 });
-                let is_refused = Box::pin(self.0.exchange_datagrams(local, connected, record, changed, &share)).await;
+                let is_refused = Box::pin(self.exchange_datagrams(local, connected, record, changed, &share)).await;
                 if let Some(chosen) = chosen.filter(|_| is_refused) {
                     chosen.record_refusal(AVOIDED_FOR_UDP);
                 }
@@ -98,14 +64,12 @@ impl Outbound {
             }
             Err(error) => {
                 record.retriable = true;
-                self.0.record_connect_failure(&error, record);
+                self.record_connect_failure(&error, record);
                 tokio::time::sleep(REFUSED_FOR).await;
             }
         }
     }
-}
 
-impl Engine {
     /// Relays datagrams until the flow ends or must be routed again. Returns whether the server ended it.
     async fn exchange_datagrams(
         &self,

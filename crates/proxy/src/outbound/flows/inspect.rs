@@ -8,7 +8,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
+use bytes::BytesMut;
 use mesh::model::{Protocol, View};
 use mesh::request::{Inspection, RouteDecision, RouteRequest, inspection};
 use tokio::io::AsyncReadExt;
@@ -17,11 +17,10 @@ use tokio::time::timeout;
 use super::connect::EarlyData;
 use super::stream::{OpaqueFlow, idle_timeout};
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
-use crate::io::stream::{AbortableStream, BoxFuture, BoxedStream};
+use crate::io::stream::{AbortableStream, BoxedStream};
+use crate::outbound::Engine;
 use crate::outbound::context::{IngressKind, OriginalDestination};
-use crate::outbound::{Engine, Outbound};
 use crate::overload::Source;
-use crate::policy::open_flow::never_denied;
 use crate::tls::read_client_hello;
 
 /// How long no server is dialled for a silent client at a port for HTTP or TLS. It is not unlimited, because any namespace
@@ -29,7 +28,7 @@ use crate::tls::read_client_hello;
 const LATE_CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How a stream is proxied.
-enum Handling {
+pub(super) enum Handling {
     Http(IngressKind),
     Opaque(Box<OpaqueFlow>),
 }
@@ -41,24 +40,9 @@ struct Captured {
     decision: RouteDecision,
 }
 
-impl Outbound {
-    /// Proxies one stream to its original destination, by the port's declared protocol.
-    pub fn stream(&self, io: BoxedStream, original_dst: OriginalDestination) -> BoxFuture<'_, ()> {
-        Box::pin(async move {
-            let mut io = Rewind::new(Bytes::new(), io);
-            let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
-            match handling {
-                Ok(Handling::Http(ingress)) => self.http(Box::new(io), ingress).await,
-                Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow, never_denied())).await,
-                Err(error) => tracing::debug!(%error, "a captured connection failed"),
-            }
-        })
-    }
-}
-
 impl Engine {
     /// Reads as much as is needed to tell, and puts it back.
-    async fn inspect(
+    pub(super) async fn inspect(
         &self,
         io: &mut Rewind<BoxedStream>,
         original_dst: Arc<OriginalDestination>,

@@ -10,15 +10,15 @@ use mesh::request::RouteDecision;
 
 use super::connect::{Connected, EarlyData, Established};
 use crate::error::UpstreamError;
-use crate::http::serve::{self, Http1ParseError};
+use crate::http::serve::Http1ParseError;
 use crate::io::copy::copy_reporting;
 use crate::io::detect::Rewind;
-use crate::io::stream::{AbortableStream, BoxFuture, BoxedStream};
-use crate::outbound::context::{IngressKind, OriginalDestination, RequestContext};
-use crate::outbound::{Engine, Outbound};
+use crate::io::stream::{AbortableStream, BoxedStream};
+use crate::outbound::Engine;
+use crate::outbound::context::IngressKind;
 use crate::overload::{Share, Source};
 use crate::policy::open_flow::UntilDenied;
-use crate::records::access::{self, ClosedBy, Record, Reporter};
+use crate::records::access::{ClosedBy, Record, Reporter};
 
 /// A connection without traffic for this long is closed (Envoy's default for TCP).
 const IDLE: Duration = Duration::from_secs(3600);
@@ -33,60 +33,9 @@ pub(crate) struct OpaqueFlow {
     share: Share,
 }
 
-impl Outbound {
-    /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one, until it is `denied`.
-    pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext, denied: UntilDenied) -> BoxFuture<'_, ()> {
-        Box::pin(async move {
-            let mut io = Rewind::new(Bytes::new(), io);
-            let ingress = IngressKind::Gateway(Arc::new(context));
-            let flow = self.0.decide_and_open_flow(&mut io, ingress.share_source(), ingress).await;
-            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
-        })
-    }
-
-    /// Records a malformed request of the workload, after the error response.
-    pub fn record_malformed_request(&self, source: Option<SocketAddr>, why: Http1ParseError) {
-        let mut record = Record::begin(Reporter::Source, "http", String::new());
-        let (view, ingress) = (self.0.view(), IngressKind::ExplicitHost(source));
-        self.0.set_source(&mut record, &view, ingress.peer());
-        record.set_telemetry(&view, || ingress.downstream());
-        record.set_downstream_address(source, None);
-        self.0.config.recorder.http1_parse_error(record, why);
-    }
-
-    /// Relays one connection of an unmeshed client as opaque bytes, whatever the protocol of its port, under the identity of
-    /// this gateway (`<cluster>/<name>`). It goes to its original destination and nowhere else: no byte of it is inspected.
-    pub fn unmeshed_stream(
-        &self,
-        io: BoxedStream,
-        original_dst: OriginalDestination,
-        gateway: &str,
-        denied: UntilDenied,
-    ) -> BoxFuture<'_, ()> {
-        let client = access::unmeshed(gateway);
-        Box::pin(async move {
-            let mut io = Rewind::new(Bytes::new(), io);
-            let source = original_dst.source.map_or(Source::Own, |client| Source::Address(client.ip()));
-            let mut flow =
-                self.0.decide_and_open_flow(&mut io, source, IngressKind::Captured(Arc::new(original_dst))).await;
-            flow.record.unmeshed_client = Some(client);
-            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
-        })
-    }
-
-    pub(crate) async fn http(&self, io: BoxedStream, ingress: IngressKind) {
-        let (outbound, of_requests) = (self.clone(), ingress.clone());
-        let handle = move |request, share| outbound.proxy_request(request, share, of_requests.clone());
-        let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
-        if let Some(why) = served.await {
-            Box::pin(self.0.record_malformed_stream(&ingress, why)).await;
-        }
-    }
-}
-
 impl Engine {
     /// Records bytes that are not a request. They name no host, so the record has the destination that was dialled.
-    async fn record_malformed_stream(&self, ingress: &IngressKind, why: Http1ParseError) {
+    pub(super) async fn record_malformed_stream(&self, ingress: &IngressKind, why: Http1ParseError) {
         let (mut view, host, port) = (self.view(), ingress.host(), ingress.port());
         let decision = self.decide_connection(&mut view, &host, port, ingress).await;
         let mut record = Record::begin(Reporter::Source, "http", authority_of(&host, port));
@@ -104,7 +53,7 @@ impl Engine {
         self.config.recorder.http1_parse_error(record, why);
     }
 
-    async fn decide_and_open_flow(
+    pub(super) async fn decide_and_open_flow(
         &self,
         io: &mut Rewind<BoxedStream>,
         source: Source,

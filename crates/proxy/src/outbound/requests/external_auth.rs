@@ -13,7 +13,7 @@ use crate::error::UpstreamError;
 use crate::http::body::Body;
 use crate::http::interim;
 use crate::io::stream::BoxFuture;
-use crate::outbound::Outbound;
+use crate::outbound::Engine;
 use crate::outbound::context::{IngressKind, RequestContext};
 use crate::policy::enforcer::{Admission, DownstreamInfo, Refusal, RouteCheck};
 
@@ -33,54 +33,53 @@ impl<'a> GuardedRule<'a> {
         let rule = decision.rule.as_deref()?;
         Some(Self { rule, auth: rule.external_auth.as_ref()?, context })
     }
-}
 
-/// Sends every call to the backend of one filter.
-struct ToAuthorizer {
-    outbound: Outbound,
-    auth: Arc<ExternalAuth>,
-}
-
-impl Outbound {
-    /// Queries the authorizer of a rule, and makes its changes to the request.
+    /// Queries the authorizer of the rule, and makes its changes to the request.
     pub(crate) async fn authorize(
-        &self,
+        self,
+        engine: &Arc<Engine>,
         view: &View,
-        GuardedRule { rule, auth, context }: GuardedRule<'_>,
         head: &mut request::Parts,
         body: &mut Body,
     ) -> Result<Admission, Box<Refusal>> {
+        let Self { rule, auth, context } = self;
         let check = RouteCheck {
             auth,
             owner: &rule.origin.object.namespace,
             timeout: rule.timeout,
             tokens: view.workload.as_ref().map(|it| it.config.inbound.tokens.as_slice()).unwrap_or_default(),
-            downstream: self.downstream(context),
-            calls: CallClient::new(ToAuthorizer { outbound: self.clone(), auth: auth.clone() }),
-            pending: &self.0.pending_checks,
+            downstream: downstream(engine, context),
+            calls: CallClient::new(ToAuthorizer { engine: Arc::clone(engine), auth: auth.clone() }),
+            pending: &engine.pending_checks,
         };
         let mut request = Request::from_parts(head.clone(), std::mem::take(body));
         let outcome = check.admit(&mut request).await;
         (*head, *body) = request.into_parts();
         outcome.map_err(|refusal| Box::new(Refusal { audit: context.policy_verdict.audit, ..*refusal }))
     }
+}
 
-    /// The route's owner does not know the gateway's trusted hops, so the authorizer gets the client behind them as the source.
-    pub(crate) fn downstream(&self, context: &RequestContext) -> DownstreamInfo {
-        let own = context.peer.as_ref().and_then(|_| self.0.config.credentials.svid());
-        DownstreamInfo {
-            peer: context.peer.clone(),
-            certificate: context.certificate.clone(),
-            local_identity: own.map(|svid| svid.id().clone()),
-            port: context.port,
-            source: Some(SocketAddr::new(context.client(), context.source.port())),
-            remote_ip: context.remote_ip,
-            destination_ip: context.destination_ip,
-            sni: context.sni.clone(),
-            scheme: context.scheme,
-            doubts: Doubts::default(),
-        }
+/// The route's owner does not know the gateway's trusted hops, so the authorizer gets the client behind them as the source.
+pub(super) fn downstream(engine: &Engine, context: &RequestContext) -> DownstreamInfo {
+    let own = context.peer.as_ref().and_then(|_| engine.config.credentials.svid());
+    DownstreamInfo {
+        peer: context.peer.clone(),
+        certificate: context.certificate.clone(),
+        local_identity: own.map(|svid| svid.id().clone()),
+        port: context.port,
+        source: Some(SocketAddr::new(context.client(), context.source.port())),
+        remote_ip: context.remote_ip,
+        destination_ip: context.destination_ip,
+        sni: context.sni.clone(),
+        scheme: context.scheme,
+        doubts: Doubts::default(),
     }
+}
+
+/// Sends every call to the backend of one filter.
+struct ToAuthorizer {
+    engine: Arc<Engine>,
+    auth: Arc<ExternalAuth>,
 }
 
 impl CallTransport for ToAuthorizer {
@@ -92,7 +91,7 @@ impl CallTransport for ToAuthorizer {
         request: Request<Body>,
     ) -> BoxFuture<'a, Result<Response<Body>, UpstreamError>> {
         Box::pin(interim::discard(async move {
-            let (head, body) = self.outbound.send_check(&self.auth.backend, request).await?.into_parts();
+            let (head, body) = self.engine.send_check(&self.auth.backend, request).await?.into_parts();
             let body = Limited::new(body, RESPONSE_MAX).collect().await.map_err(|error| {
                 UpstreamError::connect(format!("cannot read a response of at most {RESPONSE_MAX} bytes: {error}"))
             })?;

@@ -4,8 +4,9 @@ use http::{Request, request};
 use mesh::model::RouteLimits;
 use mesh::request::RouteDecision;
 
+use super::external_auth::downstream;
 use crate::http::body::Body;
-use crate::outbound::Outbound;
+use crate::outbound::Engine;
 use crate::outbound::context::{IngressKind, RequestContext};
 use crate::policy::enforcer::{Admission, PendingLimits, Refusal};
 
@@ -28,15 +29,14 @@ impl<'a> GatewayLimits<'a> {
 
     pub(crate) async fn admit(
         self,
-        outbound: &Outbound,
+        engine: &Engine,
         head: &mut request::Parts,
         body: &mut Body,
     ) -> Result<Admission, Box<Refusal>> {
         let Self { pending, route, context } = self;
         let taken = std::mem::replace(head, Request::new(()).into_parts().0);
         let mut request = Request::from_parts(taken, std::mem::take(body));
-        let outcome =
-            pending.admit(route, &outbound.downstream(context), context.claims.as_deref(), &mut request).await;
+        let outcome = pending.admit(route, &downstream(engine, context), context.claims.as_deref(), &mut request).await;
         (*head, *body) = request.into_parts();
         outcome.map_err(|refusal| Box::new(Refusal { audit: context.policy_verdict.audit, ..*refusal }))
     }

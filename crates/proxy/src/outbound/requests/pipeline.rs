@@ -16,11 +16,12 @@ use super::exchange::Exchange;
 use super::external_auth::GuardedRule;
 use super::forward::{ForwardError, ForwardedResponse};
 use super::gateway_limits::GatewayLimits;
+use super::mirror;
 use super::outgoing::OutgoingRequest;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TimeoutBody, TrackedBody};
 use crate::http::{head_size, headers, reply};
-use crate::outbound::Outbound;
+use crate::outbound::Engine;
 use crate::outbound::context::IngressKind;
 use crate::outbound::flows::connect::{EarlyData, Established};
 use crate::outbound::sessions::Tokens;
@@ -31,7 +32,7 @@ use crate::upgrade::{self, Switch, Upgrade};
 
 /// The state of a request whose head may be forwarded. Its record is passed separately, because the response takes it.
 pub(crate) struct Pipeline {
-    pub(crate) outbound: Outbound,
+    pub(crate) engine: Arc<Engine>,
     pub(crate) view: Arc<View>,
     pub(crate) ingress: IngressKind,
     pub(crate) head: request::Parts,
@@ -42,7 +43,7 @@ pub(crate) struct Pipeline {
 
 impl Pipeline {
     pub(crate) async fn run(&mut self, mut record: OpenRecord) -> Response<Body> {
-        let decision = self.outbound.0.decide_http(&mut self.view, &self.head, &self.authority, &self.ingress).await;
+        let decision = self.engine.decide_http(&mut self.view, &self.head, &self.authority, &self.ingress).await;
         record.update(|record| {
             self.ingress.record_decision(record, &decision);
             record.set_downstream_port(Some(self.ingress.host_and_port(&self.authority).1));
@@ -50,7 +51,7 @@ impl Pipeline {
         headers::strip_steering(&mut self.head.headers);
         let mut answers = ResponseEdits::of(&self.view, &decision, &self.head, &self.authority, &self.ingress);
         if let Some(limits) = GatewayLimits::of(&decision, &self.ingress, answers.has_preflight()) {
-            match Box::pin(limits.admit(&self.outbound, &mut self.head, &mut self.body)).await {
+            match Box::pin(limits.admit(&self.engine, &mut self.head, &mut self.body)).await {
                 Ok(admission) => {
                     record.update(|record| record.reasons.extend(admission.reasons));
                     answers.of_limits = admission.response_headers;
@@ -65,7 +66,7 @@ impl Pipeline {
             return local_reply(response, record, flag::NONE);
         }
         if let Some(rule) = GuardedRule::of(&decision, &self.ingress) {
-            match Box::pin(self.outbound.authorize(&self.view, rule, &mut self.head, &mut self.body)).await {
+            match Box::pin(rule.authorize(&self.engine, &self.view, &mut self.head, &mut self.body)).await {
                 Ok(admission) => {
                     record.update(|record| record.reasons.extend(admission.reasons));
                     answers.of_authorizer = admission.response_headers;
@@ -115,12 +116,12 @@ impl Pipeline {
 
     /// Forwards a request and its mirrored copies, and returns the response.
     async fn send(&mut self, decision: &RouteDecision, body: Body, mut record: OpenRecord) -> Response<Body> {
-        let Self { outbound, view, ingress, head, authority, .. } = self;
+        let Self { engine, view, ingress, head, authority, .. } = self;
         let body = Replay::new(record.count_request_messages(body));
         if let Some(counter) = body.counter() {
             record.count_received(counter);
         }
-        outbound.mirror(decision, (head, authority), ingress, &body);
+        mirror::send_copies(engine, decision, (head, authority), ingress, &body);
         OutgoingRequest::prepare(head, ingress);
         let idempotent = is_idempotent(&head.method);
         let attempt = AtomicU32::new(1);
@@ -141,7 +142,7 @@ impl Pipeline {
         };
         let sent = Instant::now();
         let expired = decision.timeout.map(|timeout| body.timeout(Some(timeout)));
-        let outcome = outbound.0.dispatch(decision, &outgoing).await;
+        let outcome = engine.dispatch(decision, &outgoing).await;
         body.mark_response_started();
         match outcome {
             Ok(mut answered) => {
@@ -171,7 +172,7 @@ impl Pipeline {
         grpc: bool,
     ) -> Option<Response<Body>> {
         let service = || decision.service.as_ref().map(host_of).unwrap_or_default();
-        let metrics = &self.outbound.0.config.recorder.metrics;
+        let metrics = &self.engine.config.recorder.metrics;
         if let Some(delay) = decision.fault.delay {
             metrics.policy_event(MetricEvent::Delay, &service());
             record.update(|record| record.flags = flag::DELAY_INJECTED);
@@ -190,7 +191,7 @@ impl Pipeline {
         body: Body,
         record: OpenRecord,
     ) -> Response<Body> {
-        let Self { outbound, view, ingress, head, authority, .. } = self;
+        let Self { engine, view, ingress, head, authority, .. } = self;
         let routed = (&**view, decision);
         // The request goes over an opaque flow, on which this header would not be trusted.
         head.headers.remove(headers::XFCC);
@@ -200,7 +201,7 @@ impl Pipeline {
         let early = &mut EarlyData::default();
         let attempted = upgrade.record.attempted();
         let Established { connected, chosen, permit, attempts } =
-            match outbound.0.establish(routed, &host, ingress, early, attempted).await {
+            match engine.establish(routed, &host, ingress, early, attempted).await {
                 Ok(established) => established,
                 Err(error) => {
                     upgrade.record.blame_attempted_server();

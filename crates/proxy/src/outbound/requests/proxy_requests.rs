@@ -11,7 +11,7 @@ use mesh::model::{Destination, Host, View};
 use mesh::request::{ConnectionFacts, EntryPoint, OwnCall, RouteDecision, RouteOutcome, RouteRequest};
 
 use super::outgoing::OutgoingRequest;
-use crate::calls::{CallClient, CallTransport, WithoutSearchDomains, within};
+use crate::calls::{CallTransport, WithoutSearchDomains, within};
 use crate::error::UpstreamError;
 use crate::http::body::{Body, Replay, TrackedBody, UploadWatch};
 use crate::http::{head_size, headers, interim};
@@ -21,66 +21,6 @@ use crate::outbound::decide::{RouteQuery, facts};
 use crate::outbound::{Engine, Outbound, OutboundConfig};
 
 const INGRESS: &IngressKind = &IngressKind::ExplicitHost(None);
-
-impl Outbound {
-    /// The client for the proxy's own calls. It shares no connection, DNS answer or circuit breaker with the workload, so
-    /// the workload's traffic can neither redirect nor starve it.
-    pub fn own_calls(&self) -> CallClient {
-        // An issuer can be behind the gateway that needs its keys.
-        self.0.own_calls.get_or_init(|| CallClient::new(self.separate_engine(Chooser::Proxy))).clone()
-    }
-
-    /// Sends a check to the authorizer of a route. Teams choose these servers, so the checks share
-    /// nothing with the proxy's own calls either, and cannot reach the proxy's listeners.
-    pub(crate) async fn send_check(
-        &self,
-        backend: &Destination,
-        request: Request<Body>,
-    ) -> Result<Response<Body>, UpstreamError> {
-        let Self(engine) = self.0.route_checks.get_or_init(|| self.separate_engine(Chooser::Route));
-        let (authority, head, body) = split(request)?;
-        let query = query(backend.host.clone(), backend.port.unwrap_or_default(), &head, &authority);
-        let mut view = engine.view();
-        let route = |view: &View, request: &RouteRequest<'_>| mesh::request::route_check(view, backend, request);
-        let decision = engine.decide_with(&mut view, &query, route).await;
-        Box::pin(engine.send_by_decision((&view, &decision), head, body, &authority)).await
-    }
-
-    /// Starts another engine, whose DNS answers no ServiceEntry can change.
-    fn separate_engine(&self, chooser: Chooser) -> Self {
-        let config = self.0.config.clone();
-        let resolver =
-            config.resolver.without_entries().unwrap_or_else(|| Arc::new(WithoutSearchDomains(config.resolver)));
-        let dialer = config.dialer.chosen_by(chooser);
-        Self::start(OutboundConfig { resolver, dialer, ..config })
-    }
-
-    /// Sends a request to a destination, whatever routes its host has, and waits for the head of the response. `port`
-    /// applies if the destination has none and its service has several.
-    pub async fn send_to(
-        &self,
-        destination: &Destination,
-        request: Request<Body>,
-        port: u16,
-        timeout: Duration,
-    ) -> Result<Response<Body>, UpstreamError> {
-        let send = async {
-            let (authority, head, body) = split(request)?;
-            let query = query(destination.host.clone(), destination.port.unwrap_or(port), &head, &authority);
-            let mut view = self.0.view();
-            let route = |view: &View, request: &RouteRequest<'_>| mesh::request::route_to(view, destination, request);
-            let mut decision = self.0.decide_with(&mut view, &query, route).await;
-            // An address without a service is connected to directly: it was configured on purpose.
-            let unknown = decision.outcome == RouteOutcome::Refuse && decision.service.is_none();
-            if unknown && matches!(destination.host, Host::Address(_)) {
-                decision.outcome = RouteOutcome::Passthrough;
-                decision.port = query.port;
-            }
-            self.0.send_by_decision((&view, &decision), head, body, &authority).await
-        };
-        within(timeout, Box::pin(interim::discard(send))).await
-    }
-}
 
 impl CallTransport for Outbound {
     fn send<'a>(
@@ -113,6 +53,57 @@ fn query<'a>(host: Host, port: u16, head: &'a request::Parts, authority: &'a Aut
 }
 
 impl Engine {
+    /// Sends a check to the authorizer of a route. Teams choose these servers, so the checks share
+    /// nothing with the proxy's own calls either, and cannot reach the proxy's listeners.
+    pub(crate) async fn send_check(
+        &self,
+        backend: &Destination,
+        request: Request<Body>,
+    ) -> Result<Response<Body>, UpstreamError> {
+        let Outbound(engine) = self.route_checks.get_or_init(|| self.separate_engine(Chooser::Route));
+        let (authority, head, body) = split(request)?;
+        let query = query(backend.host.clone(), backend.port.unwrap_or_default(), &head, &authority);
+        let mut view = engine.view();
+        let route = |view: &View, request: &RouteRequest<'_>| mesh::request::route_check(view, backend, request);
+        let decision = engine.decide_with(&mut view, &query, route).await;
+        Box::pin(engine.send_by_decision((&view, &decision), head, body, &authority)).await
+    }
+
+    /// Starts another engine, whose DNS answers no ServiceEntry can change.
+    pub(super) fn separate_engine(&self, chooser: Chooser) -> Outbound {
+        let config = self.config.clone();
+        let resolver =
+            config.resolver.without_entries().unwrap_or_else(|| Arc::new(WithoutSearchDomains(config.resolver)));
+        let dialer = config.dialer.chosen_by(chooser);
+        Outbound::start(OutboundConfig { resolver, dialer, ..config })
+    }
+
+    /// Sends a request to a destination, whatever routes its host has, and waits for the head of the response. `port`
+    /// applies if the destination has none and its service has several.
+    pub(super) async fn send_to(
+        &self,
+        destination: &Destination,
+        request: Request<Body>,
+        port: u16,
+        timeout: Duration,
+    ) -> Result<Response<Body>, UpstreamError> {
+        let send = async {
+            let (authority, head, body) = split(request)?;
+            let query = query(destination.host.clone(), destination.port.unwrap_or(port), &head, &authority);
+            let mut view = self.view();
+            let route = |view: &View, request: &RouteRequest<'_>| mesh::request::route_to(view, destination, request);
+            let mut decision = self.decide_with(&mut view, &query, route).await;
+            // An address without a service is connected to directly: it was configured on purpose.
+            let unknown = decision.outcome == RouteOutcome::Refuse && decision.service.is_none();
+            if unknown && matches!(destination.host, Host::Address(_)) {
+                decision.outcome = RouteOutcome::Passthrough;
+                decision.port = query.port;
+            }
+            self.send_by_decision((&view, &decision), head, body, &authority).await
+        };
+        within(timeout, Box::pin(interim::discard(send))).await
+    }
+
     async fn send_by_decision(
         &self,
         (view, decision): (&Arc<View>, &RouteDecision),

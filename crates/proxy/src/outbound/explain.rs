@@ -1,0 +1,124 @@
+//! What the engine would decide and what it holds, for the debug pages. Nothing is sent.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use admin_api::proxy::{Division, EndpointRow, PoolEntry};
+use mesh::request::{ConnectionFacts, EntryPoint, RouteDecision};
+
+use super::Outbound;
+use super::context::{ExplainRequest, IngressKind, RequestContext};
+use super::decide::RouteQuery;
+use super::target_key::TargetKey;
+use crate::transport::pool::peer::PeerConnection;
+
+impl Outbound {
+    /// The decision for a host and a port on the newest view, after demanding the service; what `explain` prints.
+    pub async fn decide(&self, host: &str, port: u16) -> RouteDecision {
+        self.0.decide_connection(&mut self.0.view(), host, port, &IngressKind::ExplicitHost(None)).await
+    }
+
+    /// The decision for a request, made as for a captured one: it goes to the host that its header names, if the mesh
+    /// knows that. Nothing is sent.
+    pub async fn explain(&self, question: &ExplainRequest) -> RouteDecision {
+        let http = question.http("http");
+        let (connection, entry) = (ConnectionFacts::default(), EntryPoint::Workload);
+        let view = &mut self.0.view();
+        let host = self.0.host(view, &question.named_host());
+        let query = RouteQuery { host, port: question.port, http: Some(http), connection, claims: None, entry };
+        self.0.decide_by_host(view, query, &question.host).await
+    }
+
+    /// The decision at a port of a gateway; `http` tells whether it reads requests there or relays bytes.
+    pub async fn explain_at_gateway(
+        &self,
+        question: &ExplainRequest,
+        context: RequestContext,
+        http: bool,
+    ) -> RouteDecision {
+        let ingress = IngressKind::Gateway(Arc::new(context));
+        let http = http.then(|| question.http(ingress.scheme()));
+        let (connection, entry) = (ingress.facts(), ingress.entry());
+        let view = &mut self.0.view();
+        let host = self.0.host(view, &if http.is_some() { question.named_host() } else { question.host.clone() });
+        self.0
+            .decide(view, &RouteQuery { host, port: ingress.port(), http, connection, claims: ingress.claims(), entry })
+            .await
+    }
+
+    /// The decision for an opaque connection, of which only the SNI is read.
+    pub async fn explain_connection(&self, question: &ExplainRequest) -> RouteDecision {
+        self.explain_flow(question, ConnectionFacts { sni: question.sni.as_deref(), ..ConnectionFacts::default() })
+            .await
+    }
+
+    /// The decision for a UDP flow.
+    pub async fn explain_datagrams(&self, question: &ExplainRequest) -> RouteDecision {
+        self.explain_flow(question, ConnectionFacts { udp: true, ..ConnectionFacts::default() }).await
+    }
+
+    async fn explain_flow(&self, question: &ExplainRequest, connection: ConnectionFacts<'_>) -> RouteDecision {
+        let view = &mut self.0.view();
+        let (host, entry) = (self.0.host(view, &question.host), EntryPoint::Workload);
+        let query = RouteQuery { host, port: question.port, http: None, connection, claims: None, entry };
+        self.0.decide(view, &query).await
+    }
+
+    /// The endpoints in use: those that are busy, ejected or in backoff, and those with an ejection history.
+    pub fn endpoints(&self) -> Vec<EndpointRow> {
+        let mut busy: BTreeMap<TargetKey, u32> = self.0.health.busy().into_iter().collect();
+        let row = |service: String, key: &TargetKey, active, ejected, ejections| EndpointRow {
+            service,
+            endpoint: key.to_string(),
+            active,
+            ejected,
+            ejections,
+            backing_off: self.0.health.is_backing_off(key),
+        };
+        let mut rows = Vec::new();
+        for destination in self.0.destinations.all() {
+            for (key, ejected, ejections) in destination.ejection_history() {
+                let active = busy.remove(&key).unwrap_or(0);
+                rows.push(row(destination.key.to_string(), &key, active, ejected, ejections));
+            }
+        }
+        rows.extend(busy.iter().map(|(key, active)| row(String::new(), key, *active, false, 0)));
+        rows.sort();
+        rows
+    }
+
+    /// How the requests of a decision are divided between clusters right now; `None` if they all stay in this one.
+    pub fn division(&self, decision: &RouteDecision) -> Option<Division> {
+        decision.cross_cluster.as_ref()?;
+        let destination = self.0.destinations.of(decision);
+        let local = destination.spillover.local_health(decision, &self.0.is_healthy(decision, &destination));
+        let (local, local_share) = local.unzip();
+        Some(Division {
+            local_share,
+            local: local.map(Into::into),
+            remote_under_way: destination.spillover.in_flight(),
+        })
+    }
+
+    /// The connections that are open, for the debug pages.
+    pub fn pools(&self) -> Vec<PoolEntry> {
+        let mut entries = Vec::new();
+        let mut add = |kind: &str, to: String, path: String, active| {
+            entries.push(PoolEntry { kind: kind.to_owned(), to, path, active });
+        };
+        let path = |connection: &PeerConnection| {
+            connection.via.as_ref().map(|via| format!("{}:{}", via.source_gateway, via.path)).unwrap_or_default()
+        };
+        self.0.local.for_each(|key, _, active| add("local", key.address.to_string(), String::new(), active));
+        self.0.opaque.for_each(|key, _, active| add("opaque", key.address.to_string(), String::new(), active));
+        self.0.remote.for_each(|key, connection, active| {
+            add("remote", format!("{} in {}", key.service, key.cluster), path(connection), active);
+        });
+        self.0
+            .remote_dialer
+            .gateways
+            .for_each(|address, active| add("gateway", address.to_string(), String::new(), active));
+        self.0.direct.for_each(|address, active| add("direct", address.to_string(), String::new(), active));
+        entries
+    }
+}

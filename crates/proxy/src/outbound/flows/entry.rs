@@ -1,0 +1,138 @@
+//! Where TCP connections and UDP flows enter the engine: from the workload, or at a gateway.
+
+use std::hash::Hash;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use http::Response;
+use hyper::upgrade::OnUpgrade;
+use tokio::sync::mpsc;
+
+use super::connect::EarlyData;
+use super::inspect::Handling;
+use crate::http::body::{self, Body};
+use crate::http::reply;
+use crate::http::serve::{self, upgraded_stream};
+use crate::io::detect::Rewind;
+use crate::io::stream::{BoxFuture, BoxedStream};
+use crate::outbound::Outbound;
+use crate::outbound::context::{IngressKind, OriginalDestination, RequestContext};
+use crate::overload::Source;
+use crate::policy::open_flow::{UntilDenied, never_denied};
+use crate::records::access;
+use crate::udp::flow::{Deliver, LocalEndpoint};
+use crate::udp::flow_table::FlowTable;
+
+impl Outbound {
+    /// Proxies one stream to its original destination, by the port's declared protocol.
+    pub fn stream(&self, io: BoxedStream, original_dst: OriginalDestination) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let mut io = Rewind::new(Bytes::new(), io);
+            let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
+            match handling {
+                Ok(Handling::Http(ingress)) => self.http(Box::new(io), ingress).await,
+                Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow, never_denied())).await,
+                Err(error) => tracing::debug!(%error, "a captured connection failed"),
+            }
+        })
+    }
+
+    /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one, until it is `denied`.
+    pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext, denied: UntilDenied) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let mut io = Rewind::new(Bytes::new(), io);
+            let ingress = IngressKind::Gateway(Arc::new(context));
+            let flow = self.0.decide_and_open_flow(&mut io, ingress.share_source(), ingress).await;
+            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
+        })
+    }
+
+    /// Relays one connection of an unmeshed client as opaque bytes, whatever the protocol of its port, under the identity of
+    /// this gateway (`<cluster>/<name>`). It goes to its original destination and nowhere else: no byte of it is inspected.
+    pub fn unmeshed_stream(
+        &self,
+        io: BoxedStream,
+        original_dst: OriginalDestination,
+        gateway: &str,
+        denied: UntilDenied,
+    ) -> BoxFuture<'_, ()> {
+        let client = access::unmeshed(gateway);
+        Box::pin(async move {
+            let mut io = Rewind::new(Bytes::new(), io);
+            let source = original_dst.source.map_or(Source::Own, |client| Source::Address(client.ip()));
+            let mut flow =
+                self.0.decide_and_open_flow(&mut io, source, IngressKind::Captured(Arc::new(original_dst))).await;
+            flow.record.unmeshed_client = Some(client);
+            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
+        })
+    }
+
+    async fn http(&self, io: BoxedStream, ingress: IngressKind) {
+        let (outbound, of_requests) = (self.clone(), ingress.clone());
+        let handle = move |request, share| outbound.proxy_request(request, share, of_requests.clone());
+        let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
+        if let Some(why) = served.await {
+            Box::pin(self.0.record_malformed_stream(&ingress, why)).await;
+        }
+    }
+
+    /// An empty table whose dropped datagrams count in this proxy's metrics.
+    pub fn flow_table<K: Eq + Hash + Clone>(&self, max_flows: usize) -> FlowTable<K> {
+        let outbound = self.clone();
+        FlowTable::new(max_flows, move || outbound.count_dropped_datagram())
+    }
+
+    /// Relays the datagrams of one flow until `from` closes, its destination changes or fails, or none is relayed for
+    /// [`crate::udp::flow::IDLE`]. When it returns, `from` is closed: a later datagram begins another flow.
+    pub fn datagrams(
+        &self,
+        from: mpsc::Receiver<Bytes>,
+        to: Deliver,
+        original_dst: OriginalDestination,
+    ) -> BoxFuture<'_, ()> {
+        let ingress = IngressKind::Captured(Arc::new(OriginalDestination { udp: true, ..original_dst }));
+        Box::pin(self.0.relay_datagrams(LocalEndpoint::Queue(from, to), ingress, never_denied()))
+    }
+
+    /// Like [`Self::datagrams`], for a flow that arrived at a gateway. It also ends when it is `denied`.
+    pub fn gateway_datagrams(
+        &self,
+        (from, to): (mpsc::Receiver<Bytes>, Deliver),
+        context: RequestContext,
+        denied: UntilDenied,
+    ) -> BoxFuture<'_, ()> {
+        let ingress = IngressKind::Gateway(Arc::new(RequestContext { udp: true, ..context }));
+        Box::pin(self.0.relay_datagrams(LocalEndpoint::Queue(from, to), ingress, denied))
+    }
+
+    /// Counts a datagram of the workload that no flow took.
+    pub fn count_dropped_datagram(&self) {
+        self.0.config.recorder.metrics.datagrams("source", "to_server", "dropped", 1);
+    }
+
+    /// Whether a host is the target of a TCP probe of `hubctl check`.
+    pub fn is_probe(&self, host: &str) -> bool {
+        self.0.host(&self.0.view(), host).probed().is_some()
+    }
+
+    /// Responds to a CONNECT once the server is connected, or with the reason why it cannot be. Any other CONNECT is
+    /// accepted before its server is reached, which would tell a probe nothing.
+    pub fn probe(&self, client: OnUpgrade, to: OriginalDestination) -> BoxFuture<'static, Response<Body>> {
+        let engine = Arc::clone(&self.0);
+        Box::pin(async move {
+            let (mut view, ingress) = (engine.view(), IngressKind::Captured(Arc::new(to)));
+            let decision = engine.decide_connection(&mut view, &ingress.host(), ingress.port(), &ingress).await;
+            let flow = engine.open_flow(view, decision, (&ingress, Source::Own), EarlyData::default()).await;
+            if let Err(error) = &flow.established {
+                engine.record_connect_failure(error, flow.record);
+                return reply::for_error(error, false);
+            }
+            engine.config.life.clone().spawn(async move {
+                if let Some(io) = client.await.ok().and_then(upgraded_stream) {
+                    Box::pin(engine.relay_flow(Rewind::new(Bytes::new(), io), *flow, never_denied())).await;
+                }
+            });
+            Response::new(body::empty())
+        })
+    }
+}
