@@ -30,11 +30,11 @@ use std::time::{Duration, Instant};
 use admin_api::gateway::PathRow;
 use api::tunnel::RelayTarget;
 use mesh::model::{ClusterName, RemoteCluster};
+use mesh::timers::{FIRST_WAIT, FLOW_WAIT, TICK};
 use mesh::transport::{FlowClass, Reachability, RemotePods, pick_connection};
 use tokio_util::sync::CancellationToken;
 
 use crate::tunnel::stream::TunnelIo;
-use crate::tunnel::ticks::TICK;
 pub(crate) use connection::{Connection, FlowGuard};
 pub(crate) use context::{PathsContext, Target};
 use peer::Peer;
@@ -42,10 +42,6 @@ use peers::Peers;
 pub(crate) use pod_in_use::PodInUse;
 pub(crate) use reports::{Departures, PathState, PathStates, Reports};
 
-/// How long a flow waits for a first connection to a cluster that has none.
-const FIRST_WAIT: Duration = Duration::from_secs(1);
-/// How long a flow waits in total: for an unresponsive connection to be ejected, and for TCP to replace UDP.
-const FLOW_WAIT: Duration = Duration::from_millis(2_900);
 /// A denied flow of this age skips gateways that have just failed for the same pods. Its client may have another cluster.
 const QUICK_DENIAL: Duration = Duration::from_secs(1);
 

@@ -7,12 +7,12 @@ mod choice;
 mod connection;
 mod flow;
 mod handover;
-mod health;
 mod inner_connection;
 mod loss;
 mod migration;
 mod nearness;
 mod open_flow;
+mod path_health;
 mod reachability;
 mod reverse;
 mod silence;
@@ -23,21 +23,19 @@ pub use admit::{
     DestinationDecision, EndpointCandidate, SourceDecision, TunnelMode, TunnelRequest, admit_destination, admit_source,
 };
 pub use batching::{Batching, MinRttFilter};
-pub use choice::{
-    RECOVERY_WAIT, RETURN_AFTER, RETURN_AFTER_MAX, TCP_DELAY, Transport, TransportChoice, TransportObservation,
-};
+pub use choice::{Transport, TransportChoice, TransportObservation};
 pub use connection::{
     ConnectionLoad, STREAMS_PER_CONNECTION, flows_per_connection, max_queued_datagram_bytes, pick_connection,
     window_share,
 };
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
 pub use handover::{Carrier, Handover, HandoverError, Mark, NextRead, Trailer};
-pub use health::{EJECT_MIN, Observation, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, PathAction, PathHealth, SLOW_START};
 pub use inner_connection::{Backlog, BestPath, GatewayRank, Patience, Uploads};
 pub use loss::HeavyLoss;
 pub use migration::{ClaimOrder, Framing, LEAVE, Migration, ReadStep, TooManyFlows, WriteStep, time_until_parking};
 pub use nearness::{Nearness, PacketCounts};
 pub use open_flow::{exports_differ, withdrawn_export};
+pub use path_health::{Observation, PathAction, PathHealth};
 pub use reachability::{Reachability, RemotePods};
 pub use reverse::{accepts_relayed, may_relay, needs_reverse_connections};
 pub use silence::Silence;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use identity::{HandshakeLimiter, PeerIdentity, PeerPolicy};
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use proxy::io::batch::ReadAhead;
 use proxy::overload::{Cost, Source};
 use proxy::transport::renewal::{Renewing, accept_tls};
@@ -13,7 +14,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
 
 use crate::flows::context::Context;
-use crate::flows::quota::{HANDSHAKE_TIMEOUT, HANDSHAKES};
+use crate::flows::quota::HANDSHAKES;
 
 /// An accepted connection, for HTTP/2.
 pub(crate) type PeerStream = Renewing<TlsStream<ReadAhead<TcpStream>>>;

@@ -17,6 +17,7 @@ use std::time::{Duration, Instant};
 use api::tunnel::{Accepted, Pod};
 use identity::PeerIdentity;
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::{EndpointCandidate, Handover, PacketCounts, Transport, TunnelMode, TunnelRequest};
 use proxy::io::copy::{CopyOutcome, Side, abort_tcp, copy_flow};
 use proxy::io::when_woken::when_woken;
@@ -34,7 +35,7 @@ use crate::flows::context::Context;
 use crate::flows::datagrams::DatagramRelay;
 use crate::flows::header;
 use crate::flows::link_shares::TunnelShare;
-use crate::flows::quota::{HEADER_TIMEOUT, QuotaPermit};
+use crate::flows::quota::QuotaPermit;
 use crate::flows::unready_pods;
 use crate::flows::withdrawal::until_withdrawn;
 use crate::paths::PodInUse;
@@ -234,7 +235,7 @@ async fn admit(
     io: &mut TunnelIo,
     record: &mut FlowRecord,
 ) -> Result<Admitted, (Denial, String)> {
-    let header = timeout(HEADER_TIMEOUT, tunnel::read_frame(io))
+    let header = timeout(HANDSHAKE_TIMEOUT, tunnel::read_frame(io))
         .await
         .map_err(|_| (Denial::BadHeader, "no flow header was received".to_owned()))?
         .map_err(|error| (Denial::BadHeader, error.to_string()))?;
@@ -299,7 +300,7 @@ async fn admit(
 
 /// A move may reach a pod that is not ready, so it must not be able to begin a new connection.
 async fn read_claim(io: &mut TunnelIo) -> Result<Claim, (Denial, String)> {
-    let claim = timeout(HEADER_TIMEOUT, Claim::read(io)).await.map_err(std::io::Error::from).flatten();
+    let claim = timeout(HANDSHAKE_TIMEOUT, Claim::read(io)).await.map_err(std::io::Error::from).flatten();
     claim.map_err(|error| (Denial::BadHeader, error.to_string()))
 }
 

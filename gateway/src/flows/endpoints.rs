@@ -2,13 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
+use mesh::timers::AVOIDED_BY_GATEWAY;
 use mesh::transport::EndpointCandidate;
 use proxy::transport::health::{HealthTable, LoadGuard};
-
-/// How long an endpoint that could not be reached is tried last.
-const FAILED_FOR: Duration = Duration::from_secs(5);
 
 /// The health of the cluster's own pods; clones share it.
 #[derive(Debug, Clone, Default)]
@@ -42,7 +40,7 @@ impl Endpoints {
 
     /// Remembers that an endpoint could not be reached.
     pub(crate) fn record_failure(&self, address: SocketAddr, now: Instant) {
-        self.0.entry(&address).lock().record_refusal(now + FAILED_FOR);
+        self.0.entry(&address).lock().record_refusal(now + AVOIDED_BY_GATEWAY);
     }
 }
 
@@ -66,6 +64,6 @@ mod tests {
             ordered.into_iter().map(|candidate| candidate.endpoint).collect::<Vec<_>>()
         };
         assert_eq!(names(start), ["pod-3", "pod-1", "pod-2"]);
-        assert_eq!(names(start + FAILED_FOR).last().unwrap(), "pod-1");
+        assert_eq!(names(start + AVOIDED_BY_GATEWAY).last().unwrap(), "pod-1");
     }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use identity::HandshakeLimits;
 
@@ -11,8 +10,6 @@ use identity::HandshakeLimits;
 pub(crate) const HANDSHAKES: HandshakeLimits = HandshakeLimits { cpu_slots: 256, pending: 4096, per_source: 1024 };
 /// QUIC handshakes in progress; clients with spoofed addresses fail address validation first.
 pub(crate) const QUIC_HANDSHAKES: usize = 256;
-/// How long a handshake may take.
-pub(crate) const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 /// HBONE connections of one identity. Replicas share an identity, so this is generous.
 pub(crate) const CONNECTIONS_PER_WORKLOAD: usize = 1024;
 /// Tunnel connections of one identity: all gateways of a cluster share one, and each has a few connections.
@@ -22,8 +19,6 @@ const STREAMS_PER_CLUSTER: usize = 16 * 1024;
 /// Tunnels of one cluster through a relay's gateway to one other gateway. Streams share a connection equally, so this limits
 /// the cluster's part of its bandwidth.
 pub(crate) const RELAYED_TUNNELS: usize = 16;
-/// How long a peer may take to send the header of a stream.
-pub(crate) const HEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What a peer may have in total.
 #[derive(Debug, Clone, Copy)]

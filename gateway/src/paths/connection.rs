@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use identity::PeerIdentity;
+use mesh::timers::SUSPECT_MIN;
 use mesh::transport::{Nearness, Observation, PacketCounts, PathAction, PathHealth, Transport};
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -19,8 +20,6 @@ use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
 
 /// How long opening a stream may take: longer means that the connection is at its limit of streams.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(500);
-/// The shortest time without a response that makes a connection suspect, well before it is ejected.
-const SUSPECT_MIN: Duration = Duration::from_millis(500);
 
 /// Whether new streams may use a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

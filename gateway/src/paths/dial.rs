@@ -3,6 +3,7 @@
 use api::tunnel::RelayTarget;
 use identity::{DUMMY_SERVER_NAME, PeerIdentity, Renewal};
 use mesh::model::Reach;
+use mesh::timers::TICK;
 use mesh::transport::Transport;
 
 use super::connection::{EstablishedConnection, Origin};
@@ -15,7 +16,7 @@ use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::client_config;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::tcp::{Connector, Dialled};
-use crate::tunnel::ticks::{TICK, next_tick};
+use crate::tunnel::ticks::next_tick;
 
 pub(super) async fn establish(
     context: &PathsContext,

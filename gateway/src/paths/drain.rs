@@ -3,19 +3,15 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use mesh::timers::{GONE_SILENCE, HANDSHAKE_TIMEOUT, TICK};
 use mesh::transport::PathAction;
 use tokio::time::{interval, timeout};
 
 use super::probe::probe;
 use super::{Connection, PathsContext, Target};
-use crate::tunnel::ticks::TICK;
 
-/// How long a probe may take.
-pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long the flows to a cluster that nothing is imported from any more may continue.
 const LINGER: Duration = Duration::from_secs(60);
-/// After this silence, a gateway that was removed or replaced is taken to be dead and not draining.
-const GONE_SILENCE: Duration = Duration::from_secs(3);
 
 /// Drains a connection whose gateway is no longer a target.
 pub(super) async fn drain_removed(context: Arc<PathsContext>, target: Target, connection: Arc<Connection>) {
@@ -49,7 +45,7 @@ pub(super) async fn drain_connection(
                 let target = target.clone();
                 let connection = Arc::clone(connection);
                 telemetry::spawn(async move {
-                    let _ = timeout(PROBE_TIMEOUT, probe(&context, &target, &connection)).await;
+                    let _ = timeout(HANDSHAKE_TIMEOUT, probe(&context, &target, &connection)).await;
                 });
             }
             if is_gone && connection.silence(Instant::now()) >= GONE_SILENCE + connection.rtt() * 4 {

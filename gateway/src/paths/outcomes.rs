@@ -1,24 +1,17 @@
 //! Learns from flows which remote gateways cannot reach their pods, and checks those gateways until they can.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use api::tunnel::{Header, Reply, reply};
 use mesh::model::Denial;
+use mesh::timers::{ANSWER_TIMEOUT, GATEWAY_CHECK_INTERVAL, SLOW_ANSWER};
 use mesh::transport::{FlowClass, RemotePods};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 
 use super::{Connection, FlowRequirements, Paths};
-
-/// After this time and four round trips without an answer, flows avoid the gateway. If its packets to the pods are
-/// dropped, it takes several seconds to say so, and clients may give up earlier.
-const SLOW_ANSWER: Duration = Duration::from_secs(1);
-/// The pause between two checks of a gateway.
-const CHECK_INTERVAL: Duration = Duration::from_secs(3);
-/// Longer than a remote gateway tries to connect.
-const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Paths {
     /// Waits for the answer to a flow, and records a failure meanwhile if it is slow. `None`: a flow that `may_move` should try
@@ -82,7 +75,7 @@ impl Paths {
 async fn check(paths: Arc<Paths>, pods: RemotePods, gateway: String, header: Header) {
     let mut is_reported = false;
     loop {
-        let denial = timeout(CHECK_TIMEOUT, paths.denial_of(&pods, &gateway, &header)).await;
+        let denial = timeout(ANSWER_TIMEOUT, paths.denial_of(&pods, &gateway, &header)).await;
         if denial != Ok(Some(Denial::EndpointUnreachable)) {
             return paths.reachability().forget(&pods, &gateway);
         }
@@ -97,6 +90,6 @@ async fn check(paths: Arc<Paths>, pods: RemotePods, gateway: String, header: Hea
                 "a remote gateway cannot reach pods that another gateway reaches; hint: check its node and NetworkPolicies"
             );
         }
-        sleep(CHECK_INTERVAL).await;
+        sleep(GATEWAY_CHECK_INTERVAL).await;
     }
 }

@@ -3,10 +3,9 @@
 use std::time::Duration;
 
 use backoff::Backoff;
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long connecting may take, its first probe included.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// An attempt sends packets after 0, 1 and 3 s (RFC 9002 §6.2.2, RFC 6298 §5). With these pauses between attempts, they
 /// reach a gateway within 3 s of its return.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
@@ -32,7 +31,7 @@ pub(crate) trait Redial {
     async fn attempt(&self) -> Option<Self::Connection> {
         let late =
             if self.is_passive() { "the outbound-only gateway has not dialled" } else { "connecting took too long" };
-        let connected = timeout(CONNECT_TIMEOUT, Box::pin(self.connect())).await;
+        let connected = timeout(HANDSHAKE_TIMEOUT, Box::pin(self.connect())).await;
         connected.unwrap_or_else(|_| Err(late.to_owned())).inspect_err(|error| self.record_failure(error)).ok()
     }
 
@@ -47,7 +46,7 @@ pub(crate) trait Redial {
                 self.hold(connection).await;
             }
             // A gateway that closes each connection at once must not be dialled without a pause.
-            if self.is_passive() || connected_at.elapsed() > CONNECT_TIMEOUT {
+            if self.is_passive() || connected_at.elapsed() > HANDSHAKE_TIMEOUT {
                 backoff.reset();
             } else {
                 let delay = backoff.next_delay(&mut rand::rng());

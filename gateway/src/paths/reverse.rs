@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use identity::PeerIdentity;
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::Transport;
 use tokio::time::{sleep, timeout};
 
@@ -13,8 +14,6 @@ use super::connection::{EstablishedConnection, Origin, RemoteDialler};
 use crate::tunnel::heartbeat;
 use crate::tunnel::opener::Opener;
 
-/// How long the dialler may take to send its name.
-const HELLO_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a TCP connection stays in reserve while QUIC works.
 const SPARE_TIME: Duration = Duration::from_secs(10);
 
@@ -43,7 +42,7 @@ impl Paths {
             let mut io = wire.open(&flows).await?;
             heartbeat::read_hello(&mut io).await.map(|hello| (io, hello)).map_err(|error| error.to_string())
         };
-        let (io, hello) = match timeout(HELLO_TIMEOUT, greeting).await {
+        let (io, hello) = match timeout(HANDSHAKE_TIMEOUT, greeting).await {
             Ok(Ok(greeted)) => greeted,
             Ok(Err(error)) => return error,
             Err(_) => return "the gateway did not send its name".to_owned(),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use mesh::timers::{HANDSHAKE_TIMEOUT, IDLE_SITE_TICK, REPLACE_AFTER, TICK};
 use mesh::transport::{PathAction, Transport};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -12,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::connection::{ConnectionState, Origin};
 use super::connection_slot::ConnectionSlot;
 use super::dial::establish;
-use super::drain::{PROBE_TIMEOUT, drain_connection};
+use super::drain::drain_connection;
 use super::peer::Peer;
 use super::peers::Peers;
 use super::probe::{probe, watch_pods};
@@ -20,14 +21,10 @@ use super::redial::Redial;
 use super::{Connection, PathState, PathsContext};
 use crate::records::metrics::TransportKindLabels;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::ticks::{TICK, next_tick};
+use crate::tunnel::ticks::next_tick;
 
-/// How long a connection may be ejected before a second one is tried: its gateway may have been replaced.
-const REPLACE_AFTER: Duration = Duration::from_secs(2);
 /// How long a connection waits for the one before it to connect.
 const DIAL_STAGGER: Duration = Duration::from_secs(1);
-/// With hundreds of idle sites, their checks are most of the work. Health would take a longer gap for a pause of the process.
-const IDLE_SITE_TICK: Duration = Duration::from_millis(250);
 /// How often slow readers are checked for.
 const SLOW_READERS: Duration = Duration::from_secs(1);
 
@@ -335,7 +332,7 @@ impl Supervisor {
                 let connection = Arc::clone(connection);
                 telemetry::spawn(async move {
                     let probing = probe(&supervisor.context, &supervisor.peer.target, &connection);
-                    match timeout(PROBE_TIMEOUT, probing).await {
+                    match timeout(HANDSHAKE_TIMEOUT, probing).await {
                         Ok(Err(error)) if error == mesh::model::Denial::Draining.as_str() => {
                             supervisor.context.reports.publish_departure(&connection, None);
                         }

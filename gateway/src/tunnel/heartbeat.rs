@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use api::tunnel::ReverseHello;
+use mesh::timers::TICK;
 use mesh::transport::{Observation, PathHealth};
 use proxy::io::stream::Io;
 use proxy::transport::tunnel;
@@ -14,7 +15,7 @@ use tokio::time::Instant;
 
 use super::stream::TunnelIo;
 use super::tcp::SocketBytes;
-use super::ticks::{TICK, next_tick};
+use super::ticks::next_tick;
 
 /// Asks the dialler for its name.
 pub(crate) async fn read_hello(io: &mut TunnelIo) -> io::Result<ReverseHello> {

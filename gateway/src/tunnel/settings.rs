@@ -4,10 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use mesh::model::ClusterName;
+use mesh::timers::NAT_KEEP_ALIVE;
 use settings::gateway::{Congestion, Tunnel};
-
-/// Below the shortest time that NATs and connection tracking keep a silent UDP flow for (30 s).
-const KEEP_ALIVE: Duration = Duration::from_secs(10);
 
 /// How tunnels are run; see docs/concepts/tunnels.md.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,7 +41,7 @@ pub struct TunnelSettings {
 impl TunnelSettings {
     /// The time between packets on an idle connection.
     pub(super) fn keep_alive(&self) -> Duration {
-        KEEP_ALIVE.min(self.idle_timeout / 4)
+        NAT_KEEP_ALIVE.min(self.idle_timeout / 4)
     }
 }
 

@@ -6,11 +6,11 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use http_proxy::ProxyRoute;
 use identity::{Credentials, PeerIdentity, PeerPolicy};
 use mesh::model::TrustDomain;
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::STREAMS_PER_CONNECTION;
 use proxy::hbone;
 use proxy::http2::{Pings, WAN_FRAME};
@@ -25,9 +25,6 @@ use super::happy_eyeballs::first_to_connect;
 use super::quic::Windows;
 use crate::records::wire_meter::WireTotals;
 use crate::tunnel::settings::TunnelSettings;
-
-/// How long the TLS handshake may take.
-const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How the same tunnel is run over HTTP/2.
 pub(super) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {

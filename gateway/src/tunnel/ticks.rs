@@ -3,9 +3,6 @@
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-/// How often connections are checked.
-pub(crate) const TICK: Duration = Duration::from_millis(100);
-
 /// Resolves at the next multiple of `period`. The checks of hundreds of connections then share one wake-up of the process.
 pub(crate) async fn next_tick(period: Duration) {
     static EPOCH: LazyLock<Instant> = LazyLock::new(Instant::now);

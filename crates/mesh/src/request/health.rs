@@ -3,17 +3,7 @@
 use std::time::{Duration, Instant};
 
 use super::outlier::Outcome;
-
-/// Each failure to connect in a row doubles the backoff, from the first to the longest.
-const BACKOFF_FIRST: Duration = Duration::from_secs(1);
-const BACKOFF_LONGEST: Duration = Duration::from_secs(10);
-/// An upstream that was not tried for this long may have recovered and failed again meanwhile.
-const SERIES_GAP: Duration = Duration::from_secs(2);
-/// How long an upstream counts as failing after one error, which the request may have caused, and after several in a row.
-const AFTER_ERROR: Duration = Duration::from_secs(1);
-const AFTER_ERRORS: Duration = Duration::from_secs(10);
-/// How long a failure is remembered after it has stopped counting.
-const MEMORY: Duration = Duration::from_secs(60);
+use crate::timers::{AFTER_ERROR, AFTER_ERRORS, BACKOFF_FIRST, BACKOFF_LONGEST, FAILURE_MEMORY, SERIES_GAP};
 
 /// The load and the recent failures of an upstream.
 #[derive(Debug, Clone, Copy, Default)]
@@ -39,7 +29,7 @@ struct Outage {
 impl Health {
     /// Begins a backoff. `jitter` is from 0 to 1. Failures of attempts that began before the backoff do not add up.
     pub fn record_unreachable(&mut self, now: Instant, jitter: f64) {
-        self.outage.take_if(|it| it.until + MEMORY <= now);
+        self.outage.take_if(|it| it.until + FAILURE_MEMORY <= now);
         let outage =
             self.outage.get_or_insert(Outage { until: now, next_backoff: BACKOFF_FIRST, first: now, last: now });
         if now.duration_since(std::mem::replace(&mut outage.last, now)) > SERIES_GAP {
@@ -60,7 +50,7 @@ impl Health {
     pub fn record_outcome(&mut self, outcome: Outcome, now: impl FnOnce() -> Instant) {
         let has_failed = matches!(outcome, Outcome::Failed | Outcome::TimedOut | Outcome::Answered(429 | 500..));
         self.failing_until = has_failed.then(now).map(|now| {
-            let is_repeated = self.failing_until.is_some_and(|until| now < until + MEMORY);
+            let is_repeated = self.failing_until.is_some_and(|until| now < until + FAILURE_MEMORY);
             now + if is_repeated { AFTER_ERRORS } else { AFTER_ERROR }
         });
     }
@@ -84,7 +74,7 @@ impl Health {
 
     /// Whether it could not be reached, and has not succeeded since.
     pub fn has_outage(&self, now: Instant) -> bool {
-        self.outage.is_some_and(|it| now < it.until + MEMORY)
+        self.outage.is_some_and(|it| now < it.until + FAILURE_MEMORY)
     }
 
     /// How long an upstream that has just failed has been unreachable without a pause.
@@ -107,7 +97,7 @@ impl Health {
         self.active == 0
             && !self.has_outage(now)
             && !self.is_refusing(now)
-            && self.failing_until.is_none_or(|until| until + MEMORY <= now)
+            && self.failing_until.is_none_or(|until| until + FAILURE_MEMORY <= now)
     }
 }
 
@@ -128,7 +118,7 @@ mod tests {
         }
         health.record_unreachable(now, 0.5);
         health.retry_now(now);
-        assert!(!health.is_backing_off(now) && health.has_outage(now) && health.is_blank(now + MEMORY));
+        assert!(!health.is_backing_off(now) && health.has_outage(now) && health.is_blank(now + FAILURE_MEMORY));
         health.record_reached();
         assert!(health.is_blank(now));
     }

@@ -9,16 +9,7 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-/// The head start of QUIC.
-pub const TCP_DELAY: Duration = Duration::from_millis(300);
-/// How long QUIC must be usable before new flows return to it.
-pub const RETURN_AFTER: Duration = Duration::from_secs(2);
-/// The longest that [`RETURN_AFTER`] grows to while QUIC flaps.
-pub const RETURN_AFTER_MAX: Duration = Duration::from_secs(16);
-/// If QUIC fails within this time after flows have returned to it, the next return takes longer.
-const FLAP_WINDOW: Duration = Duration::from_secs(60);
-/// How long new flows wait for either transport after both were lost.
-pub const RECOVERY_WAIT: Duration = Duration::from_secs(3);
+use crate::timers::{FLAP_WINDOW, RECOVERY_WAIT, RETURN_AFTER, RETURN_AFTER_MAX, TCP_DELAY};
 
 /// The transport of streams between two gateways.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]

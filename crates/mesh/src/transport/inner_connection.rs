@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::EJECT_MIN;
+use crate::timers::EJECT_MIN;
 
 /// What busy proxies may add to a round trip.
 const SLACK: Duration = Duration::from_millis(250);

@@ -11,14 +11,14 @@ mod records;
 use std::time::Duration;
 
 use records::RecordCursor;
+
+use crate::timers::PARKING_TIME;
 pub use records::{Framing, LEAVE};
 
 /// The most flows that a connection holds while it still reads the oldest.
 const FLOWS_MAX: usize = 8;
 /// Bytes that an end writes on a new flow before the peer has read the old one. Messages fit, and do not pause.
 const AHEAD_MAX: usize = 64 << 10;
-/// The time that a connection gets to leave a gateway if there is no other.
-const PARKING_TIME: Duration = Duration::from_secs(5);
 
 /// How long to stay on a gateway that exits after `time_left`, if there is no other. Requests should have their chance to
 /// finish, because a replacement may never come.

@@ -4,17 +4,12 @@
 //! gateway then reaches them, the first gateway is checked until it reaches them too.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use super::admit::{TunnelMode, TunnelRequest};
 use crate::model::{ClusterName, GroupKey, ServiceName};
+use crate::timers::{GATEWAY_AVOIDED_FOR, GATEWAY_CHECKED_FOR, SERIES_GAP};
 
-/// How long a failure counts if no other gateway reaches the pods.
-const FAILED_FOR: Duration = Duration::from_secs(30);
-/// How long a gateway is checked after another gateway last reached the pods.
-const CHECKED_FOR: Duration = Duration::from_secs(300);
-/// How long after a failure no waiting flow moves to a gateway.
-const JUST_FAILED: Duration = Duration::from_secs(2);
 /// The most sets of pods for which failures are remembered.
 const PODS_MAX: usize = 1024;
 
@@ -58,7 +53,7 @@ struct Failure {
 
 impl Failure {
     fn counts(&self, now: Instant) -> bool {
-        now < self.reached_elsewhere.map_or(self.at + FAILED_FOR, |reached| reached + CHECKED_FOR)
+        now < self.reached_elsewhere.map_or(self.at + GATEWAY_AVOIDED_FOR, |reached| reached + GATEWAY_CHECKED_FOR)
     }
 }
 
@@ -73,7 +68,7 @@ impl Reachability {
     /// The gateways to which a flow should not move from a slow one. If all are slow, moving would only add to their work.
     pub fn failing(&self, pods: &RemotePods, now: Instant) -> Vec<String> {
         let failures = self.0.get(pods).into_iter().flatten();
-        failures.filter(|(_, it)| it.is_confirmed || now < it.at + JUST_FAILED).map(|(name, _)| name.clone()).collect()
+        failures.filter(|(_, it)| it.is_confirmed || now < it.at + SERIES_GAP).map(|(name, _)| name.clone()).collect()
     }
 
     /// A gateway could not connect a flow to the pods, or is taking long to do so.
@@ -126,6 +121,8 @@ impl Reachability {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
     use crate::model::Namespace;
 
@@ -145,7 +142,7 @@ mod tests {
         assert!(known.avoided(&pods("other"), now).is_empty());
         assert!(known.record_success(&pods("other"), "b", now).is_empty());
         assert!(known.unreachable_services(&dead.cluster, "a").is_empty());
-        assert_eq!(known.avoided(&dead, now + FAILED_FOR), ["b"]);
+        assert_eq!(known.avoided(&dead, now + GATEWAY_AVOIDED_FOR), ["b"]);
     }
 
     #[test]
@@ -159,9 +156,9 @@ mod tests {
         assert!(known.unreachable_services(&store.cluster, "a").is_empty(), "the pods may have just started");
         assert!(known.confirm(&store, "a", now));
         assert_eq!(known.unreachable_services(&store.cluster, "a"), [&store.service].into());
-        known.record_failure(&store, "b", now + FAILED_FOR);
-        assert_eq!(known.avoided(&store, now + FAILED_FOR), ["a", "b"]);
-        assert!(!known.confirm(&store, "a", now + CHECKED_FOR));
+        known.record_failure(&store, "b", now + GATEWAY_AVOIDED_FOR);
+        assert_eq!(known.avoided(&store, now + GATEWAY_AVOIDED_FOR), ["a", "b"]);
+        assert!(!known.confirm(&store, "a", now + GATEWAY_CHECKED_FOR));
         assert!(known.unreachable_services(&store.cluster, "a").is_empty());
     }
 
@@ -171,7 +168,7 @@ mod tests {
         let now = Instant::now();
         (0..=PODS_MAX).for_each(|number| known.record_failure(&pods(&format!("s{number}")), "a", now));
         assert_eq!(known.0.len(), PODS_MAX);
-        known.record_failure(&pods("later"), "a", now + FAILED_FOR);
+        known.record_failure(&pods("later"), "a", now + GATEWAY_AVOIDED_FOR);
         assert_eq!(known.0.len(), 1);
     }
 }

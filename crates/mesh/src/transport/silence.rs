@@ -2,8 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-/// How late an observation may be. Beyond that, the process was stopped or had no CPU.
-const OBSERVATION_SLACK: Duration = Duration::from_millis(200);
+use crate::timers::OBSERVATION_SLACK;
 
 /// Time in which this process did not run does not count, because the answer may be waiting to be read.
 #[derive(Debug, Clone)]

@@ -10,6 +10,7 @@ use std::time::Duration;
 use h2::{Ping, PingPong};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use mesh::model::{Http2KeepAlive, TcpKeepAlive};
+use mesh::timers::LONG_SILENCE;
 use mesh::transport::Silence;
 use rustls::AlertDescription;
 use tokio::sync::{Mutex, watch};
@@ -22,8 +23,6 @@ pub(crate) const KEEP_ALIVE: HeaderName = HeaderName::from_static("x-isthmus-kee
 
 /// How often a ping without an answer is looked at.
 const TICK: Duration = Duration::from_secs(1);
-/// The silence after which open flows end.
-pub(super) const LONG_SILENCE: Duration = Duration::from_secs(120);
 
 /// How a peer is pinged. Any byte counts as an answer: that to a ping may wait behind a download.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

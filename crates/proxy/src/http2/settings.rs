@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use mesh::request::{HTTP2_BOUNDS, RESET_BURST_MAX};
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::initial_window_across_clusters;
 
 use super::keep_alive::{IsRemoved, Pings};
@@ -72,7 +73,7 @@ impl Default for Settings {
             max_frame: LOCAL_FRAME,
             // Room for the base64 of a tunnel header and everything else.
             max_header_list: 32 * 1024,
-            handshake_timeout: Duration::from_secs(5),
+            handshake_timeout: HANDSHAKE_TIMEOUT,
             pings: Some(Pings::FLOWS),
             is_removed: IsRemoved::default(),
             watchdog: None,

@@ -9,16 +9,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use mesh::timers::{LONG_SILENCE, TICK};
 use mesh::transport::Patience;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::keep_alive::{LONG_SILENCE, Liveness};
+use super::keep_alive::Liveness;
 use super::meter::ConnectionMeter;
 use crate::overload::pressure::is_memory_tight;
 
-/// How often a ping without an answer is looked at.
-const TICK: Duration = Duration::from_millis(100);
 /// The least time between two checks of all connections.
 const ALARM_INTERVAL: Duration = Duration::from_secs(1);
 

@@ -1,8 +1,9 @@
 //! Connects to an endpoint for a stream.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use mesh::model::Denial;
+use mesh::timers::POD_DIAL_TIMEOUT;
 use mesh::transport::EndpointCandidate;
 use proxy::transport::health::LoadGuard;
 use tokio::io::AsyncWriteExt;
@@ -11,8 +12,6 @@ use tokio::time::timeout;
 
 use crate::flows::context::Context;
 
-/// How long one endpoint may take to accept a connection.
-const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
 /// How many endpoints are tried for one stream.
 const DIAL_ATTEMPTS: usize = 3;
 
@@ -43,7 +42,7 @@ pub(super) async fn dial(
     let mut last = (Denial::NoEndpoint, String::new());
     for candidate in candidates.into_iter().take(DIAL_ATTEMPTS) {
         let active_stream = context.endpoints.begin_stream(candidate.address);
-        let why = match timeout(DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
+        let why = match timeout(POD_DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
             Ok(Ok(stream)) => {
                 return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream, sent: 0 });
             }

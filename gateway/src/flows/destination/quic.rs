@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use identity::{PeerIdentity, Renewal};
 use mesh::model::Reach;
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::Transport;
 use proxy::io::when_woken::when_woken;
 use quinn::{Connection, Endpoint, Incoming};
@@ -12,7 +13,7 @@ use tokio::time::timeout;
 
 use super::{FirstStream, UNTRUSTED, admit_peer, hold_reverse, on_stream, reset_slow_readers};
 use crate::flows::context::Context;
-use crate::flows::quota::{HANDSHAKE_TIMEOUT, QUIC_HANDSHAKES};
+use crate::flows::quota::QUIC_HANDSHAKES;
 use crate::tunnel::acceptor;
 use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::renewal::QuicRenewals;

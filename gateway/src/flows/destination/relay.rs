@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use api::tunnel::{Accepted, RelayTarget};
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::{accepts_relayed, may_relay};
 use proxy::io::copy::copy_flow;
 use proxy::io::when_woken::when_woken;
@@ -16,7 +17,7 @@ use super::reply::write_reply;
 use crate::flows::context::Context;
 use crate::flows::header;
 use crate::flows::link_shares::TunnelShare;
-use crate::flows::quota::{HEADER_TIMEOUT, QuotaPermit};
+use crate::flows::quota::QuotaPermit;
 use crate::paths::FlowGuard;
 use crate::records::flow_record::FlowRecord;
 use crate::tunnel::stream::TunnelIo;
@@ -59,7 +60,7 @@ pub(super) async fn admit(
         let permit = context.relayed_tunnels.try_acquire(&(from.clone(), to.clone(), target.gateway.clone()));
         let permit = permit.ok_or((Denial::Overloaded, "the cluster has too many relayed tunnels".to_owned()))?;
         let share = context.outbound_links(&view, &to).admit(&to, peer)?;
-        let opened = timeout(HEADER_TIMEOUT, context.paths.open_relayed(target)).await;
+        let opened = timeout(HANDSHAKE_TIMEOUT, context.paths.open_relayed(target)).await;
         let opened = opened.unwrap_or_else(|_| Err("it does not answer".to_owned()));
         let (io, flow) = opened.map_err(|why| (Denial::ClusterUnreachable, format!("cannot reach {to}: {why}")))?;
         tunnel.onward = Some(Onward { io, share, _flow: flow, _permit: permit });

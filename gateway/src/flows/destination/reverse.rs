@@ -10,13 +10,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use admin_api::gateway::ReverseRow;
+use mesh::timers::TICK;
 use mesh::transport::{Transport, TransportChoice, TransportObservation, needs_reverse_connections};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::flows::context::Context;
 use crate::paths::Target;
 use crate::paths::redial::Redial;
-use crate::tunnel::ticks::{TICK, next_tick};
+use crate::tunnel::ticks::next_tick;
 use connection::ReverseConnection;
 
 type Diallers = BTreeMap<Target, (Arc<Dialler>, AbortOnDropHandle<()>)>;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use identity::{PeerIdentity, PeerPolicy};
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::Transport;
 use proxy::io::batch::ReadAhead;
 use proxy::io::stream::{BoxFuture, Io};
@@ -12,7 +13,6 @@ use tokio::net::TcpListener;
 use super::{FirstStream, admit_peer, hold_reverse, on_stream, reset_slow_readers};
 use crate::flows::accept::{ListenerSpec, PeerStream, accept};
 use crate::flows::context::Context;
-use crate::flows::quota::HANDSHAKE_TIMEOUT;
 use crate::tunnel::acceptor;
 use crate::tunnel::opener::Opener;
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};

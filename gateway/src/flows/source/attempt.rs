@@ -14,6 +14,7 @@ use std::time::Duration;
 use api::tunnel::{Accepted, Header, Reply, reply};
 use bytes::{Bytes, BytesMut};
 use mesh::model::Denial;
+use mesh::timers::ANSWER_TIMEOUT;
 use proxy::hbone::{H2Reader, Responder};
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -24,8 +25,6 @@ use crate::tunnel::stream::{TunnelIo, is_reset};
 
 /// How many first bytes are buffered.
 const PREFIX_MAX: usize = 16 * 1024;
-/// How long the remote gateway may take to answer: its dial attempts and a round trip.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// How long after a stream error its connection may turn out to have failed.
 const CONNECTION_GRACE: Duration = Duration::from_millis(250);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use mesh::model::{Endpoint, Protocol, SpiffeId, View};
 use mesh::request::{Failure, RouteDecision, RouteOutcome, ShunnedPods, Target};
+use mesh::timers::AVOIDED_FOR_TCP;
 use tokio_util::sync::CancellationToken;
 
 use crate::error::UpstreamError;
@@ -20,7 +21,6 @@ use crate::outbound::context::IngressKind;
 use crate::outbound::remote::flows::FlowRequest;
 use crate::outbound::requests::exchange::{is_pod_ending, reported_sni};
 use crate::outbound::requests::upstream::Origin;
-use crate::outbound::targets::attempt::selected::AVOIDED_FOR_TCP;
 use crate::outbound::targets::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use crate::outbound::targets::servers::{connected_server, server_party, unreached_server};
 use crate::outbound::{Engine, OutboundConfig};

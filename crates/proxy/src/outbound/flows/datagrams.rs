@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use mesh::model::Reason;
 use mesh::request::{RouteDecision, RouteOutcome};
+use mesh::timers::AVOIDED_FOR_UDP;
 
 use super::connect::{Connected, EarlyData, Established, RemoteDatagrams};
 use super::stream::authority_of;
@@ -20,7 +21,6 @@ use crate::io::when_woken::when_woken;
 use crate::outbound::Engine;
 use crate::outbound::context::IngressKind;
 use crate::outbound::requests::upstream::Origin;
-use crate::outbound::targets::attempt::selected::AVOIDED_FOR_UDP;
 use crate::overload::{Cost, SHED, Share};
 use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{ClosedBy, Record, Reporter};

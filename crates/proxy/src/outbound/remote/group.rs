@@ -2,16 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Instant;
+
+use mesh::timers::{POD_MEMORY, POD_SEARCH_INTERVAL};
 
 use crate::outbound::target_key::TargetKey;
 use crate::transport::health::{HealthTable, SharedHealth};
 use crate::transport::pool::dial::RemoteKey;
-
-/// How long the answer of a gateway about further pods holds.
-const SEARCH_INTERVAL: Duration = Duration::from_secs(2);
-/// Longer than a connection gets requests, and than a pod that refuses flows is avoided.
-const UNUSED: Duration = Duration::from_secs(35);
 
 #[derive(Debug)]
 pub(crate) struct RemoteGroup {
@@ -74,7 +71,7 @@ impl RemoteGroup {
     pub(crate) fn sweep(&self, is_ejected: impl Fn(&TargetKey) -> bool) -> bool {
         let now = Instant::now();
         let pods = &mut self.lock().by_name;
-        pods.retain(|_, pod| now < pod.used_at + UNUSED || is_ejected(&pod.key) || pod.health.lock().active > 0);
+        pods.retain(|_, pod| now < pod.used_at + POD_MEMORY || is_ejected(&pod.key) || pod.health.lock().active > 0);
         !pods.is_empty()
     }
 }
@@ -82,14 +79,14 @@ impl RemoteGroup {
 impl KnownPods {
     /// How many pods the group has.
     pub(crate) fn count(&self, exported: usize, now: Instant) -> usize {
-        let is_complete = self.complete_at.is_some_and(|at| now < at + 2 * SEARCH_INTERVAL);
+        let is_complete = self.complete_at.is_some_and(|at| now < at + 2 * POD_SEARCH_INTERVAL);
         if is_complete { self.by_name.len() } else { exported }
     }
 
     /// The pods that a search for new ones avoids, if one is due.
     pub(crate) fn begin_search(&mut self, now: Instant) -> Option<Vec<String>> {
         let last = self.searched_at.get_or_insert(now);
-        (now >= *last + SEARCH_INTERVAL).then(|| {
+        (now >= *last + POD_SEARCH_INTERVAL).then(|| {
             *last = now;
             self.by_name.keys().cloned().collect()
         })

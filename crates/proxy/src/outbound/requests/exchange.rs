@@ -6,6 +6,7 @@ use http::uri::Scheme;
 use http::{HeaderMap, HeaderValue, Response, StatusCode};
 use mesh::model::{Denial, ServiceName, View};
 use mesh::request::{Failure, RouteDecision, propagation_time};
+use mesh::timers::AVOIDED_FOR_TCP;
 
 use super::outgoing::OutgoingRequest;
 use super::upstream::{Unmeshed, Upstream};
@@ -14,7 +15,6 @@ use crate::http::body::Body;
 use crate::http::headers;
 use crate::http::timing::TimingRequest;
 use crate::outbound::Engine;
-use crate::outbound::targets::attempt::selected::AVOIDED_FOR_TCP;
 use crate::outbound::targets::attempt::{Attempts, SelectedTarget};
 use crate::records::access::{INTRODUCTION, Server};
 use crate::transport::pool::connection::Connection;

@@ -5,13 +5,14 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use mesh::model::SpiffeId;
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::Mark;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 use tokio_rustls::server::TlsStream;
 
-use super::socket::{CONFIRMED, CONNECT_TIMEOUT, Lane, LaneToken};
+use super::socket::{CONFIRMED, Lane, LaneToken};
 use crate::io::batch::ReadAhead;
 use crate::overload::pressure::is_memory_tight;
 use crate::overload::{Cost, Share, Shares, Source};
@@ -66,7 +67,7 @@ impl LaneOffers {
         share: Share,
     ) -> io::Result<()> {
         let mut token = LaneToken::default();
-        tokio::time::timeout(CONNECT_TIMEOUT, tls.read_exact(&mut token)).await??;
+        tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.read_exact(&mut token)).await??;
         let offered = self.take(&token, peer);
         let Offered { client, mut flow, .. } =
             offered.ok_or_else(|| io::Error::other("no open flow of this peer has the token"))?;

@@ -5,10 +5,10 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use dial::Dialer;
 use identity::{Credentials, PeerPolicy};
+use mesh::timers::{HANDSHAKE_TIMEOUT, LONG_SILENCE, NAT_KEEP_ALIVE};
 use mesh::transport::Mark;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -22,12 +22,6 @@ pub type LaneToken = [u8; 16];
 
 /// The acceptor's reply to a valid token.
 pub(super) const CONFIRMED: u8 = 1;
-/// How long it may take to connect and to confirm the token.
-pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
-/// Below the time for which NATs and load balancers keep a silent connection.
-const KEEP_ALIVE: Duration = Duration::from_secs(10);
-/// A lane that delivers nothing for this long fails, even if its stream works. No tunnel outlives a longer outage.
-const DEAD_AFTER: Duration = Duration::from_secs(120);
 
 /// A connection that is ready to carry a flow.
 #[derive(Debug)]
@@ -42,8 +36,8 @@ impl Lane {
         let options = SockRef::from(socket.get_ref());
         // A kernel without these options still carries the flow.
         let _ = options.set_tcp_nodelay(true);
-        let _ = options.set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEP_ALIVE).with_interval(KEEP_ALIVE));
-        let _ = options.set_tcp_user_timeout(Some(DEAD_AFTER));
+        let _ = options.set_tcp_keepalive(&TcpKeepalive::new().with_time(NAT_KEEP_ALIVE).with_interval(NAT_KEEP_ALIVE));
+        let _ = options.set_tcp_user_timeout(Some(LONG_SILENCE));
         Self { socket, share }
     }
 
@@ -74,7 +68,7 @@ pub async fn connect(
         let config = credentials.client_config(peers, &[api::LANE_ALPN]).map_err(io::Error::other)?;
         let socket = dialer.connect(address).await?;
         let _ = socket.set_nodelay(true);
-        let connected = identity::connect_tls(config, ReadAhead::new(socket), CONNECT_TIMEOUT).await;
+        let connected = identity::connect_tls(config, ReadAhead::new(socket), HANDSHAKE_TIMEOUT).await;
         let (mut tls, _) = connected.map_err(io::Error::other)?;
         tls.write_all(&token).await?;
         tls.flush().await?;
@@ -83,5 +77,5 @@ pub async fn connect(
             _ => Err(io::Error::other("the peer rejected the lane")),
         }
     };
-    tokio::time::timeout(CONNECT_TIMEOUT, Box::pin(connecting)).await?
+    tokio::time::timeout(HANDSHAKE_TIMEOUT, Box::pin(connecting)).await?
 }

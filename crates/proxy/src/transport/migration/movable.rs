@@ -4,8 +4,8 @@ use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
+use mesh::timers::PARKED_MAX;
 use mesh::transport::{Framing, LEAVE, Migration, ReadStep, WriteStep};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::{mpsc, oneshot};
@@ -13,9 +13,6 @@ use tokio::time::{Sleep, sleep};
 
 use super::old_flows::OldFlows;
 use crate::io::stream::{Io, written_parts};
-
-/// How long a parked connection waits for a gateway: as long as a tunnel survives an outage by default.
-pub(super) const PARKED_MAX: Duration = Duration::from_secs(90);
 
 enum Command<S> {
     /// Boxed, because every channel has room for 32 commands.

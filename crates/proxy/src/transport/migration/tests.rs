@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use mesh::timers::PARKED_MAX;
 use mesh::transport::{Framing, LEAVE};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::movable::PARKED_MAX;
 use super::*;
 use crate::io::detect::Rewind;
 use crate::io::stream::BoxedIo;

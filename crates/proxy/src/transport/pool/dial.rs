@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Denial, LocalGateway, SpiffeId, View};
+use mesh::timers::{DOUBTFUL_HEDGE_DELAY, GATEWAY_HEDGE_DELAY};
 use mesh::transport::{Framing, Handover};
 use tokio_util::sync::CancellationToken;
 
@@ -27,11 +28,6 @@ use crate::transport::migration::{Movable, MoveKey};
 use crate::transport::renewal;
 use crate::udp::datagram_protection::TlsRole;
 use crate::udp::side_channel::MaybeSideChannel;
-
-/// How long one gateway may take before the request is hedged with another.
-const GATEWAY_HEDGE_DELAY: Duration = Duration::from_secs(2);
-/// The same for a gateway that has failed lately, so that finding out whether it is back costs little.
-const DOUBTFUL_HEDGE_DELAY: Duration = Duration::from_millis(250);
 
 /// A request to the gateways.
 pub struct RemoteRequest<'a> {

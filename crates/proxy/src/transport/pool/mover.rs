@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use api::tunnel::Header;
 use backoff::Backoff;
 use mesh::model::{Denial, LocalGateway};
+use mesh::timers::MOVE_TIMEOUT;
 use mesh::transport::Handover;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
@@ -23,8 +24,6 @@ use crate::transport::migration::{ENTER, MoveHandle, MoveKey, Verdict};
 
 /// The pauses between rounds of attempts.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
-/// How long an attempt may take, besides its round trips. A gateway needs a second to give up on a remote one.
-const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 /// After so many refusals in a row, waiting is pointless. The first may come from a gateway that has just started.
 const REFUSALS_MAX: u32 = 4;
 
@@ -181,7 +180,7 @@ impl Mover {
         let mut reported = UpstreamError::connect("no gateway of the local cluster is known");
         for (index, gateway) in order.iter().enumerate() {
             *attempts += 1;
-            let attempt = timeout(ATTEMPT_TIMEOUT + self.round_trip * 4, self.move_through(gateway, *attempts)).await;
+            let attempt = timeout(MOVE_TIMEOUT + self.round_trip * 4, self.move_through(gateway, *attempts)).await;
             match attempt.unwrap_or_else(|_| Err(UpstreamError::connect_timeout(&gateway.name))) {
                 Ok(lease) => {
                     order[..index]
@@ -210,7 +209,7 @@ impl Mover {
         let headers = connect_headers(&header, &upstream)?;
         let requested_at = Instant::now();
         let Tunnel { connecting, hold: mut lease } =
-            self.gateways.open(gateway, &self.servers.authority(), headers, ATTEMPT_TIMEOUT).await?;
+            self.gateways.open(gateway, &self.servers.authority(), headers, MOVE_TIMEOUT).await?;
         let mut flow = Laned::new(connecting.io, Handover::after(0, 0));
         let written = flow.write_all(self.key.claim(attempt, self.moves.get()).as_bytes()).await;
         // A denial says more than the write that it has broken.

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use http::{Request, Response};
 use identity::{Credentials, PeerIdentity};
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
@@ -67,9 +68,6 @@ impl Pooled for PeerConnection {
     }
 }
 
-/// How long a new connection waits for the settings of a server without a sidecar, which may allow fewer.
-const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
-
 impl PeerConnection {
     /// The settings of a connection for requests.
     pub(crate) fn request_settings(pings: Option<Pings>) -> Settings {
@@ -92,13 +90,13 @@ impl PeerConnection {
         })
     }
 
-    /// Starts HTTP/2 with a server that has no sidecar.
+    /// Starts HTTP/2 with a server that has no sidecar, and waits for its settings, which may allow few streams.
     pub(super) async fn unmeshed(io: impl Io, pings: Option<Pings>) -> Result<Self, UpstreamError> {
         let settings = Settings { linger: Duration::ZERO, ..Self::request_settings(pings) };
         let connection = Self::handshake(io, &settings).await?;
         let state = &connection.client.state;
         let settled = state.ended.run_until_cancelled(state.has_settings.cancelled());
-        let _ = tokio::time::timeout(SETTINGS_TIMEOUT, settled).await;
+        let _ = tokio::time::timeout(HANDSHAKE_TIMEOUT, settled).await;
         Ok(connection)
     }
 

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use mesh::request::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, select_connection, select_shared_connection,
 };
+use mesh::timers::BACKOFF_FIRST;
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
@@ -16,9 +17,6 @@ use super::{
     spread,
 };
 use crate::error::UpstreamError;
-
-/// How long nothing is preconnected after a dial that failed.
-const DIAL_BACKOFF: Duration = Duration::from_secs(1);
 
 /// How long a request waits for the dials of others before it dials too: their packets may be dropped silently.
 const DIAL_WAIT: Duration = Duration::from_millis(250);
@@ -250,7 +248,7 @@ impl PoolSnapshot {
             initial_dials: preconnect.initial_dials,
             max_concurrent_requests: policy.max_streams,
         };
-        let backing_off = state.failed.as_ref().is_some_and(|(at, _)| now.duration_since(*at) < DIAL_BACKOFF);
+        let backing_off = state.failed.as_ref().is_some_and(|(at, _)| now.duration_since(*at) < BACKOFF_FIRST);
         Self { candidates: state.connections.iter().map(candidate).collect(), bounds, backing_off }
     }
 }

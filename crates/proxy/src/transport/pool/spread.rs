@@ -3,16 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use mesh::request::ShunnedPods;
+use mesh::timers::POD_SEARCH_INTERVAL;
 
 use super::{Pooled, PooledConnection, SlotState, lock};
 
 /// The most pods to which connections are opened only to spread requests. Others get their turn as connections are replaced.
 pub(crate) const PODS_MAX: usize = 16;
-/// How long no further pod is looked for after a gateway has picked a known one: it may have no other.
-const SEARCH_BACKOFF: Duration = Duration::from_secs(2);
 
 /// Returns the position of one of the pods.
 type PickPod<'a> = dyn Fn(&[&str]) -> Option<usize> + Sync + 'a;
@@ -88,7 +87,7 @@ impl PodChoice<'_> {
 
 /// Whether a gateway has just picked a pod that the dial avoided.
 pub(super) fn has_no_other_pod<C>(state: &SlotState<C>, now: Instant) -> bool {
-    state.found_no_new_pod.is_some_and(|at| now.duration_since(at) < SEARCH_BACKOFF)
+    state.found_no_new_pod.is_some_and(|at| now.duration_since(at) < POD_SEARCH_INTERVAL)
 }
 
 /// The pods that need no connection, if further ones should be looked for. They are avoided, or have one that carries no bulk

@@ -12,11 +12,6 @@ use crate::outbound::targets::spillover::InFlightGuard;
 use crate::transport::health::{LoadGuard, SharedHealth};
 use crate::transport::pool::dial::RemoteKey;
 
-/// Longer than the 10 seconds between two flushes of a StatsD client, whose next datagram must avoid the pod.
-pub(crate) const AVOIDED_FOR_UDP: Duration = Duration::from_secs(30);
-/// A refused TCP flow is retried, so it costs little to find out early that the application is back.
-pub(crate) const AVOIDED_FOR_TCP: Duration = Duration::from_secs(3);
-
 /// A chosen target, which counts as busy until it is dropped.
 pub(crate) struct SelectedTarget {
     pub(crate) target: Target,

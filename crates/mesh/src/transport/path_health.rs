@@ -11,22 +11,7 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use super::Silence;
-
-/// Interval between probes of a path without streams.
-pub const PROBE_IDLE: Duration = Duration::from_secs(5);
-/// Interval between probes of a path that has streams, or that is ejected.
-pub const PROBE_IN_USE: Duration = Duration::from_millis(500);
-/// The longest interval between probes of a live path with streams: the remote gateway's response says that it drains,
-/// which must be known well before it ends.
-pub const PROBE_BUSY: Duration = Duration::from_secs(2);
-/// Minimum time without a received packet before a path is ejected.
-pub const EJECT_MIN: Duration = Duration::from_secs(1);
-/// Interval between the probes of a gateway that only dials. A NAT that has forgotten its connection lets nothing in meanwhile.
-const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(2);
-/// How often connections are checked.
-const TICK: Duration = Duration::from_millis(100);
-/// How long a returned path takes to its full share.
-pub const SLOW_START: Duration = Duration::from_secs(5);
+use crate::timers::{EJECT_MIN, HEARTBEAT_INTERVAL, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, SLOW_START, TICK};
 
 /// What the transport reports about a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
