@@ -55,7 +55,7 @@ impl Health {
         });
     }
 
-    /// Nothing listens at its port. A success does not end this, because a UDP flow opens all the same.
+    /// It takes no flows for a port. A success does not end this, because a UDP flow opens all the same.
     pub fn record_refusal(&mut self, until: Instant) {
         self.refusing_until = Some(until);
     }
@@ -80,6 +80,11 @@ impl Health {
     /// How long an upstream that has just failed has been unreachable without a pause.
     pub fn unreachable_for(&self, now: Instant) -> Duration {
         self.outage.map(|it| now.duration_since(it.first)).unwrap_or_default()
+    }
+
+    /// When it last could not be reached, unless it has succeeded since.
+    pub fn last_unreachable(&self) -> Option<Instant> {
+        self.outage.map(|it| it.last)
     }
 
     /// Whether its latest attempt has failed recently.

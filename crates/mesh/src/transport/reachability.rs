@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use super::admit::{TunnelMode, TunnelRequest};
 use crate::model::{ClusterName, GroupKey, ServiceName};
+use crate::request::Health;
 use crate::timers::{GATEWAY_AVOIDED_FOR, GATEWAY_CHECKED_FOR, SERIES_GAP};
 
 /// The most sets of pods for which failures are remembered.
@@ -42,56 +43,58 @@ impl From<&TunnelRequest> for RemotePods {
 #[derive(Debug, Default)]
 pub struct Reachability(BTreeMap<RemotePods, BTreeMap<String, Failure>>);
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Failure {
-    at: Instant,
-    /// When another gateway last reached the pods. Set while the gateway is being checked.
-    reached_elsewhere: Option<Instant>,
+    health: Health,
+    /// Another gateway has reached the pods, so this one is being checked.
+    is_checked: bool,
     /// A check has failed too, so the cause was not a restart of the pods.
     is_confirmed: bool,
-}
-
-impl Failure {
-    fn counts(&self, now: Instant) -> bool {
-        now < self.reached_elsewhere.map_or(self.at + GATEWAY_AVOIDED_FOR, |reached| reached + GATEWAY_CHECKED_FOR)
-    }
 }
 
 impl Reachability {
     /// The gateways that flows to these pods avoid, the least promising first.
     pub fn avoided(&self, pods: &RemotePods, now: Instant) -> Vec<String> {
-        let mut failed: Vec<_> = self.0.get(pods).into_iter().flatten().filter(|(_, it)| it.counts(now)).collect();
-        failed.sort_by_key(|(_, failure)| (failure.is_confirmed, failure.at));
+        let mut failed: Vec<_> =
+            self.0.get(pods).into_iter().flatten().filter(|(_, it)| it.health.is_refusing(now)).collect();
+        failed.sort_by_key(|(_, failure)| (failure.is_confirmed, failure.health.last_unreachable()));
         failed.into_iter().rev().map(|(gateway, _)| gateway.clone()).collect()
     }
 
     /// The gateways to which a flow should not move from a slow one. If all are slow, moving would only add to their work.
     pub fn failing(&self, pods: &RemotePods, now: Instant) -> Vec<String> {
         let failures = self.0.get(pods).into_iter().flatten();
-        failures.filter(|(_, it)| it.is_confirmed || now < it.at + SERIES_GAP).map(|(name, _)| name.clone()).collect()
+        failures
+            .filter(|(_, it)| it.is_confirmed || it.health.last_unreachable().is_some_and(|at| now < at + SERIES_GAP))
+            .map(|(name, _)| name.clone())
+            .collect()
     }
 
     /// A gateway could not connect a flow to the pods, or is taking long to do so.
     pub fn record_failure(&mut self, pods: &RemotePods, gateway: &str, now: Instant) {
         if !self.0.contains_key(pods) {
-            self.0.retain(|_, failures| failures.values().any(|failure| failure.counts(now)));
+            self.0.retain(|_, failures| failures.values().any(|failure| failure.health.is_refusing(now)));
             if self.0.len() >= PODS_MAX {
                 return;
             }
         }
         let failures = self.0.entry(pods.clone()).or_default();
-        failures.retain(|_, failure| failure.counts(now));
-        let first = Failure { at: now, reached_elsewhere: None, is_confirmed: false };
-        failures.entry(gateway.to_owned()).or_insert(first).at = now;
+        failures.retain(|_, failure| failure.health.is_refusing(now));
+        let failure = failures.entry(gateway.to_owned()).or_default();
+        failure.health.record_unreachable(now, 0.0);
+        if !failure.is_checked {
+            failure.health.record_refusal(now + GATEWAY_AVOIDED_FOR);
+        }
     }
 
     /// A gateway has connected a flow to the pods. Returns the gateways that the caller must begin to check.
     pub fn record_success(&mut self, pods: &RemotePods, gateway: &str, now: Instant) -> Vec<String> {
         let Some(failures) = self.0.get_mut(pods) else { return Vec::new() };
-        failures.retain(|name, failure| name != gateway && failure.counts(now));
+        failures.retain(|name, failure| name != gateway && failure.health.is_refusing(now));
         let mut unchecked = Vec::new();
         for (name, failure) in failures {
-            if failure.reached_elsewhere.replace(now).is_none() {
+            failure.health.record_refusal(now + GATEWAY_CHECKED_FOR);
+            if !std::mem::replace(&mut failure.is_checked, true) {
                 unchecked.push(name.clone());
             }
         }
@@ -101,7 +104,7 @@ impl Reachability {
     /// A check has found that a gateway still cannot reach the pods. Returns whether to check it again.
     pub fn confirm(&mut self, pods: &RemotePods, gateway: &str, now: Instant) -> bool {
         let Some(failure) = self.0.get_mut(pods).and_then(|failures| failures.get_mut(gateway)) else { return false };
-        failure.is_confirmed = failure.reached_elsewhere.is_some() && failure.counts(now);
+        failure.is_confirmed = failure.is_checked && failure.health.is_refusing(now);
         failure.is_confirmed
     }
 
