@@ -348,3 +348,6 @@ impl<S: LaneStream> ChunkStream for Laned<S> {
         self.poll_write_by(cx, pipe, S::poll_drain_pipe, |lane, cx, pipe| pipe.poll_drain(cx, lane))
     }
 }
+
+#[cfg(test)]
+mod tests;
