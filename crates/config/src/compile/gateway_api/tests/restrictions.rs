@@ -246,3 +246,18 @@ fn a_costly_expression_in_a_stored_virtual_service_opens_nothing() {
     let answers = ["admin/", "keys", "reports/", ""].map(|path| cluster.answer(&format!("http://x.test/{path}")));
     assert_eq!(answers, ["500", "500", "500", "c"]);
 }
+
+#[test]
+fn a_costly_match_without_a_literal_path_keeps_its_requests_from_later_rules() {
+    let costly = format!("{{regex: '(?i).*admin{}'}}", r"[\s\S]{0}".repeat(9));
+    let to = |host| format!("route: [{{destination: {{host: {host}}}}}]");
+    for condition in [format!("uri: {costly}"), format!("headers: {{role: {costly}}}")] {
+        let earlier = format!("{{match: [{{uri: {{prefix: /blog}}}}], {}}}", to("b"));
+        let rules = format!("{earlier}, {{match: [{{{condition}}}], {}}}, {{{}}}", to("a"), to("c"));
+        let routes = format!("VirtualService shop/a {{gateways: [infra/old], hosts: [x.test], http: [{rules}]}}");
+        let catch_all = format!("VirtualService infra/a {{gateways: [old], hosts: [x.test], http: [{{{}}}]}}", to("c"));
+        let cluster = Cluster::with(&[ISTIO_GATEWAY, &catch_all]).and_stored(&routes);
+        let answers = ["http://x.test/admin role=admin", "http://x.test/blog"].map(|it| cluster.answer(it));
+        assert_eq!(answers, ["500", "b"], "{condition}");
+    }
+}

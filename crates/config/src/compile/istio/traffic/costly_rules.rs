@@ -2,44 +2,44 @@
 
 use std::borrow::Cow;
 
-use federation_crds::istio::virtual_service::{HttpDirectResponse, HttpMatchRequest, HttpRoute, VirtualServiceSpec};
+use federation_crds::istio::virtual_service::{
+    HttpDirectResponse, HttpMatchRequest, HttpRoute, StringMatch, VirtualServiceSpec,
+};
 
 use crate::compile::widen::remove_expressions;
 
-/// The HTTP rules with their positions. The costly ones lose their expressions.
-pub(super) fn affordable(spec: &VirtualServiceSpec) -> impl Iterator<Item = (usize, Cow<'_, HttpRoute>)> {
+/// The HTTP rules with their positions. The costly ones lose their expressions. `root` is the rule that delegates to them.
+pub(super) fn affordable<'a>(
+    spec: &'a VirtualServiceSpec,
+    root: Option<&HttpRoute>,
+) -> impl Iterator<Item = (usize, Cow<'a, HttpRoute>)> + use<'a> {
     let costly = spec.costly_rules();
-    spec.http.iter().enumerate().filter_map(move |(index, rule)| {
-        Some((
-            index,
-            if costly.binary_search(&index).is_err() { Cow::Borrowed(rule) } else { Cow::Owned(reduce(rule.clone())?) },
-        ))
+    let inherits_scheme = root.is_some_and(|root| root.matches.iter().any(|it| it.scheme.is_some()));
+    spec.http.iter().enumerate().map(move |(index, rule)| match costly.binary_search(&index) {
+        Ok(_) => (index, Cow::Owned(reduce(rule.clone(), inherits_scheme))),
+        Err(_) => (index, Cow::Borrowed(rule)),
     })
 }
 
-/// The rule answers 500 for all requests that it may have meant: even one that routes may lead to a login. But that does not
-/// justify failing every path.
-fn reduce(mut rule: HttpRoute) -> Option<HttpRoute> {
+/// The rule answers 500 for all requests that it may have meant: even one that routes may lead to a login.
+fn reduce(mut rule: HttpRoute, inherits_scheme: bool) -> HttpRoute {
     let mut fails = rule.rewrite.as_ref().is_some_and(|it| it.uri_regex_rewrite.is_some());
-    if rule.route.is_empty() || rule.fault.as_ref().is_some_and(|it| it.abort.is_some()) {
-        rule.matches.iter_mut().for_each(|it| fails |= widen(it));
-    } else if !rule.matches.is_empty() {
-        rule.matches.retain_mut(|it| {
-            let is_widened = widen(it);
-            let has_path = it.uri.iter().flat_map(|uri| uri.exact.iter().chain(&uri.prefix)).any(|path| path.len() > 1);
-            fails |= is_widened && has_path;
-            has_path || !is_widened
-        });
-        rule.matches.first()?;
+    for condition in &mut rule.matches {
+        let is_widened = widen(condition);
+        fails |= is_widened;
+        if is_widened && !inherits_scheme {
+            // Every request meets this. Without any condition, a gateway would prefer the rules of other objects.
+            condition.scheme.get_or_insert(StringMatch { prefix: Some("http".to_owned()), ..StringMatch::default() });
+        }
     }
     if fails {
         let direct_response = Some(HttpDirectResponse { status: 500, body: None });
-        return Some(HttpRoute { name: rule.name, matches: rule.matches, direct_response, ..HttpRoute::default() });
+        return HttpRoute { name: rule.name, matches: rule.matches, direct_response, ..HttpRoute::default() };
     }
     if let Some(cors) = &mut rule.cors_policy {
         cors.allow_origins.retain(|it| it.regex.is_none());
     }
-    Some(rule)
+    rule
 }
 
 fn widen(condition: &mut HttpMatchRequest) -> bool {

@@ -169,7 +169,7 @@ impl VirtualServiceCompiler<'_, '_> {
 
     fn http(&mut self, object: &Object, spec: &VirtualServiceSpec) -> Vec<Arc<HttpRule>> {
         let mut rules = Vec::new();
-        for (index, route) in affordable(spec) {
+        for (index, route) in affordable(spec, None) {
             let route = with_full_names(&route, self.hosts, &object.namespace);
             if let Some(target) = &route.delegate {
                 rules.extend(self.delegated(object, index, &route, target));
@@ -213,7 +213,7 @@ impl VirtualServiceCompiler<'_, '_> {
             return Vec::new();
         }
         let mut rules = Vec::new();
-        for (inner, route) in affordable(&delegate.spec) {
+        for (inner, route) in affordable(&delegate.spec, Some(root)) {
             let route = with_full_names(&route, self.hosts, &owner.namespace);
             let Some(merged) = delegate::merge(root, route) else {
                 let message = format!(
