@@ -39,7 +39,39 @@ impl Saver {
             }
             return Ok(signed);
         };
+        if let Err(error) = &outcome {
+            failures::record(signed.path(), Some(format!("a write of the signed exports has failed: {error}")));
+        }
         let is_current = self.0.take().is_some_and(|write| write.content == signed);
         outcome.ok().filter(|_| is_current).unwrap_or(Ok(signed))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_that_hangs_holds_nothing_up_and_is_reported_until_it_ends() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let path = directory.path().join("exports.json");
+        let signed = SignedExports::load(&path, "east".parse().expect("valid")).expect("empty");
+        let mut runtime = tokio::runtime::Builder::new_current_thread();
+        let runtime = runtime.enable_time().start_paused(true).max_blocking_threads(1).build().expect("a runtime");
+        runtime.block_on(async {
+            // The write waits for the only blocking thread.
+            let (release, released) = std::sync::mpsc::channel::<()>();
+            tokio::task::spawn_blocking(move || released.recv());
+            let mut saver = Saver::default();
+            let (signed, ()) = tokio::join!(saver.save(signed), tokio::time::advance(2 * OVERDUE));
+            let signed = signed.expect("usable");
+            assert!(signed.is_unstored && !path.exists());
+            assert_eq!(failures::below(&path), ["a write of the signed exports does not finish"]);
+
+            drop(release);
+            tokio::task::spawn_blocking(|| ()).await.expect("it runs after the write");
+            assert!(!saver.save(signed).await.expect("saved").is_unstored);
+            assert!(path.exists() && failures::below(&path).is_empty());
+        });
     }
 }
