@@ -80,7 +80,7 @@ pub use multiplexing::{
 };
 pub use outlier::{Detector, EJECTION_MAX, Outcome, Outliers};
 pub use path::{normalize_path, normalize_target};
-pub use pod_group::{PODS_TRIED_MAX, ShunnedPods, best_pod};
+pub use pod_group::{PODS_MAX, PODS_TRIED_MAX, ShunnedPods, best_pod};
 pub use rate_limit::{ApplicableRateLimit, applicable_rate_limits, body_limit, with_route_limits};
 pub use raw_target::{escape_target, restore_target};
 pub(crate) use resolve::ip_to_label;

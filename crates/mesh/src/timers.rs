@@ -67,6 +67,8 @@ pub const SERIES_GAP: Duration = Duration::from_secs(2);
 pub const AFTER_ERROR: Duration = Duration::from_secs(1);
 /// The same after several errors in a row.
 pub const AFTER_ERRORS: Duration = Duration::from_secs(10);
+/// A TCP connection that its server ends within this time counts as such an error.
+pub const EARLY_CLOSE: Duration = Duration::from_secs(1);
 /// How long a failure is remembered after it has stopped counting.
 pub const FAILURE_MEMORY: Duration = Duration::from_secs(60);
 /// How long a client avoids a pod that has refused a connection. Refusals are retried, so an early try costs little.

@@ -1,5 +1,7 @@
 //! A local and a remote caller meet the same incident, and lose the same share of their requests.
 
+mod connections;
+
 use std::time::Duration;
 
 use bytes::Bytes;

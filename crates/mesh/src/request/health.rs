@@ -3,7 +3,9 @@
 use std::time::{Duration, Instant};
 
 use super::outlier::Outcome;
-use crate::timers::{AFTER_ERROR, AFTER_ERRORS, BACKOFF_FIRST, BACKOFF_LONGEST, FAILURE_MEMORY, SERIES_GAP};
+use crate::timers::{
+    AFTER_ERROR, AFTER_ERRORS, BACKOFF_FIRST, BACKOFF_LONGEST, EARLY_CLOSE, FAILURE_MEMORY, SERIES_GAP,
+};
 
 /// The load and the recent failures of an upstream.
 #[derive(Debug, Clone, Copy, Default)]
@@ -48,7 +50,20 @@ impl Health {
 
     /// An attempt has ended. Only a failure needs the time.
     pub fn record_outcome(&mut self, outcome: Outcome, now: impl FnOnce() -> Instant) {
-        let has_failed = matches!(outcome, Outcome::Failed | Outcome::TimedOut | Outcome::Answered(429 | 500..));
+        match outcome {
+            // A database that has no room accepts a connection too. Only the end shows more.
+            Outcome::Connected => {}
+            Outcome::Failed | Outcome::TimedOut | Outcome::Answered(429 | 500..) => self.set_failing(true, now),
+            Outcome::Answered(_) => self.set_failing(false, now),
+        }
+    }
+
+    /// A TCP connection has ended. Where servers always close early, they all count as failing, and get equal shares.
+    pub fn record_flow_end(&mut self, is_closed_by_server: bool, opened_at: Instant, now: Instant) {
+        self.set_failing(is_closed_by_server && now < opened_at + EARLY_CLOSE, || now);
+    }
+
+    fn set_failing(&mut self, has_failed: bool, now: impl FnOnce() -> Instant) {
         self.failing_until = has_failed.then(now).map(|now| {
             let is_repeated = self.failing_until.is_some_and(|until| now < until + FAILURE_MEMORY);
             now + if is_repeated { AFTER_ERRORS } else { AFTER_ERROR }
@@ -126,6 +141,19 @@ mod tests {
         assert!(!health.is_backing_off(now) && health.has_outage(now) && health.is_blank(now + FAILURE_MEMORY));
         health.record_reached();
         assert!(health.is_blank(now));
+    }
+
+    #[test]
+    fn an_early_close_by_the_server_counts_until_another_connection_ends_well() {
+        let now = Instant::now();
+        for (is_closed_by_server, end) in [(false, now), (true, now + EARLY_CLOSE)] {
+            let mut health = Health::default();
+            health.record_flow_end(true, now, now);
+            health.record_outcome(Outcome::Connected, || now);
+            assert!(health.is_failing(now));
+            health.record_flow_end(is_closed_by_server, now, end);
+            assert!(!health.is_failing(now));
+        }
     }
 
     #[test]

@@ -5,6 +5,9 @@ use super::balance::Load;
 /// A request then prefers other groups, because each further pod costs a round trip between the clusters.
 pub const PODS_TRIED_MAX: usize = 3;
 
+/// The most pods to which connections are opened only to spread requests. Others get their turn as connections are replaced.
+pub const PODS_MAX: usize = 16;
+
 /// The state of a group's best pod. A proxy knows only the pods that it has connected to, and takes the others of the
 /// `count` to be well.
 pub fn best_pod(known: impl ExactSizeIterator<Item = Load>, count: usize) -> Load {
@@ -55,11 +58,39 @@ impl ShunnedPods {
             failing: names(&|load| load.failing),
         }
     }
+
+    /// The failing pods, for a choice without the load balancer. They are spared only while the others can take their load.
+    pub fn spared(&self, count: usize) -> &[String] {
+        if 2 * self.failing.len() <= count { &self.failing } else { &[] }
+    }
+
+    /// What a dial avoids, so that it reaches a pod that is not `known` yet, or else the one that the load balancer picks.
+    pub fn steer(&self, known: &[String], count: usize, pick: impl FnOnce(&[&str]) -> Option<usize>) -> Vec<String> {
+        if count > PODS_MAX {
+            return [&self.avoided, self.spared(count)].concat();
+        }
+        let mut others: Vec<&str> =
+            known.iter().filter(|pod| !self.avoided.contains(pod)).map(String::as_str).collect();
+        if known.len() >= count
+            && let Some(picked) = pick(&others)
+        {
+            others.remove(picked);
+        }
+        self.avoided.iter().cloned().chain(others.into_iter().map(str::to_owned)).collect()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_dial_is_steered_to_an_unknown_pod_and_then_to_the_picked_one() {
+        let known = ["a", "b", "c"].map(str::to_owned);
+        let shunned = ShunnedPods { avoided: vec!["a".into()], excluded: Vec::new(), failing: vec!["b".into()] };
+        let avoided = [3, 4, 100].map(|count| shunned.steer(&known, count, |_| Some(0)).concat());
+        assert_eq!(avoided, ["ac", "abc", "ab"]);
+    }
 
     #[test]
     fn a_pod_is_excluded_only_while_the_group_may_have_a_better_one() {

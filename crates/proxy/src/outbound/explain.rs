@@ -66,7 +66,7 @@ impl Outbound {
 
     /// The endpoints in use: those that are busy, ejected or in backoff, and those with an ejection history.
     pub fn endpoints(&self) -> Vec<EndpointRow> {
-        let mut busy: BTreeMap<TargetKey, u32> = self.0.health.busy().into_iter().collect();
+        let mut busy: BTreeMap<TargetKey, u32> = self.0.health.notable().into_iter().collect();
         let row = |service: String, key: &TargetKey, active, ejected, ejections| EndpointRow {
             service,
             endpoint: key.to_string(),

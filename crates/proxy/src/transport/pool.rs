@@ -41,7 +41,7 @@ use crate::error::UpstreamError;
 use crate::io::workers;
 
 pub use policy::{Policy, Preconnect, Sharing};
-pub(crate) use spread::{PODS_MAX, PodChoice};
+pub(crate) use spread::{PickPod, PodChoice};
 
 /// The part of a connection's life after which it should be replaced.
 const YOUNG: f64 = 0.75;
@@ -191,7 +191,27 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     }
 
     /// Like `get`, but under the policy of this destination.
-    pub async fn get_with_policy<D, F>(&self, key: &K, policy: Policy, dial: D) -> Result<Lease<C>, UpstreamError>
+    pub fn get_with_policy<D, F>(
+        &self,
+        key: &K,
+        policy: Policy,
+        dial: D,
+    ) -> impl Future<Output = Result<Lease<C>, UpstreamError>>
+    where
+        D: FnOnce() -> F,
+        F: Future<Output = Result<C, UpstreamError>>,
+    {
+        self.get_sparing(key, policy, &[], dial)
+    }
+
+    /// Like `get_with_policy`, but takes no open connection to the `spared` pods.
+    pub(crate) async fn get_sparing<D, F>(
+        &self,
+        key: &K,
+        policy: Policy,
+        spared: &[String],
+        dial: D,
+    ) -> Result<Lease<C>, UpstreamError>
     where
         D: FnOnce() -> F,
         F: Future<Output = Result<C, UpstreamError>>,
@@ -202,7 +222,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
             let changed = slot.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
-            match try_acquire(&policy, &slot, began) {
+            match try_acquire(&policy, &slot, spared, began) {
                 AcquireStep::Use(lease) => return Ok(lease),
                 AcquireStep::Dial(guard) => break guard,
                 AcquireStep::Fail(error) => return Err(error),
@@ -257,12 +277,13 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     }
 }
 
-fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, began: Instant) -> AcquireStep<C> {
+fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, spared: &[String], began: Instant) -> AcquireStep<C> {
     let now = Instant::now();
     let mut state = lock(&slot.state);
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
-    let with_room = state.connections.iter().filter(|member| member.connection.has_room(member.active()));
+    let allowed = state.connections.iter().filter(|member| !spread::leads_to(member, spared));
+    let with_room = allowed.filter(|member| member.connection.has_room(member.active()));
     let best = with_room.min_by_key(|member| member.active()).cloned();
     let best = best.as_ref();
     if let Some(best) = best.filter(|best| best.active() < policy.soft_max_streams) {

@@ -6,8 +6,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use mesh::model::{Endpoint, Protocol, SpiffeId, View};
-use mesh::request::{Failure, RouteDecision, RouteOutcome, ShunnedPods, Target};
+use mesh::model::{Balancer, Endpoint, Protocol, SpiffeId, View};
+use mesh::request::{Failure, RouteDecision, RouteOutcome, Target};
 use mesh::timers::AVOIDED_FOR_TCP;
 use tokio_util::sync::CancellationToken;
 
@@ -18,7 +18,7 @@ use crate::http::headers::{CLIENT, GATEWAY, SNI};
 use crate::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
 use crate::io::stream::BoxedStream;
 use crate::outbound::context::IngressKind;
-use crate::outbound::remote::flows::FlowRequest;
+use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::requests::exchange::{is_pod_ending, reported_sni};
 use crate::outbound::requests::upstream::Origin;
 use crate::outbound::targets::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
@@ -30,7 +30,7 @@ use crate::records::access::{AttemptedServer, INTRODUCTION, Party, Record, Serve
 use crate::records::metrics::MetricEvent;
 use crate::transport::pool::local::{self, LocalKey};
 use crate::transport::pool::peer::PeerConnection;
-use crate::transport::pool::{dial, origin};
+use crate::transport::pool::{PickPod, PodChoice, dial, origin};
 use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
@@ -275,7 +275,7 @@ impl Engine {
                 self.connect_origin((view, decision), origin, ingress).await
             }
             Target::Remote { expected, .. } => {
-                Box::pin(self.connect_remote(flow, chosen, (expected, &attempts.shunned_pods(chosen)), early)).await
+                Box::pin(self.connect_remote(flow, (attempts, chosen), expected, early)).await
             }
         }
     }
@@ -283,16 +283,22 @@ impl Engine {
     async fn connect_remote(
         &self,
         OutgoingFlow { view, decision, ingress, attempted }: OutgoingFlow<'_>,
-        chosen: &SelectedTarget,
-        (expected, shunned): (&BTreeSet<SpiffeId>, &ShunnedPods),
+        (attempts, chosen): (&Attempts<'_>, &SelectedTarget),
+        expected: &BTreeSet<SpiffeId>,
         early: &mut EarlyData<'_>,
     ) -> Result<Connected, UpstreamError> {
         let target = &chosen.target;
         let (key, group) = chosen.remote()?;
         let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
-        let (timeout, ended) = (decision.connect_timeout, &self.config.life.ended);
-        let request = FlowRequest { key, group, expected, pods: target.pods(), shunned, timeout, pings, ended };
-        let lease = self.remote_flows.lease(&self.remote_dialer, request).await?;
+        let shunned = &attempts.shunned_pods(chosen);
+        let pick: &PickPod<'_> = &attempts.pod_picker(group);
+        // Flows stay for long. While no pod fails, taking the least busy one spreads them better than a random choice.
+        let takes_least_busy = key.udp
+            || target.pods() <= 1
+            || (decision.policy.balancer == Balancer::LeastRequest && shunned.failing.is_empty());
+        let pods = PodChoice { count: target.pods(), shunned, pick: (!takes_least_busy).then_some(pick) };
+        let servers = RemoteServers { key, group, expected, pods, timeout: decision.connect_timeout };
+        let lease = self.remote_flows.lease(&self.remote_dialer, &servers, pings, &self.config.life.ended).await?;
         chosen.bind(&lease.endpoint);
         // Early data saves little on a near path, and would forbid a retry if the pooled connection turns out to be dead.
         let mut none = EarlyData::default();

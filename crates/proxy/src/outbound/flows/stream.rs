@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mesh::model::View;
@@ -11,7 +11,7 @@ use mesh::request::RouteDecision;
 use super::connect::{Connected, EarlyData, Established};
 use crate::error::UpstreamError;
 use crate::http::serve::Http1ParseError;
-use crate::io::copy::copy_reporting;
+use crate::io::copy::{Side, copy_reporting};
 use crate::io::detect::Rewind;
 use crate::io::stream::{AbortableStream, BoxedStream};
 use crate::outbound::Engine;
@@ -104,7 +104,11 @@ impl Engine {
             }
         };
         record.attempts = attempts;
-        self.relay(io, (connected, of_server), record, (&decision, &share), denied).await;
+        let opened_at = Instant::now();
+        let closed_by = self.relay(io, (connected, of_server), record, (&decision, &share), denied).await;
+        if let Some(chosen) = &chosen {
+            chosen.record_flow_end(closed_by == Side::B, opened_at);
+        }
         // The target counted as busy until this point.
         drop((chosen, permit));
     }
@@ -116,7 +120,7 @@ impl Engine {
         mut record: Record,
         (decision, share): (&RouteDecision, &Share),
         denied: UntilDenied,
-    ) {
+    ) -> Side {
         let Connected { upstream, server, hold, .. } = connected;
         let mut upstream = Rewind::new(first, upstream);
         record.set_server(&server);
@@ -134,6 +138,7 @@ impl Engine {
             io.abort();
         }
         drop((io, upstream, hold));
+        let closed_by = outcome.as_ref().map_or(Side::Us, |(outcome, _)| outcome.closed_by);
         match outcome {
             Some((outcome, denied)) => {
                 record.note_copy(&outcome, share);
@@ -147,6 +152,7 @@ impl Engine {
             }
         }
         self.config.recorder.connection_closed(record);
+        closed_by
     }
 }
 

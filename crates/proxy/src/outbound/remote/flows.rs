@@ -4,26 +4,22 @@
 //! its own QUIC stream, while few are open to its servers. Further flows share connections, because each connection takes a
 //! stream of the link and ten times the memory of a flow (ADR 26).
 
-use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::sync::Arc;
-use std::time::Duration;
 
 use identity::KeyedSemaphore;
-use mesh::model::SpiffeId;
-use mesh::request::ShunnedPods;
+use mesh::request::PODS_MAX;
 use mesh::transport::flows_per_connection;
 use tokio_util::sync::CancellationToken;
 
-use super::dialer::RemoteDialer;
-use super::group::RemoteGroup;
+use super::dialer::{RemoteDialer, RemoteServers};
 use crate::error::UpstreamError;
 use crate::http2::{Pings, Settings};
 use crate::transport::health::{HealthTable, LoadGuard};
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::peer::PeerConnection;
 use crate::transport::pool::preconnect::PoolRequest;
-use crate::transport::pool::{Lease, PODS_MAX, PodChoice, Policy, Pool};
+use crate::transport::pool::{Lease, Policy, Pool};
 
 /// How many flows are opened to one group of servers at once: 2,000 a second over a round trip of 100 ms, and a quarter of
 /// what a server's sidecar accepts from one gateway. The others queue.
@@ -62,21 +58,6 @@ impl Deref for FlowLease {
     }
 }
 
-/// What a flow needs of its connection.
-pub(crate) struct FlowRequest<'a> {
-    pub(crate) key: &'a RemoteKey,
-    pub(crate) expected: &'a BTreeSet<SpiffeId>,
-    /// The healthy pods among the servers.
-    pub(crate) pods: usize,
-    pub(crate) group: &'a Arc<RemoteGroup>,
-    pub(crate) shunned: &'a ShunnedPods,
-    pub(crate) timeout: Duration,
-    /// Set if the destination asks for more frequent pings.
-    pub(crate) pings: Option<Pings>,
-    /// Cancels dials that no flow waits for.
-    pub(crate) ended: &'a CancellationToken,
-}
-
 /// The connections of one proxy.
 pub(crate) struct RemoteFlows {
     pub(crate) shared: Arc<Pool<RemoteKey, PeerConnection>>,
@@ -90,13 +71,17 @@ impl RemoteFlows {
         Self { shared, open: HealthTable::default(), opening: KeyedSemaphore::new(OPENING_MAX) }
     }
 
-    /// A connection for one more flow.
+    /// A connection for one more flow. `pings` are set if the destination asks for more frequent ones. `ended` cancels dials
+    /// that no flow waits for.
     pub(crate) async fn lease(
         &self,
         dialer: &RemoteDialer,
-        request: FlowRequest<'_>,
+        servers: &RemoteServers<'_>,
+        pings: Option<Pings>,
+        ended: &CancellationToken,
     ) -> Result<FlowLease, UpstreamError> {
-        let FlowRequest { key, expected, pods, group, shunned, timeout, pings, ended } = request;
+        let RemoteServers { key, group, pods, timeout, .. } = *servers;
+        let shunned = pods.shunned;
         let _counted = self.open.entry(key).start();
         let turn = tokio::time::timeout(timeout, self.opening.for_key(key.clone()).acquire_owned()).await;
         let Ok(Ok(_turn)) = turn else {
@@ -107,26 +92,23 @@ impl RemoteFlows {
         if !excluded.is_empty() {
             self.avoid(key, excluded);
         }
-        let dial_avoiding = |avoided: Vec<String>| {
-            let (dialer, key, expected) = (dialer.clone(), key.clone(), expected.clone());
-            let group = Arc::clone(group);
-            let settings = Settings { pings: pings.or(Some(Pings::ACROSS_CLUSTERS)), ..Settings::default() };
-            async move { dialer.open((&key, &group), &expected, &avoided, timeout, settings).await }
-        };
+        let settings = Settings { pings: pings.or(Some(Pings::ACROSS_CLUSTERS)), ..Settings::default() };
+        let dial_avoiding = |avoided| dialer.open(servers, avoided, settings.clone());
         let late = |_| UpstreamError::connect_timeout(&format!("{} in {}", key.service, key.cluster));
         // UDP flows need connections of their own for QUIC datagrams. With more pods, a pool would not reach them all.
-        let is_near = !key.udp && pods <= PODS_MAX && dialer.gateways.is_near(&key.cluster);
+        let is_near = !key.udp && pods.count <= PODS_MAX && dialer.gateways.is_near(&key.cluster);
         let connection = match flows_per_connection(self.open.get(key).active as usize) {
             _ if is_near => {
-                let pods = PodChoice { count: pods, shunned, pick: None };
                 let request = PoolRequest { policy: Policy::NEAR_FLOWS, short_request: false, pods, ended };
                 let leasing = self.shared.get_preconnected(key, &request, dial_avoiding);
                 Held::Near(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
             }
-            ..=1 => Held::Dedicated(Box::new(Box::pin(dial_avoiding(shunned.avoided.clone())).await?)),
+            ..=1 => Held::Dedicated(Box::new(dial_avoiding(group.steer(&pods)).await?)),
             flows => {
                 let policy = Policy::for_remote_flows(flows);
-                let leasing = self.shared.get_with_policy(key, policy, || dial_avoiding(shunned.avoided.clone()));
+                let spared = shunned.spared(pods.count);
+                let dial = || dial_avoiding([&shunned.avoided, spared].concat());
+                let leasing = self.shared.get_sparing(key, policy, spared, dial);
                 Held::Shared(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
             }
         };

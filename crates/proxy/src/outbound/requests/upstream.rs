@@ -15,6 +15,7 @@ use crate::http::reply;
 use crate::http2::Pings;
 use crate::outbound::Engine;
 use crate::outbound::context::IngressKind;
+use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::targets::attempt::{Attempts, SelectedTarget};
 use crate::outbound::targets::servers::{server_over, server_party};
 use crate::records::access::Server;
@@ -132,17 +133,8 @@ impl Engine {
         let (key, group) = chosen.remote()?;
         let pool = &decision.policy.pool;
         let of_tcp = || pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
-        let timeout = decision.connect_timeout;
         // By default there are none: requests outlive short outages, and the gateways watch the path.
         let pings = pool.http2_keep_alive.map(Pings::from).or_else(of_tcp);
-        let dial = |avoided_pods: Vec<String>| {
-            let group = Arc::clone(group);
-            let remotes = self.remote_dialer.clone();
-            let key = key.clone();
-            let expected = expected.clone();
-            let settings = PeerConnection::request_settings(pings);
-            async move { remotes.open((&key, &group), &expected, &avoided_pods, timeout, settings).await }
-        };
         let (policy, short_request) = match self.remote_dialer.gateways.is_near(&key.cluster) {
             true => (Policy::NEAR.within(pool), true),
             false => (Policy::REMOTE.within(pool), is_short_request(outgoing.head)),
@@ -150,6 +142,8 @@ impl Engine {
         let shunned = &attempts.shunned_pods(chosen);
         let pick = attempts.pod_picker(group);
         let pods = PodChoice { count: chosen.target.pods(), shunned, pick: Some(&pick) };
+        let servers = RemoteServers { key, group, expected, pods, timeout: decision.connect_timeout };
+        let dial = |avoided| self.remote_dialer.open(&servers, avoided, PeerConnection::request_settings(pings));
         let pool_request = PoolRequest { policy, short_request, pods, ended: &self.config.life.ended };
         self.remote.get_preconnected(key, &pool_request, dial).await
     }

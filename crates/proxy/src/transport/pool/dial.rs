@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Denial, LocalGateway, SpiffeId, View};
 use mesh::timers::{DOUBTFUL_HEDGE_DELAY, GATEWAY_HEDGE_DELAY};
-use mesh::transport::{Framing, Handover};
+use mesh::transport::{Framing, Handover, Patience};
 use tokio_util::sync::CancellationToken;
 
 pub use super::flow_header::RemoteKey;
@@ -40,7 +40,9 @@ pub struct RemoteRequest<'a> {
     /// The timeout for all of it.
     pub timeout: Duration,
     /// For HTTP/2 on the connection. The path adds its own.
-    pub settings: Settings,
+    pub settings: &'a Settings,
+    /// Gets the name of a pod that its gateway has reached, and whose handshake is overdue.
+    pub on_silent_pod: &'a (dyn Fn(&str) + Sync),
     /// Follows the paths between the gateways.
     pub path_down_token: PathDownToken,
 }
@@ -162,7 +164,16 @@ async fn open_through(
     let (tls, parts) = tokio::select! {
         parts = answer.as_mut() => {
             let parts = parts.map_err(|error| refusal(&error, &upstream))?;
-            let lost = lost.insert(path_down_token(&accepted(&parts.headers).path));
+            let accepted = accepted(&parts.headers);
+            let lost = lost.insert(path_down_token(&accepted.path));
+            let handshake = async {
+                let patience = Patience::of(Duration::from_micros(accepted.round_trip_us.into()));
+                if let Ok(tls) = tokio::time::timeout(patience.stalled_after, handshake.as_mut()).await {
+                    return tls;
+                }
+                (request.on_silent_pod)(&accepted.endpoint);
+                handshake.await
+            };
             let tls = tokio::select! {
                 tls = handshake => tls,
                 // The ServerHello will not come, or so late that another path is better.

@@ -5,16 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Instant;
 
-use mesh::request::ShunnedPods;
+use mesh::request::{PODS_MAX, ShunnedPods};
 use mesh::timers::POD_SEARCH_INTERVAL;
 
 use super::{Pooled, PooledConnection, SlotState, lock};
 
-/// The most pods to which connections are opened only to spread requests. Others get their turn as connections are replaced.
-pub(crate) const PODS_MAX: usize = 16;
-
 /// Returns the position of one of the pods.
-type PickPod<'a> = dyn Fn(&[&str]) -> Option<usize> + Sync + 'a;
+pub(crate) type PickPod<'a> = dyn Fn(&[&str]) -> Option<usize> + Sync + 'a;
 
 /// Which pod of a group gets a request.
 #[derive(Clone, Copy)]
@@ -23,11 +20,11 @@ pub struct PodChoice<'a> {
     pub count: usize,
     /// Those that have failed.
     pub shunned: &'a ShunnedPods,
-    /// `None` for flows, which stay for long: each goes to the pod that has the fewest.
+    /// With `None`, the pod that has the fewest gets it.
     pub pick: Option<&'a PickPod<'a>>,
 }
 
-fn leads_to<C: Pooled>(member: &PooledConnection<C>, pods: &[String]) -> bool {
+pub(super) fn leads_to<C: Pooled>(member: &PooledConnection<C>, pods: &[String]) -> bool {
     pods.iter().any(|pod| pod == member.connection.pod())
 }
 
@@ -78,8 +75,8 @@ impl PodChoice<'_> {
 
     /// For a pool that takes any connection: removes those to pods that have failed, and returns what a dial avoids.
     pub(super) fn evict_shunned<C: Pooled>(&self, state: &mut SlotState<C>) -> Vec<String> {
-        let ShunnedPods { avoided, excluded, failing } = self.shunned;
-        let failing = if 2 * failing.len() <= self.count { &failing[..] } else { &[] };
+        let ShunnedPods { avoided, excluded, .. } = self.shunned;
+        let failing = self.shunned.spared(self.count);
         state.connections.retain(|member| !leads_to(member, excluded) && !leads_to(member, failing));
         [avoided, failing].concat()
     }

@@ -1,14 +1,15 @@
 //! Gathers what the load balancer needs to know about targets, and about the pods of other clusters.
 
-use std::sync::Arc;
 use std::time::Instant;
 
 use mesh::request::{Health, Load, ShunnedPods, Target, TieBreak, best_pod, pick_pod};
 
 use super::Attempts;
 use super::selected::SelectedTarget;
+use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::remote::group::{Pod, RemoteGroup};
 use crate::outbound::target_key::TargetKey;
+use crate::transport::pool::PodChoice;
 
 impl Attempts<'_> {
     /// A group is as usable as its best pod.
@@ -59,14 +60,9 @@ impl Attempts<'_> {
         if best.outlier_ejected
             && let Some(avoided) = known.begin_search(now)
         {
-            let dialer = self.engine.remote_dialer.clone();
-            let group = Arc::clone(&group);
-            let key = key.clone();
-            let expected = expected.clone();
-            let timeout = self.decision.connect_timeout;
-            telemetry::spawn(async move {
-                drop(dialer.open((&key, &group), &expected, &avoided, timeout, Default::default()).await)
-            });
+            let pods = PodChoice { count: target.pods(), shunned: &ShunnedPods::default(), pick: None };
+            let servers = RemoteServers { key, group: &group, expected, pods, timeout: self.decision.connect_timeout };
+            telemetry::spawn(self.engine.remote_dialer.open(&servers, avoided, Default::default()));
         }
         Some(best)
     }

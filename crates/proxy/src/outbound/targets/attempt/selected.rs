@@ -53,6 +53,12 @@ impl SelectedTarget {
         [Some(self.load.target.health()), self.load.pod.get().map(|(_, load)| load.health())]
     }
 
+    pub(crate) fn record_flow_end(&self, is_closed_by_server: bool, opened_at: Instant) {
+        for health in self.health().into_iter().flatten() {
+            health.lock().record_flow_end(is_closed_by_server, opened_at, Instant::now());
+        }
+    }
+
     /// Nothing listens at the pod's port. Having no flows, it would be preferred.
     pub(crate) fn record_refusal(&self, avoided_for: Duration) {
         let load = self.load.pod.get().map_or(&self.load.target, |(_, load)| load);
