@@ -16,6 +16,7 @@ mod versions;
 use anyhow::Result;
 
 use self::probe::{Finding, Verdict, run_all};
+#[cfg(fleets)]
 pub(super) use self::source::storage_problem;
 use crate::context::Context;
 use crate::installation::{Cluster, Installation};
