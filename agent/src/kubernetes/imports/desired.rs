@@ -196,8 +196,11 @@ fn import_port(port: &ServicePort) -> ImportPort {
 
 fn derived_spec(merged: &MergedExport) -> ServiceSpec {
     let (session_affinity, timeout) = affinity(merged);
+    // The API server drops an empty name, and the Service would then never be in sync.
+    let name =
+        |name: &str, protocol, number| Some(port_name(merged, name, protocol, number)).filter(|it| !it.is_empty());
     let port = |port: &ServicePort| CorePort {
-        name: Some(port_name(merged, &port.name, transport(port), port.number)),
+        name: name(&port.name, transport(port), port.number),
         protocol: Some(transport(port).to_owned()),
         port: port.number.into(),
         target_port: Some(IntOrString::Int(port.number.into())),
@@ -205,7 +208,7 @@ fn derived_spec(merged: &MergedExport) -> ServiceSpec {
     };
     // They have no endpoints, so kube-proxy rejects clients at once.
     let sctp = |port: &HostPort| CorePort {
-        name: Some(port_name(merged, &port.name, SCTP, port.number)),
+        name: name(&port.name, SCTP, port.number),
         protocol: Some(SCTP.to_owned()),
         port: port.number.into(),
         target_port: Some(IntOrString::Int(port.number.into())),

@@ -325,6 +325,14 @@ fn what_exports_say_about_a_service_arrives_in_the_import() {
 }
 
 #[test]
+fn an_unnamed_port_is_written_as_the_api_server_stores_it() {
+    let mut observed = empty();
+    settle(&clusterset(reviews(&[export("west", vec![port("", 80, Protocol::Auto)])])), &mut observed);
+    let ports = &object(&observed, Part::Service, &derived())["spec"]["ports"];
+    assert_eq!(*ports, json!([{"port": 80, "protocol": "TCP", "targetPort": 80}]));
+}
+
+#[test]
 fn a_headless_service_is_imported_without_an_address() {
     let mut headless = reviews(&[ClusterExport { headless: true, ..export("west", http()) }]);
     let addresses = vec!["242.0.0.1".parse().expect("an address")];
