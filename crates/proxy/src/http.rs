@@ -11,6 +11,7 @@ pub(crate) mod http1_client;
 pub(crate) mod interim;
 pub mod peer_report;
 pub mod reply;
+pub(crate) mod request_copy;
 pub mod serve;
 pub mod target;
 pub(crate) mod timing;

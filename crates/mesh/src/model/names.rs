@@ -176,7 +176,7 @@ impl ServiceName {
 /// Displayed as `namespace/name`, which is also what [`FromStr`] reads.
 impl fmt::Display for ServiceName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}/{}", self.namespace, self.name)
+        [self.namespace.as_str(), "/", self.name()].into_iter().try_for_each(|part| f.write_str(part))
     }
 }
 

@@ -270,14 +270,17 @@ fn by_balancer(
     candidate: impl Fn(usize) -> Option<WeightedTarget>,
     tie_break: &TieBreak<'_>,
 ) -> Option<usize> {
-    let at = |random: u64| candidate(weights.at(random)?);
     let chosen = match balancer {
         Balancer::LeastRequest => {
             // The two halves of the entropy are independent random numbers.
-            less_busy(at(tie_break.entropy >> 32)?, at(tie_break.entropy & 0xffff_ffff)?)
+            let one = weights.at(tie_break.entropy >> 32)?;
+            let two = weights.at(tie_break.entropy & 0xffff_ffff)?;
+            if one == two { candidate(one)? } else { less_busy(candidate(one)?, candidate(two)?) }
         }
         Balancer::RoundRobin => candidate(weights.at_turn(tie_break.round_robin_counter)?)?,
-        Balancer::Random | Balancer::Passthrough | Balancer::ConsistentHash { .. } => at(tie_break.entropy >> 16)?,
+        Balancer::Random | Balancer::Passthrough | Balancer::ConsistentHash { .. } => {
+            candidate(weights.at(tie_break.entropy >> 16)?)?
+        }
     };
     Some(chosen.index)
 }

@@ -159,7 +159,9 @@ pub fn strip_internal(headers: &mut HeaderMap) {
 fn strip_where(headers: &mut HeaderMap, selected: impl Fn(&str) -> bool) {
     let mut found = headers.keys().filter(|name| selected(name.as_str())).cloned();
     let Some(first) = found.next() else { return };
-    for name in std::iter::once(first).chain(found.collect::<Vec<_>>()) {
+    let others: Vec<HeaderName> = found.collect();
+    headers.remove(first);
+    for name in others {
         headers.remove(name);
     }
 }

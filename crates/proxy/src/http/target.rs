@@ -5,8 +5,10 @@ use bytes::Bytes;
 use http::uri::Scheme;
 use http::{HeaderName, HeaderValue, Request, Version};
 
-const RAW_TARGET: HeaderName = HeaderName::from_static("x-isthmus-raw-target");
-const ABSOLUTE_FORM: HeaderName = HeaderName::from_static("x-isthmus-absolute-form");
+const RAW_TARGET_NAME: &str = "x-isthmus-raw-target";
+const RAW_TARGET: HeaderName = HeaderName::from_static(RAW_TARGET_NAME);
+const ABSOLUTE_FORM_NAME: &str = "x-isthmus-absolute-form";
+const ABSOLUTE_FORM: HeaderName = HeaderName::from_static(ABSOLUTE_FORM_NAME);
 /// Longer targets go on escaped: twice in one head, they could exceed what the next proxy takes.
 const RAW_TARGET_MAX: usize = 8 * 1024;
 
@@ -46,6 +48,10 @@ pub(crate) fn write_headers<B>(request: &mut Request<B>) {
 
 /// Takes what the previous proxy tells. It needs no trust: it cannot change what the target means.
 pub fn read_headers<B>(request: &mut Request<B>) {
+    // Few requests have them, and comparing is cheaper than hashing both names.
+    if !request.headers().keys().any(|name| matches!(name.as_str(), ABSOLUTE_FORM_NAME | RAW_TARGET_NAME)) {
+        return;
+    }
     if let Some(scheme) = request.headers_mut().remove(ABSOLUTE_FORM) {
         request.extensions_mut().insert(AbsoluteForm(if scheme == "https" { Scheme::HTTPS } else { Scheme::HTTP }));
     }

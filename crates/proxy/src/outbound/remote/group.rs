@@ -15,6 +15,8 @@ use crate::transport::pool::dial::RemoteKey;
 #[derive(Debug)]
 pub(crate) struct RemoteGroup {
     key: RemoteKey,
+    /// Its own entry of the table, because its key takes long to hash.
+    pub(crate) health: SharedHealth,
     table: HealthTable<TargetKey>,
     known: Mutex<KnownPods>,
 }
@@ -38,7 +40,7 @@ pub(crate) struct Pod {
 
 impl RemoteGroup {
     pub(crate) fn new(key: RemoteKey, table: HealthTable<TargetKey>) -> Self {
-        Self { key, table, known: Mutex::default() }
+        Self { health: table.entry(&TargetKey::Remote(key.clone())), key, table, known: Mutex::default() }
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, KnownPods> {

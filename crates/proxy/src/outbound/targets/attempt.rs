@@ -122,9 +122,10 @@ impl<'a> Attempts<'a> {
             self.count(MetricEvent::Retry);
         }
         let spillover = in_flight.filter(|_| pick.target.cluster().is_some());
-        let target = self.engine.health.entry(&key).start();
-        let load = LoadGuards { target, pod: OnceLock::new(), _spillover: spillover };
         let group = key.remote().map(|key| self.destination.group(key, &self.engine.health));
+        let whole_group = group.as_ref().filter(|_| !pick.target.is_remote_pod());
+        let target = whole_group.map_or_else(|| self.engine.health.entry(&key), |group| group.health.clone()).start();
+        let load = LoadGuards { target, pod: OnceLock::new(), _spillover: spillover };
         Some(SelectedTarget { target: pick.target, tier: pick.tier, key, group, load })
     }
 

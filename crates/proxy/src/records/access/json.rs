@@ -1,13 +1,14 @@
 //! A record as a line of the access log. `Serialize` defines the line; this writes the same bytes without scanning keys and
 //! both parties for characters to escape.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
+use mesh::model::ServiceName;
 use serde::Serialize;
 
-use super::record::Record;
+use super::record::{Record, Timestamp};
 
 /// Appends a record as JSON.
 pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<()> {
@@ -59,8 +60,8 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
         telemetry: _,
     } = record;
     let mut line = Line(line);
-    line.raw(br#"{"time":""#).raw(&time.ascii()).raw(br#"","reporter":""#).raw(reporter.as_str().as_bytes());
-    line.text(br#"","protocol":"#, protocol)?;
+    line.raw(br#"{"time":""#).time(*time).raw(br#"","reporter":""#).raw(reporter.as_str().as_bytes());
+    line.raw(br#"","protocol":""#).raw(protocol.as_bytes()).raw(b"\"");
     line.text_if_any(br#","method":"#, method.as_ref().map_or("", http::Method::as_str))?;
     line.text(br#","authority":"#, authority)?;
     line.text_if_any(br#","path":"#, path)?;
@@ -82,7 +83,9 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
     }
     line.value_if_any(br#","trace_sampled":"#, span.as_ref().map(|_| &true))?;
     line.raw(br#","source":"#).raw(source.json()).raw(br#","destination":"#).raw(destination.json());
-    line.value_if_any(br#","service":"#, service.as_ref())?;
+    if let Some(service) = service {
+        line.service(br#","service":"#, service)?;
+    }
     line.text_if_any(br#","route":"#, route)?;
     line.text_if_any(br#","upstream_cluster":"#, upstream_cluster)?;
     line.text_if_any(br#","upstream":"#, upstream)?;
@@ -107,6 +110,29 @@ impl Line<'_> {
     fn raw(&mut self, bytes: &[u8]) -> &mut Self {
         self.0.extend_from_slice(bytes);
         self
+    }
+
+    /// Most lines have the second of the line before.
+    fn time(&mut self, time: Timestamp) -> &mut Self {
+        thread_local! {
+            static LAST: Cell<Option<(u64, [u8; 24])>> = const { Cell::new(None) };
+        }
+        let second = time.since_epoch().as_secs();
+        let mut text = LAST.get().filter(|(known, _)| *known == second).map_or_else(|| time.ascii(), |(_, text)| text);
+        LAST.set(Some((second, text)));
+        let millis = time.since_epoch().subsec_millis();
+        let [.., hundreds, tens, ones, _zone] = &mut text;
+        [*hundreds, *tens, *ones] = [100, 10, 1].map(|place| b'0' + (millis / place % 10) as u8);
+        self.raw(&text)
+    }
+
+    fn service(&mut self, key: &[u8], service: &ServiceName) -> serde_json::Result<()> {
+        let (namespace, name) = (service.namespace().as_str(), service.name());
+        if needs_escapes(namespace) || needs_escapes(name) {
+            return self.value(key, service);
+        }
+        self.raw(key).raw(b"\"").raw(namespace.as_bytes()).raw(b"/").raw(name.as_bytes()).raw(b"\"");
+        Ok(())
     }
 
     /// `Display` takes about 1,500 instructions, and the clients of a sidecar mostly differ only in their port.
@@ -139,8 +165,7 @@ impl Line<'_> {
     }
 
     fn text(&mut self, key: &[u8], text: &str) -> serde_json::Result<()> {
-        // Without an early exit the compiler checks many bytes at once.
-        if text.bytes().fold(false, |found, byte| found | (byte < b' ') | (byte == b'"') | (byte == b'\\')) {
+        if needs_escapes(text) {
             return self.value(key, text);
         }
         self.raw(key).raw(b"\"").raw(text.as_bytes()).raw(b"\"");
@@ -150,6 +175,11 @@ impl Line<'_> {
     fn text_if_any(&mut self, key: &[u8], text: &str) -> serde_json::Result<()> {
         if text.is_empty() { Ok(()) } else { self.text(key, text) }
     }
+}
+
+fn needs_escapes(text: &str) -> bool {
+    // Without an early exit the compiler checks many bytes at once.
+    text.bytes().fold(false, |found, byte| found | (byte < b' ') | (byte == b'"') | (byte == b'\\'))
 }
 
 #[cfg(test)]

@@ -13,7 +13,8 @@ use mesh::request::in_other_family;
 use super::connection::{Connection, RESENDS_MAX, UpstreamProtocol};
 use super::servers::{Kind, ServerPool};
 use crate::error::UpstreamError;
-use crate::http::body::{Body, Replay};
+use crate::http::body::Body;
+use crate::http::request_copy::RequestCopy;
 use crate::http::target::AbsoluteForm;
 use crate::io::socket::Socket;
 
@@ -61,24 +62,22 @@ impl PlainPool {
             Kind::Http1 if request.extensions().get::<AbsoluteForm>().is_some() => Kind::Unpooled,
             kind => kind,
         };
-        let copy = (kind == Kind::Http1 && request.method().is_idempotent()).then(|| {
-            let (head, body) = std::mem::take(request).into_parts();
-            (head, Replay::new(body))
-        });
+        let copy = (kind == Kind::Http1 && request.method().is_idempotent()).then(|| RequestCopy::of(request));
         let mut resends = 0;
         loop {
             let mut connection =
                 self.pool.get(address, kind, Scheme::HTTP, &self.limits, || self.open(address)).await?;
-            if let Some((head, body)) = &copy {
-                let body = body.attempt().ok_or_else(|| UpstreamError::connect("the body cannot be sent again"))?;
-                *request = Request::from_parts(head.clone(), body);
-            }
             let sent = connection.send(request, authority, &address).await;
-            let body = copy.as_ref().map(|(_, body)| body);
-            if connection.has_met_close() && resends < RESENDS_MAX && body.is_some_and(Replay::is_replayable) {
+            if let Some(copy) = &copy
+                && connection.has_met_close()
+                && resends < RESENDS_MAX
+                && copy.body.is_replayable()
+                && let Some(restored) = copy.restore()
+            {
+                *request = restored;
                 resends += 1;
             } else if let Some(response) = sent? {
-                body.inspect(|body| body.mark_response_started());
+                copy.inspect(|copy| copy.body.mark_response_started());
                 return Ok((response, connection));
             }
         }

@@ -15,8 +15,9 @@ impl Attempts<'_> {
     /// A group is as usable as its best pod.
     pub(super) fn load_of(&self, target: &Target, now: Instant) -> Load {
         let Some(key) = TargetKey::of(self.decision, target) else { return Load::default() };
-        let own = self.load_of_endpoint(&key, &self.engine.health.get(&key), now);
-        let pod = self.best_pod_of(target, &key, now).unwrap_or_default();
+        let (health, pod) =
+            self.state_of_group(target, &key, now).unwrap_or_else(|| (self.engine.health.get(&key), Load::default()));
+        let own = self.load_of_endpoint(&key, &health, now);
         let cluster = TargetKey::of_cluster(self.decision, target);
         // A session falls back to the group when its pods fail, in case the export is out of date.
         let follows_pods = cluster.is_none();
@@ -49,8 +50,8 @@ impl Attempts<'_> {
         Load { backing_off: load.backing_off || health.is_refusing(now), ..load }
     }
 
-    /// `None` unless the target is a group.
-    pub(super) fn best_pod_of(&self, target: &Target, key: &TargetKey, now: Instant) -> Option<Load> {
+    /// The health of a group, and its best pod. `None` for other targets.
+    pub(super) fn state_of_group(&self, target: &Target, key: &TargetKey, now: Instant) -> Option<(Health, Load)> {
         let (Target::Remote { pod: None, expected, .. }, TargetKey::Remote(key)) = (target, key) else { return None };
         let group = self.destination.group(key, &self.engine.health);
         let mut known = group.lock();
@@ -64,7 +65,7 @@ impl Attempts<'_> {
             let servers = RemoteServers { key, group: &group, expected, pods, timeout: self.decision.connect_timeout };
             telemetry::spawn(self.engine.remote_dialer.open(&servers, avoided, Default::default()));
         }
-        Some(best)
+        Some((*group.health.lock(), best))
     }
 
     pub(crate) fn shunned_pods(&self, chosen: &SelectedTarget) -> ShunnedPods {

@@ -22,9 +22,9 @@ impl Attempts<'_> {
             return false;
         }
         let keys = [TargetKey::of(self.decision, target), TargetKey::of_cluster(self.decision, target)];
-        let best_pod = if let [Some(key), None] = &keys { self.best_pod_of(target, key, Instant::now()) } else { None };
+        let group = if let [Some(key), None] = &keys { self.state_of_group(target, key, Instant::now()) } else { None };
         keys.iter().flatten().any(|key| self.tried.contains(key))
-            || best_pod.is_some_and(|pod| pod.tried)
+            || group.is_some_and(|(_, best_pod)| best_pod.tried)
             || skips_listed_pod(target, self.tried.len())
     }
 
