@@ -120,6 +120,10 @@ impl<C: Pooled> PooledConnection<C> {
         self.active.load(Ordering::Relaxed)
     }
 
+    fn leads_to(&self, pods: &[String]) -> bool {
+        pods.iter().any(|pod| pod == self.connection.pod())
+    }
+
     fn is_young(&self, now: Instant) -> bool {
         self.replace_from.is_none_or(|ages| now < ages)
     }
@@ -282,7 +286,7 @@ fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, spared: &[String
     let mut state = lock(&slot.state);
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
-    let allowed = state.connections.iter().filter(|member| !spread::leads_to(member, spared));
+    let allowed = state.connections.iter().filter(|member| !member.leads_to(spared));
     let with_room = allowed.filter(|member| member.connection.has_room(member.active()));
     let best = with_room.min_by_key(|member| member.active()).cloned();
     let best = best.as_ref();

@@ -24,10 +24,6 @@ pub struct PodChoice<'a> {
     pub pick: Option<&'a PickPod<'a>>,
 }
 
-pub(super) fn leads_to<C: Pooled>(member: &PooledConnection<C>, pods: &[String]) -> bool {
-    pods.iter().any(|pod| pod == member.connection.pod())
-}
-
 impl PodChoice<'_> {
     /// Sorts the connections, from those to the chosen pod to those that the request must not take. Returns how many it may take.
     pub(super) fn arrange<C: Pooled>(&self, state: &mut SlotState<C>, now: Instant) -> usize {
@@ -40,7 +36,7 @@ impl PodChoice<'_> {
         };
         let rank = |member: &Arc<PooledConnection<C>>| {
             let is_other = member.connection.pod() != chosen.connection.pod();
-            (is_other && (leads_to(member, excluded) || leads_to(member, failing)), is_other)
+            (is_other && (member.leads_to(excluded) || member.leads_to(failing)), is_other)
         };
         state.connections.sort_by_cached_key(rank);
         state.connections.partition_point(|member| !rank(member).0)
@@ -48,7 +44,7 @@ impl PodChoice<'_> {
 
     /// A connection to the chosen pod.
     fn choose<'c, C: Pooled>(&self, all: &'c [Arc<PooledConnection<C>>]) -> Option<&'c Arc<PooledConnection<C>>> {
-        let allowed = || all.iter().filter(|member| !leads_to(member, &self.shunned.excluded));
+        let allowed = || all.iter().filter(|member| !member.leads_to(&self.shunned.excluded));
         let mut leases: BTreeMap<&str, usize> = BTreeMap::new();
         allowed().for_each(|member| *leases.entry(member.connection.pod()).or_default() += member.active());
         let Some(pick) = self.pick else {
@@ -77,7 +73,7 @@ impl PodChoice<'_> {
     pub(super) fn evict_shunned<C: Pooled>(&self, state: &mut SlotState<C>) -> Vec<String> {
         let ShunnedPods { avoided, excluded, .. } = self.shunned;
         let failing = self.shunned.spared(self.count);
-        state.connections.retain(|member| !leads_to(member, excluded) && !leads_to(member, failing));
+        state.connections.retain(|member| !member.leads_to(excluded) && !member.leads_to(failing));
         [avoided, failing].concat()
     }
 }
