@@ -105,19 +105,20 @@ async fn circuit(scenario: &Scenario) {
     step("circuit-breaker.yaml: one of two endpoints is more than the 10 % that may be ejected");
     let web = scenario.call_from("east/web", REVIEWS);
     scenario.control("east/reviews-v1-1", "fail/1000000/500").await;
-    let outcomes = call_many(&web, 100, 1).await;
-    assert_share("errors", outcomes.iter().filter(|outcome| outcome.status == 500).count(), 100, 0.5);
+    let outcomes = call_many(&web, 200, 1).await;
+    // The balancer takes a failing endpoint only if it draws it twice.
+    assert_share("errors", outcomes.iter().filter(|outcome| outcome.status == 500).count(), 200, 0.25);
     scenario.control("east/reviews-v1-1", "fail/0/0").await;
-    assert!(call_many(&web, 40, 1).await.iter().any(|outcome| outcome.version() == "v1"), "a success ends the row");
+    assert!(call_many(&web, 80, 1).await.iter().any(|outcome| outcome.version() == "v1"), "a success ends the row");
 
     step("with maxEjectionPercent: 50, five 5xx in a row open the circuit");
     let example = include_str!("../../../acceptance/circuit-breaker.yaml");
     scenario.apply("east", &format!("{example}      maxEjectionPercent: 50\n")).await;
     scenario.control("east/reviews-v1-1", "fail/1000000/500").await;
-    let outcomes = call_many(&web, 40, 1).await;
+    let opened = tokio::time::Instant::now();
+    let outcomes = call_many(&web, 120, 1).await;
     let errors = outcomes.iter().filter(|outcome| outcome.status == 500).count();
     assert_eq!(errors, 5, "{:?}", count_by(&outcomes, |outcome| (outcome.status, outcome.version().to_owned())));
-    let opened = tokio::time::Instant::now();
     scenario.control("east/reviews-v1-1", "fail/0/0").await;
     let after = call_many(&web, 100, 4).await;
     assert_eq!(
