@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use federation_crds::istio::virtual_service::{HttpMatchRequest, HttpRoute, StringMatch};
 use mesh::CollectTree as _;
 
-/// The delegate's rule with the root's conditions and the fields that only the root sets; `None` if the conditions exclude
-/// each other.
-pub(super) fn merge(root: &HttpRoute, delegate: HttpRoute) -> Option<HttpRoute> {
+/// The delegate's rule with the root's conditions and the fields that only the root sets. Call [`remove_conflicts`] first.
+pub(super) fn merge(root: &HttpRoute, delegate: HttpRoute) -> HttpRoute {
     let mut merged = delegate;
-    merged.matches = matches(&root.matches, merged.matches)?;
+    merged.matches = matches(&root.matches, merged.matches);
     merged.name = joined(&root.name, &merged.name);
     merged.rewrite = merged.rewrite.or_else(|| root.rewrite.clone());
     merged.direct_response = merged.direct_response.or_else(|| root.direct_response.clone());
@@ -25,26 +24,34 @@ pub(super) fn merge(root: &HttpRoute, delegate: HttpRoute) -> Option<HttpRoute> 
     if merged.mirrors.is_empty() {
         merged.mirrors.clone_from(&root.mirrors);
     }
-    Some(merged)
+    merged
+}
+
+/// Removes the matches that exclude all of the root's. Returns whether there were any.
+pub(super) fn remove_conflicts(root: &HttpRoute, delegate: &mut HttpRoute) -> bool {
+    let before = delegate.matches.len();
+    delegate.matches.retain(|leaf| root.matches.is_empty() || root.matches.iter().any(|root| !exclude(root, leaf)));
+    delegate.matches.len() < before
+}
+
+/// Whether a rule keeps requests from the servers. Istio drops even such a rule for one conflict, which opens its other paths.
+pub(super) fn is_restriction(rule: &HttpRoute) -> bool {
+    rule.route.is_empty() || rule.fault.as_ref().is_some_and(|fault| fault.abort.is_some())
 }
 
 /// Every match of the delegate, narrowed by each match of the root that it does not exclude.
-fn matches(root: &[HttpMatchRequest], delegate: Vec<HttpMatchRequest>) -> Option<Vec<HttpMatchRequest>> {
+fn matches(root: &[HttpMatchRequest], delegate: Vec<HttpMatchRequest>) -> Vec<HttpMatchRequest> {
     if root.is_empty() {
-        return Some(delegate);
+        return delegate;
     }
     if delegate.is_empty() {
-        return Some(root.to_vec());
+        return root.to_vec();
     }
     let mut merged = Vec::new();
     for leaf in &delegate {
-        let before = merged.len();
         merged.extend(root.iter().filter(|root| !exclude(root, leaf)).map(|root| both(root, leaf)));
-        if merged.len() == before {
-            return None;
-        }
     }
-    Some(merged)
+    merged
 }
 
 fn both(root: &HttpMatchRequest, leaf: &HttpMatchRequest) -> HttpMatchRequest {

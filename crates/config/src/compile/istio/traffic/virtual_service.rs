@@ -214,8 +214,8 @@ impl VirtualServiceCompiler<'_, '_> {
         }
         let mut rules = Vec::new();
         for (inner, route) in affordable(&delegate.spec, Some(root)) {
-            let route = with_full_names(&route, self.hosts, &owner.namespace);
-            let Some(merged) = delegate::merge(root, route) else {
+            let mut route = with_full_names(&route, self.hosts, &owner.namespace);
+            if delegate::remove_conflicts(root, &mut route) {
                 let message = format!(
                     "the match conditions in spec.http[{inner}] of {} conflict with the match conditions of \
                          this rule",
@@ -223,8 +223,11 @@ impl VirtualServiceCompiler<'_, '_> {
                 );
                 let hint = "each match in a delegate must be a subset of a match in the delegating rule";
                 self.notes.add(codes::UNREACHABLE_RULE, path.clone(), message, hint);
-                continue;
-            };
+                if route.matches.is_empty() || !delegate::is_restriction(&route) {
+                    continue;
+                }
+            }
+            let merged = delegate::merge(root, route);
             let origin = origin(owner, inner, &merged.name);
             let mut notes = Notes { object: Arc::clone(&owner.reference), findings: self.notes.findings };
             let mut scope = RuleContext { hosts: self.hosts, namespace: &owner.namespace, notes: &mut notes };

@@ -202,6 +202,28 @@ fn delegates_narrow_the_conditions_of_the_root() {
 }
 
 #[test]
+fn a_typo_in_one_match_of_a_delegate_leaves_its_other_matches_closed() {
+    let root = "{hosts: [reviews], http: [{match: [{uri: {prefix: /api}}], delegate: {name: team}}]}";
+    let open = "route: [{destination: {host: reviews}}]";
+    let abort = format!("fault: {{abort: {{httpStatus: 403, percentage: {{value: 100}}}}}}, {open}");
+    for (action, expected) in [
+        ("directResponse: {status: 403}", "/api/admin"),
+        ("redirect: {uri: /login}", "/api/admin"),
+        (&abort, "/api/admin"),
+        (open, "/api"),
+    ] {
+        let matches = "[{uri: {prefix: /api/admin}}, {uri: {prefix: /apj/debug}}]";
+        let team = format!("{{http: [{{match: {matches}, {action}}}, {{{open}}}]}}");
+        let compiled =
+            compiled(&[virtual_service("{name: root}", root), virtual_service("{name: team}", &team)].concat());
+        let first = &routes(&compiled, "default/reviews").http[0];
+        let uris = Vec::from_iter(first.matches.iter().filter_map(|it| it.uri.clone()));
+        assert_eq!(uris, [StringMatch::Prefix(expected.into())], "{action}");
+        assert_eq!(found(&compiled), [("IST0130", "spec.http[0].delegate")]);
+    }
+}
+
+#[test]
 fn deprecated_fields_work_and_are_named() {
     let text = "{hosts: [reviews], http: [{fault: {delay: {percent: 10, fixedDelay: 1s}}, \
                 corsPolicy: {allowOrigin: ['*']}, route: [{destination: {host: reviews}}]}]}";
