@@ -5,11 +5,12 @@
 //! before that.
 
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use api::hub::join_server::Join;
 use api::hub::{JoinRequest, JoinResponse};
 use hub_state::{Action, Lineage, PresentedToken, Refusal, SignedFact};
-use identity::{sha256, verify_proof, verify_signed};
+use identity::{NOT_BEFORE_ALLOWANCE, TrustBundle, sha256, verify_proof, verify_signed};
 use mesh::model::{ClusterName, TrustDomain};
 use prost::Message as _;
 use tonic::{Request, Response, Status};
@@ -130,6 +131,7 @@ fn verify_join_request(claim: Claim, request: JoinRequest) -> Result<hub_state::
     let message = [PROOF_CONTEXT, claim.token_id.as_bytes(), b"\0", claim.request_id.as_bytes()].concat();
     verify_proof(signer, &message, &request.proof)
         .map_err(|_| Status::permission_denied("the proof of possession of the root's key is not valid"))?;
+    check_clock(&bundle, SystemTime::now())?;
     Ok(hub_state::Join {
         token_id: claim.token_id,
         secret_sha256: claim.secret_sha256,
@@ -141,6 +143,16 @@ fn verify_join_request(claim: Claim, request: JoinRequest) -> Result<hub_state::
     })
 }
 
+/// Nobody would accept the member's certificates, so the token must not be spent on it.
+fn check_clock(bundle: &TrustBundle, now: SystemTime) -> Result<(), Status> {
+    let Some(wait) = bundle.valid_from().and_then(|from| from.duration_since(now).ok()) else { return Ok(()) };
+    let minutes = (wait + NOT_BEFORE_ALLOWANCE).as_secs().div_ceil(60);
+    Err(invalid(format!(
+        "the member's CA is not valid yet: its clock is about {minutes} min ahead of the hub's; hint: correct the clock, \
+         and join again with the same token"
+    )))
+}
+
 fn lineage(offered: &SignedFact, last: &SignedFact) -> Lineage {
     let Some(last) = signed_facts::stored_bundle(last) else { return Lineage::Unrelated };
     if signed_facts::decode(offered.bytes.clone()).is_ok_and(|offered| verify_signed(&offered.parts, &last).is_ok()) {
@@ -149,5 +161,23 @@ fn lineage(offered: &SignedFact, last: &SignedFact) -> Lineage {
     match hub_client::SignedBundle::decode(&offered.bytes) {
         Some(offered) if offered.follows(&last) => Lineage::Successor,
         _ => Lineage::Unrelated,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn a_ca_from_a_clock_that_is_far_ahead_is_refused() {
+        let now = SystemTime::now();
+        let check = |seconds| {
+            let ca = identity::ClusterCa::generate(&"box.demo".parse().unwrap(), now + Duration::from_secs(seconds));
+            check_clock(&ca.unwrap().bundle(1).unwrap(), now)
+        };
+        check(60).unwrap();
+        assert!(check(7200).unwrap_err().message().contains("120 min ahead"));
     }
 }

@@ -54,7 +54,8 @@ impl ProxyRoute {
             return None;
         }
         // The library knows `.example.com` but not `*.example.com`, and applies `*` to names only.
-        let exceptions = exceptions.split(',').map(|entry| match entry.trim() {
+        let exceptions = exceptions.split(',').filter_map(|entry| at_port(entry.trim(), uri.port_u16()));
+        let exceptions = exceptions.map(|entry| match entry {
             "*" => "*,0.0.0.0/0,::/0",
             entry => entry.trim_start_matches('*'),
         });
@@ -125,6 +126,14 @@ impl ProxyRoute {
     }
 }
 
+/// The host of an entry of `NO_PROXY`, unless the entry names another port.
+fn at_port(entry: &str, port: Option<u16>) -> Option<&str> {
+    match entry.rsplit_once(':').filter(|(host, _)| host.ends_with(']') || !host.contains(':')) {
+        Some((host, named)) => (named.parse().ok() == port).then(|| host.trim_matches(['[', ']'])),
+        None => Some(entry.trim_matches(['[', ']'])),
+    }
+}
+
 fn rejections() -> MutexGuard<'static, Rejections> {
     static ALL: Mutex<Rejections> = Mutex::new(Rejections::new());
     ALL.lock().unwrap_or_else(PoisonError::into_inner)
@@ -173,6 +182,7 @@ mod tests {
     fn loopback_and_exceptions_have_no_proxy() {
         let has_proxy = |exceptions, server| ProxyRoute::new("proxy.example:3128", exceptions, server).is_some();
         assert!(has_proxy(",other.example,", "hub.example:7443") && has_proxy("10.0.0.0/8", "192.0.2.1:7443"));
+        assert!(has_proxy("hub.example:443", "hub.example:7443"));
         for (exceptions, server) in [
             ("", "127.0.0.2:1"),
             ("", "[::1]:1"),
@@ -180,6 +190,9 @@ mod tests {
             ("a, *.example", "hub.example:1"),
             ("10.0.0.0/8", "10.1.2.3:1"),
             ("*", "10.1.2.3:1"),
+            ("hub.example:443", "hub.example:443"),
+            ("[2001:db8::1]:443", "[2001:db8::1]:443"),
+            ("2001:db8::/32", "[2001:db8::1]:443"),
             ("", "hub.example\r\nInjected:1"),
         ] {
             assert!(!has_proxy(exceptions, server), "{exceptions} {server}");

@@ -45,7 +45,16 @@ pub fn join_proof_message(token_id: &str, request_id: &str) -> Vec<u8> {
 /// Makes the cluster a member and writes `hub.json`. A retry with the same token is no second use: key and request id
 /// are read from disk again.
 pub async fn join(config: JoinConfig) -> Result<JoinOutcome, JoinError> {
-    PreparedJoin::new(config).await?.redeem().await
+    let ca = config.data_dir.join("ca");
+    let membership = MemberFile::path(&config.data_dir);
+    // An earlier CA may have joined without hearing the answer.
+    let is_new = ca.try_exists().is_ok_and(|exists| !exists);
+    let outcome = PreparedJoin::new(config).await?.redeem().await;
+    // Nobody trusts it, and it would be used in place of the operator's own CA, or after the clock is corrected.
+    if is_new && !membership.exists() && outcome.as_ref().is_err_and(JoinError::has_changed_nothing) {
+        std::fs::remove_dir_all(&ca).map_err(|source| files::FileError { action: "remove", path: ca, source })?;
+    }
+    outcome
 }
 
 /// A join whose token is not used yet. What a retry needs is in the data directory: `ca/` and `join-request`. Whoever

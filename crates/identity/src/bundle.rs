@@ -109,6 +109,11 @@ impl TrustBundle {
         &self.ders
     }
 
+    /// When its first root becomes valid.
+    pub fn valid_from(&self) -> Option<SystemTime> {
+        self.roots.iter().map(|root| root.not_before).min()
+    }
+
     /// The roots that are valid at a moment.
     pub(crate) fn anchors_at(&self, now: SystemTime) -> Vec<&Root> {
         self.roots.iter().filter(|root| root.not_before <= now && now <= root.not_after).collect()

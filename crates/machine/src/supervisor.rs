@@ -10,8 +10,8 @@ use anyhow::{Context as _, Result};
 use backoff::Backoff;
 use hint::Hint;
 use hub_client::MemberFile;
-use identity::bootstrap::{Registration, register, unregister};
-use identity::files;
+use identity::bootstrap::{Registration, register_with_agent, unregister};
+use identity::{files, versioned};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
@@ -182,7 +182,9 @@ impl Supervisor<'_> {
     fn start(&self, process: &Process) -> Result<Child> {
         let config = self.directory.config(&process.name);
         files::create_private_dir(&self.directory.process(&process.name))?;
-        files::write_private(&config, format!("{:#}", process.config).as_bytes())?;
+        if !has_started(self.directory, process) {
+            files::write_private(&config, format!("{:#}", process.config).as_bytes())?;
+        }
         self.register(process)?;
         let mut command = (self.command_for)(process.program);
         command.arg("--config").arg(config).stdin(Stdio::null()).envs(&self.settings.environment);
@@ -207,7 +209,22 @@ impl Supervisor<'_> {
             labels: [("app".to_owned(), workload.service_account.clone())].into(),
             locality: String::new(),
         };
-        register(&self.directory.agent(), &registration, &self.directory.credential(&process.name))?;
+        let path = self.directory.credential(&process.name);
+        match register_with_agent(&self.directory.agent(), &registration) {
+            // The old secret is invalid now, and must not be taken for a working one.
+            Ok(credential) => {
+                versioned::write(&path, &credential).inspect_err(|_| drop(std::fs::remove_file(&path)))?
+            }
+            // An export may be the only way into a machine whose disk is full.
+            Err(error) if path.exists() => {
+                (self.report)(&format!(
+                    "warning: {} keeps its credential: {:#}",
+                    process.name,
+                    anyhow::Error::from(error)
+                ));
+            }
+            Err(error) => return Err(error.into()),
+        }
         Ok(())
     }
 

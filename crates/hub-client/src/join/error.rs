@@ -92,6 +92,20 @@ pub enum JoinError {
     },
 }
 
+impl JoinError {
+    /// Whether the hub has certainly not made the cluster a member.
+    pub(super) fn has_changed_nothing(&self) -> bool {
+        use tonic::Code::{AlreadyExists, FailedPrecondition, InvalidArgument, PermissionDenied, Unauthenticated};
+        matches!(
+            self,
+            Self::Refused {
+                code: AlreadyExists | FailedPrecondition | InvalidArgument | PermissionDenied | Unauthenticated,
+                ..
+            }
+        )
+    }
+}
+
 /// The hub's own hint is the more specific one.
 fn default_hint(message: &str) -> &'static str {
     match message.contains("hint: ") {

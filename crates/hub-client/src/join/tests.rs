@@ -110,6 +110,19 @@ async fn refusals_and_responses_that_contradict_the_certificate_write_nothing() 
 }
 
 #[tokio::test]
+async fn a_refused_join_removes_only_the_ca_that_it_has_made() {
+    let files = files();
+    let node = FakeNode::new(|| Ok(())).joining(|_| Err(Status::permission_denied("the token is used")));
+    let (_, address) = node.serve(files.node()).await;
+    let config = config(&files, &address);
+    join(config.clone()).await.unwrap_err();
+    assert!(!config.data_dir.join("ca").exists());
+    PreparedJoin::new(config.clone()).await.unwrap();
+    join(config.clone()).await.unwrap_err();
+    ClusterCa::load(&config.data_dir.join("ca")).unwrap();
+}
+
+#[tokio::test]
 async fn arguments_that_cannot_be_right_are_named_before_anything_is_sent() {
     let files = files();
     let good = config(&files, "127.0.0.1:7444");
