@@ -146,6 +146,7 @@ pub fn init(request: &InitRequest) -> Result<(), InitError> {
         key_pem: svid.private_key_pem(),
         api_addresses: distinct(request.members.iter().map(|member| member.for_clients().0)),
         join_addresses: distinct(request.members.iter().map(|member| member.for_clients().1)),
+        kubernetes: None,
     };
     credential.save(&request.dir.join("operator.json"))?;
     Ok(())

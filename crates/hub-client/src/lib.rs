@@ -45,7 +45,7 @@ pub use lifetime::{Expiry, NODE_TTL, unix_ms};
 pub use marker::{RELAY_REQUEST, is_marker};
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};
-pub use operator::{OperatorClientError, OperatorCredential, OperatorError};
+pub use operator::{KubernetesHub, OperatorClientError, OperatorCredential, OperatorError};
 pub use root_directory::{Root, RootDirectory, RootError, Rotation};
 pub use signed_bundle::{SignedBundle, next_serial, sign_bundle};
 pub use tonic::Code;

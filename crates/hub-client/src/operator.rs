@@ -30,6 +30,17 @@ pub struct OperatorCredential {
     pub api_addresses: Vec<String>,
     /// `host:port` of the nodes' join listeners.
     pub join_addresses: Vec<String>,
+    /// In a named credential, whose holder has no record of the installation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kubernetes: Option<KubernetesHub>,
+}
+
+/// What a new cluster needs to know about a hub that runs on Kubernetes.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct KubernetesHub {
+    /// `None` for the default image.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub image: Option<String>,
 }
 
 /// Never prints the key.

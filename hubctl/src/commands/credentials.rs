@@ -28,7 +28,8 @@ pub(super) async fn run(context: &Context, command: CredentialCommand) -> Result
 }
 
 async fn create(context: &Context, CreateCredential { name, role, ttl, out }: CreateCredential) -> Result<()> {
-    let own = context.operator()?;
+    let mut own = context.operator()?;
+    own.kubernetes = super::token::kubernetes_hub(context, &own);
     let is_printed = out.as_os_str() == "-";
     if !is_printed {
         // Tried first, so that the hub does not count on an administrator whose key nobody has.

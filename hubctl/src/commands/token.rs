@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use api::hub::CreateTokenRequest;
+use hub_client::{KubernetesHub, OperatorCredential};
 use mesh::model::{ClusterName, TrustDomain};
 
 use crate::cli::{InstallOptions, TokenCommand};
@@ -40,7 +41,8 @@ async fn create(
         ttl_seconds: ttl,
         reuse_name,
     };
-    let token = context.hub()?.create_token(request).await?;
+    let operator = context.operator()?;
+    let token = operator.client()?.create_token(request).await?;
     let command = if is_machine { "machine join" } else { "join-cluster" };
     let mut line = format!(
         "hubctl {command} {cluster} --hub {} --token {} --ca-hash {}",
@@ -56,7 +58,7 @@ async fn create(
             arguments: String::new(),
             description: "on the machine; add --systemd to start it at each boot".to_owned(),
         },
-        false => join_target(context, &cluster),
+        false => join_target(kubernetes_hub(context, &operator), &contexts(), &cluster),
     };
     line.push_str(&target.arguments);
     if context.output.is_document() {
@@ -89,23 +91,36 @@ struct JoinTarget {
     description: String,
 }
 
+/// `None` if the hub is not known to run on Kubernetes.
+pub(super) fn kubernetes_hub(context: &Context, credential: &OperatorCredential) -> Option<KubernetesHub> {
+    match context.operator_file().ok().and_then(|file| home::installation_of(&file)) {
+        Some(hub) => Some(KubernetesHub { image: Some(hub.image).filter(|it| !InstallOptions::is_default_image(it)) }),
+        None => credential.kubernetes.clone(),
+    }
+}
+
 /// On Kubernetes if the hub is there, in the context that looks like the cluster's.
-fn join_target(context: &Context, cluster: &ClusterName) -> JoinTarget {
-    let Some(hub) = context.operator_file().ok().and_then(|file| home::installation_of(&file)) else {
+fn join_target(hub: Option<KubernetesHub>, contexts: &[String], cluster: &ClusterName) -> JoinTarget {
+    let Some(hub) = hub else {
         let description = format!("where the agent of {cluster} will run");
         return JoinTarget { arguments: " --data ./agent".to_owned(), description };
     };
-    let contexts = contexts();
-    let (name, description) = match context_of_cluster(cluster.as_str(), &contexts) {
+    let (name, description) = match context_of_cluster(cluster.as_str(), contexts) {
         Some(found) => (found, format!("to install Isthmus on the cluster of context {found}")),
         // The shell takes it, and `join-cluster` lists the contexts that there are.
         None => (cluster.as_str(), "with --context set to the cluster's kubeconfig context".to_owned()),
     };
-    let mut arguments = format!(" --context {name}");
-    if !InstallOptions::is_default_image(&hub.image) {
-        arguments.push_str(&format!(" --image {}", hub.image));
+    let mut arguments = format!(" --context {}", shell_word(name));
+    if let Some(image) = &hub.image {
+        arguments.push_str(&format!(" --image {}", shell_word(image)));
     }
     JoinTarget { arguments, description }
+}
+
+/// The manual pipes the line into `sh`.
+fn shell_word(text: &str) -> String {
+    let is_plain = text.chars().all(|it| it.is_ascii_alphanumeric() || "-_.:/@".contains(it));
+    if is_plain { text.to_owned() } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }
 
 /// Seconds, or minutes if they are whole.
@@ -127,4 +142,16 @@ async fn list(context: &Context) -> Result<u8> {
     }
     output::print(context.output, &table, &rows)?;
     Ok(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_a_context_stays_one_word() {
+        let hub = KubernetesHub { image: Some("example/isthmus:1".to_owned()) };
+        let target = join_target(Some(hub), &["it's $HOME; east".to_owned()], &ClusterName::new("east").unwrap());
+        assert_eq!(target.arguments, r" --context 'it'\''s $HOME; east' --image example/isthmus:1");
+    }
 }

@@ -40,3 +40,30 @@ async fn a_hub_is_managed_without_its_shared_credential() {
     assert_eq!(column(&as_admin("credential list").await, "state"), "revoked active");
     assert_says(&column(&as_admin("audit --action rotate").await, "actor"), "/sa/root");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pipeline_prints_the_same_kind_of_join_command_as_the_installer() {
+    let scenario = Scenario::up("name: pipeline\nhub: {nodes: 1}\nclusters: [{name: east}]").await;
+    let home = tempfile::tempdir().unwrap();
+    let installer = home.path().join("installer.json").display().to_string();
+    let pipeline = scenario.path().join("pipeline.json").display().to_string();
+    let command = async |file: &str| {
+        json(&scenario, &format!("--operator {file} token create --cluster north")).await["command"].to_string()
+    };
+    scenario.ok(&["credential", "create", "installer", "--role", "admin", "--out", &installer]).await;
+    assert_says(&command(&installer).await, "--data ./agent");
+
+    let record = serde_json::json!({
+        "context": "east", "clusterUid": "1", "meshId": "pipeline", "image": "example/isthmus:1",
+        "serviceType": "node-port", "voters": [],
+    });
+    std::fs::write(home.path().join("installation.json"), record.to_string()).unwrap();
+    json(
+        &scenario,
+        &format!("--operator {installer} credential create pipeline --role token-creator --out {pipeline}"),
+    )
+    .await;
+    for file in [installer, pipeline] {
+        assert_says(&command(&file).await, "north --image example/isthmus:1");
+    }
+}
