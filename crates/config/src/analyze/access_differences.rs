@@ -108,7 +108,11 @@ fn service_port(rule: &PolicyRule, gateway: &GatewayConfig) -> Option<Note> {
     let listener = ports.filter_map(|port| port.parse().ok()).find_map(of_service)?;
     let message =
         format!("port {} matches at the gateway, where Istio matches only {}", listener.port, listener.target_port);
-    Some((codes::DIFFERS_FROM_ISTIO, message, "use the port of the gateway's pod"))
+    Some((
+        codes::DIFFERS_FROM_ISTIO,
+        message,
+        "use the port of the gateway's pod; with isthmus.gatewayPolicies: istio in MeshConfig, no other grants access",
+    ))
 }
 
 fn identity_without_mesh_tls(rule: &PolicyRule, gateway: &GatewayConfig) -> Option<Note> {
@@ -123,6 +127,7 @@ fn identity_without_mesh_tls(rule: &PolicyRule, gateway: &GatewayConfig) -> Opti
         listener.servers.iter().flat_map(|server| &server.tls).all(|tls| tls.mode != ServerTlsMode::IstioMutual)
     })?;
     let message = format!("identities match differently than in Istio on port {} of the gateway", listener.port);
-    let hint = "use a server with tls.mode ISTIO_MUTUAL for mesh callers, and name the trust domain of other clients";
+    let hint = "use a server with tls.mode ISTIO_MUTUAL for mesh callers, and name the trust domain of other clients; \
+        with isthmus.gatewayPolicies: istio in MeshConfig, identities grant no more than in Istio";
     Some((codes::DIFFERS_FROM_ISTIO, message, hint))
 }

@@ -7,7 +7,8 @@ use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
 const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clustersetEndpoints, network, clusterDomain, \
-     accessLogKeys, istioGatewayClass, federatedTrustDomains, bundleEndpoint, mirrorHost, trustedProxyNamespaces";
+     accessLogKeys, istioGatewayClass, federatedTrustDomains, bundleEndpoint, mirrorHost, trustedProxyNamespaces, \
+     gatewayPolicies";
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if !value.is_object() && !value.is_null() {
@@ -39,6 +40,14 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
                 continue;
             }
             "mirrorHost" => (&mut config.mirrors_keep_host, "unchanged", "shadow"),
+            "gatewayPolicies" => {
+                // A typo must not grant more than the operator has meant.
+                config.gateways_grant_as_istio = value != "isthmus";
+                if value != "isthmus" && value != "istio" {
+                    reader.invalid(&path, &format!("unknown value {value}, so istio applies"), "use istio or isthmus");
+                }
+                continue;
+            }
             "accessLogKeys" => (&mut config.istio_access_log, "istio", "isthmus"),
             "istioGatewayClass" => (&mut config.serves_istio_class, "serve", "ignore"),
             "federatedTrustDomains" => {

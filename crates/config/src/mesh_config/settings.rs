@@ -44,6 +44,8 @@ pub struct MeshConfig {
     pub paths: PathNormalization,
     /// `defaultHttpRetryPolicy`.
     pub default_retry: Option<HttpRetry>,
+    /// `isthmus.gatewayPolicies` is `istio`.
+    pub gateways_grant_as_istio: bool,
     /// `isthmus.mirrorHost` is `unchanged`.
     pub mirrors_keep_host: bool,
     /// `isthmus.trustedProxyNamespaces`: sidecars believe what their workloads report about clients.
@@ -97,6 +99,7 @@ impl Default for MeshConfig {
             unmeshed_clients: false,
             unmeshed_servers: false,
             exported_only: false,
+            gateways_grant_as_istio: false,
             network: None,
             cluster_domain: None,
             istio_access_log: false,

@@ -75,6 +75,28 @@ fn a_policy_can_name_the_port_of_the_service_or_of_the_pod() {
 }
 
 #[test]
+fn a_setting_lets_ports_and_identities_grant_only_what_they_grant_in_istio() {
+    let setting = |value: &str| format!("ConfigMap istio-system/istio mesh: 'isthmus: {{gatewayPolicies: {value}}}'");
+    for (action, rule, expected) in [
+        ("ALLOW", "{to: [{operation: {ports: ['80']}}]}", ["403", "403"]),
+        ("ALLOW", "{when: [{key: destination.port, values: ['80', '8443']}]}", ["403", SHOP]),
+        ("DENY", "{to: [{operation: {notPorts: ['443']}}]}", ["403", "403"]),
+        ("DENY", "{to: [{operation: {notPorts: ['8443']}}]}", ["403", SHOP]),
+        ("DENY", "{to: [{operation: {ports: ['80']}}]}", ["403", SHOP]),
+    ] {
+        let cluster = Cluster::with(&[setting("istio"), public(FROM_ALL), shop_route(), policy(action, rule)]);
+        let requests = ["http://shop.site.test:8080/", "https://shop.site.test:8443/"];
+        assert_eq!(requests.map(|it| cluster.get(it)), expected, "{action} {rule}");
+    }
+    for (value, is_anonymous) in [("isthmus", false), ("istio", true), ("Istoi", true)] {
+        let view = Cluster::with(&[setting(value), public(FROM_ALL), deny_admin(80)]).view;
+        let listener = &view.workload.as_ref().unwrap().config.gateway.as_ref().unwrap().listeners[0];
+        let peer = "spiffe://west.demo/ns/shop/sa/web".parse().unwrap();
+        assert_eq!(mesh::request::is_anonymous_in_istio(&view, listener, &peer), is_anonymous, "{value}");
+    }
+}
+
+#[test]
 fn allowing_a_service_port_does_not_open_the_pod_port_with_its_number() {
     let cluster = Cluster::with(&[
         public(FROM_ALL),

@@ -51,6 +51,9 @@ pub struct InboundPolicy {
     /// All workloads of these namespaces may report their clients (MeshConfig `isthmus.trustedProxyNamespaces`).
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub trusted_proxy_namespaces: BTreeSet<String>,
+    /// At a gateway, ports and identities grant only what they grant in Istio (MeshConfig `isthmus.gatewayPolicies`).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub grants_as_istio: bool,
     /// The trust domains outside the mesh that a gateway's rules name. Only their client certificates can gain access.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub partner_domains: BTreeSet<String>,

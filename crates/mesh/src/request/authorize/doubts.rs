@@ -47,14 +47,15 @@ pub fn trusts_forwarder(view: &View, peer: Option<&SpiffeId>, forwarder: Forward
 }
 
 /// Whether a mesh peer calls an ingress gateway of its own cluster at a port without `ISTIO_MUTUAL`, where Istio has no mesh
-/// mTLS. Egress gateways and callers from other clusters rely on the identity at every port.
+/// mTLS. Egress gateways and callers from other clusters rely on the identity at every port, unless MeshConfig says
+/// otherwise.
 pub fn is_anonymous_in_istio(view: &View, listener: &Listener, peer: &SpiffeId) -> bool {
     let is_ingress = |gateway: &Workload| {
         let role = gateway.labels.get("gateway.isthmus.dev/role").or(gateway.labels.get("istio"));
         role.is_some_and(|role| role.contains("ingress"))
     };
-    view.workload.as_deref().is_some_and(is_ingress)
-        && view.mesh.as_ref().is_some_and(|mesh| mesh.trust_domain == *peer.trust_domain())
+    let is_local = view.mesh.as_ref().is_some_and(|mesh| mesh.trust_domain == *peer.trust_domain());
+    view.workload.as_deref().is_some_and(|it| it.config.inbound.grants_as_istio || (is_local && is_ingress(it)))
         && listener.servers.iter().flat_map(|server| &server.tls).all(|tls| tls.mode != ServerTlsMode::IstioMutual)
 }
 

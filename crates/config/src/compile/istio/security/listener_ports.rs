@@ -17,14 +17,18 @@ struct Names {
     of_services: BTreeSet<u16>,
 }
 
-/// By the number of the listeners, which one for TCP and one for UDP can share.
-struct ListenerNames(BTreeMap<u16, Vec<Names>>);
+struct ListenerNames {
+    /// A listener for TCP and one for UDP can share a number.
+    by_number: BTreeMap<u16, Vec<Names>>,
+    /// Only the port of the pod grants access.
+    grants_as_istio: bool,
+}
 
 pub(super) fn translate(policy: &mut InboundPolicy, gateway: &GatewayConfig, pod: &Workload) {
-    let mut listeners = ListenerNames(BTreeMap::new());
+    let mut listeners = ListenerNames { by_number: BTreeMap::new(), grants_as_istio: policy.grants_as_istio };
     for (all, is_udp) in [(&gateway.listeners, false), (&gateway.udp_listeners, true)] {
         for listener in all {
-            listeners.0.entry(listener.port).or_default().push(Names::of(listener, is_udp, pod));
+            listeners.by_number.entry(listener.port).or_default().push(Names::of(listener, is_udp, pod));
         }
     }
     policy.authorization.iter_mut().for_each(|rules| listeners.add_to_rules(Arc::make_mut(rules)));
@@ -60,7 +64,13 @@ impl ListenerNames {
     fn add_to_lists<T: PartialEq>(&self, lists: &mut AnyNot<T>, effects: [Effect; 2], element: fn(u16) -> T) {
         for (list, effect) in [&mut lists.any, &mut lists.not].into_iter().zip(effects) {
             let numbers = self.also_meant(effect, |port| list.contains(&element(port)));
+            let is_strict = self.grants_as_istio && effect == Effect::Grants && !list.is_empty();
+            let lacks_pod_port = |names: &[Names]| names.iter().any(|it| !list.contains(&element(it.of_pod)));
+            let unmeant = self.by_number.iter().filter(|(_, names)| is_strict && lacks_pod_port(names));
+            let unmeant: Vec<T> = unmeant.map(|(number, _)| element(*number)).collect();
             list.extend(numbers.into_iter().map(element));
+            // An empty list would match every port, and no listener has port 0.
+            list.iter_mut().filter(|port| unmeant.contains(port)).for_each(|port| *port = element(0));
         }
     }
 
@@ -78,7 +88,7 @@ impl ListenerNames {
             let by_services = !it.of_services.is_empty() && it.of_services.iter().copied().all(&is_listed);
             by_services || (is_listed(it.of_pod) && !self.is_service_port_of_another(it.of_pod))
         };
-        let meant = self.0.iter().filter(|(_, names)| match effect {
+        let meant = self.by_number.iter().filter(|(_, names)| match effect {
             Effect::Restricts => names.iter().any(may_mean),
             Effect::Grants => names.iter().all(must_mean),
         });
@@ -86,6 +96,6 @@ impl ListenerNames {
     }
 
     fn is_service_port_of_another(&self, of_pod: u16) -> bool {
-        self.0.values().flatten().any(|it| it.of_pod != of_pod && it.of_services.contains(&of_pod))
+        self.by_number.values().flatten().any(|it| it.of_pod != of_pod && it.of_services.contains(&of_pod))
     }
 }
