@@ -75,6 +75,7 @@ fn sources(inventory: &Arc<SharedInventory>) -> Sources {
         trust_domain: "east.demo".parse().expect("valid"),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     };
     let content = Content::new(Arc::clone(inventory), &mesh.trust_domain);
     Sources::new(mesh, Arc::new(content))

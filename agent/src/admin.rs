@@ -1,5 +1,6 @@
 //! The agent's output under `/debug`.
 
+mod dependence;
 mod facts;
 
 use std::collections::BTreeMap;
@@ -9,8 +10,8 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use admin_api::agent::{
-    Addresses, Client, Clients, GetAddresses, GetClients, GetExports, GetFederation, GetImports, GetMesh,
-    GetRevocations, GetSnapshot, GetSource, LocalService, LostObject, Progress, Source,
+    Addresses, Client, Clients, GetAddresses, GetClients, GetDependence, GetEvacuation, GetExports, GetFederation,
+    GetImports, GetMesh, GetRevocations, GetSnapshot, GetSource, LocalService, LostObject, Progress, Source,
 };
 use admin_api::view::MeshIdentity;
 use config::{Finding, LocalCluster, Severity};
@@ -58,11 +59,28 @@ pub(crate) fn admin(
     trust: watch::Receiver<Arc<PeerTrust>>,
     federation: Federation,
 ) -> Admin {
-    let served = state.snapshots.clone();
+    let [served, evacuated, analyzed] = [(); 3].map(|()| state.snapshots.clone());
+    let turn = Arc::new(tokio::sync::Mutex::new(()));
     let (source, exports, imports, clients, addresses, snapshot) =
         (state.clone(), state.clone(), state.clone(), state.clone(), state.clone(), state.clone());
     Admin::new(registry, readiness)
         .document(move |GetMesh| ready(state.mesh()))
+        .document(move |GetEvacuation| {
+            ready(evacuated.borrow().as_ref().and_then(|it| it.view(&[Kind::Mesh]).evacuation()))
+        })
+        .document(move |GetDependence { cluster }| {
+            let snapshot = analyzed.borrow().clone();
+            let turn = Arc::clone(&turn).lock_owned();
+            async move {
+                // One at a time, because each decodes all services.
+                let turn = turn.await;
+                let describe = move || {
+                    let _turn = turn;
+                    dependence::describe(&*snapshot?, &cluster)
+                };
+                tokio::task::spawn_blocking(describe).await.ok()?
+            }
+        })
         .document(move |GetSource| ready(source.source()))
         .document(move |GetExports| ready(exports.exports()))
         .document(move |GetImports| ready(facts::imports(&imports.facts.borrow())))

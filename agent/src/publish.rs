@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::compile::{Compiler, LeavingPods, Recompiled, Sources, WorkloadRegistration};
 use crate::exports::ExportedConfigs;
-use crate::facts::RemoteFacts;
+use crate::facts::{RemoteFacts, now_ms};
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
@@ -71,6 +71,7 @@ pub(crate) struct CompiledInputs {
     facts: Arc<RemoteFacts>,
     trust: Arc<PeerTrust>,
     registrations: BTreeMap<String, WorkloadRegistration>,
+    shares: BTreeMap<ClusterName, u32>,
 }
 
 impl CompiledInputs {
@@ -132,10 +133,10 @@ impl Publisher {
         let content = Arc::clone(&self.content.borrow_and_update());
         let facts = Arc::clone(&self.facts.borrow_and_update());
         let trust = Arc::clone(&self.trust.borrow_and_update());
-        let same = self
-            .last
-            .as_ref()
-            .is_some_and(|(last, _)| last.matches(&content, &facts, registrations) && last.trust == trust);
+        let shares = self.shares(&facts);
+        let same = self.last.as_ref().is_some_and(|(last, _)| {
+            last.matches(&content, &facts, registrations) && last.trust == trust && last.shares == shares
+        });
         let is_rotated = self.authority.borrow().has_changed();
         let is_due = self.leaving.is_due(Instant::now()) || lock(&self.listeners).is_outdated();
         (!same || self.is_interim || is_rotated || is_due).then(|| CompiledInputs {
@@ -143,10 +144,17 @@ impl Publisher {
             facts,
             trust,
             registrations: registrations.clone(),
+            shares,
         })
     }
 
-    fn sources(&self, CompiledInputs { content, facts, trust, registrations }: &CompiledInputs) -> Sources {
+    /// The shares of drained clusters by this agent's clock, which needs neither the hub nor the store.
+    fn shares(&self, facts: &RemoteFacts) -> BTreeMap<ClusterName, u32> {
+        let drains = facts.hub_facts.draining.iter();
+        drains.filter_map(|(name, it)| Some((name.clone(), it.share(*name == self.cluster, now_ms())?))).collect_tree()
+    }
+
+    fn sources(&self, CompiledInputs { content, facts, trust, registrations, shares }: &CompiledInputs) -> Sources {
         let (hub, authority) = (&facts.hub_facts, self.authority.borrow());
         Sources {
             mesh: MeshInfo {
@@ -155,6 +163,7 @@ impl Publisher {
                 trust_domain: authority.ca.trust_domain().clone(),
                 roots: authority.roots(),
                 bundle_serial: authority.serial,
+                evacuation: None,
             },
             content: Arc::clone(content),
             connectivity: self.connectivity.clone(),
@@ -165,15 +174,17 @@ impl Publisher {
             addresses: hub.addresses.clone(),
             pods: hub.pods.clone(),
             stale: hub.stale.clone(),
-            shares: hub.draining.iter().map(|(name, drain)| (name.clone(), drain.share_percent)).collect_tree(),
+            shares: shares.clone(),
         }
     }
 
     /// The sources as they are now. They stay unseen, so that they are compiled next.
     fn newest_sources(&self, compiling: &CompiledInputs) -> Sources {
+        let facts = Arc::clone(&self.facts.borrow());
         self.sources(&CompiledInputs {
+            shares: self.shares(&facts),
             content: Arc::clone(&self.content.borrow()),
-            facts: Arc::clone(&self.facts.borrow()),
+            facts,
             trust: Arc::clone(&self.trust.borrow()),
             registrations: compiling.registrations.clone(),
         })
@@ -332,6 +343,7 @@ mod tests {
         };
         let one = BTreeMap::from([("default/web-1".to_owned(), registration())]);
         let last = CompiledInputs {
+            shares: BTreeMap::new(),
             content: content.clone(),
             facts: facts.clone(),
             trust: Arc::default(),

@@ -94,6 +94,12 @@ spec:
                     format: int64
                     nullable: true
                     type: integer
+                  onLoad:
+                    description: >-
+                      Whether HTTP and gRPC requests also spill over while ready pods are overloaded,
+                      slow or failing. Defaults to false.
+                    nullable: true
+                    type: boolean
                 type: object
               services:
                 description: |-

@@ -78,6 +78,9 @@ pub struct Overflow {
     /// With 0, requests spill over only when no local endpoint is healthy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub healthy_percent: Option<i64>,
+    /// Whether HTTP and gRPC requests also spill over while ready pods are overloaded, slow or failing. Defaults to false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub on_load: Option<bool>,
 }
 
 /// When requests fail back to the local cluster.

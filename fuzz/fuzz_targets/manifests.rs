@@ -15,6 +15,7 @@ fuzz_target!(|text: &str| {
         trust_domain,
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     };
     let imported = BTreeMap::new();
     let _compiled =

@@ -28,6 +28,7 @@ fn world() -> &'static World {
             trust_domain,
             roots: Vec::new(),
             bundle_serial: 1,
+            evacuation: None,
         };
         let imported = BTreeMap::new();
         let input = config::Input { manifests: &manifests, local: &local, mesh: &info, imported: &imported };

@@ -82,13 +82,12 @@ pub(crate) fn to_resource(key: &Key, resource: &Resource) -> pb::Resource {
         Value::Lease(lease) => {
             pb::Lease { cluster: cluster(), live: lease.live, changed_at_ms: lease.changed_at_ms }.encode_to_vec()
         }
-        Value::Drain(drain) => pb::Drain {
-            cluster: cluster(),
-            started_at_ms: drain.started_at_ms,
-            over_ms: drain.over_ms,
-            leaving: drain.leaving,
+        Value::Drain(drain) | Value::DrainWithOptions(drain, _) => {
+            let options = resource.value.drain().map(|(_, options)| options).unwrap_or_default();
+            let hub_state::DrainRecord { started_at_ms, over_ms, leaving } = *drain;
+            pb::Drain { cluster: cluster(), started_at_ms, over_ms, leaving, all: options.all, for_ms: options.for_ms }
+                .encode_to_vec()
         }
-        .encode_to_vec(),
     };
     pb::Resource { key: Some(to_key(key)), revision: resource.revision, value }
 }

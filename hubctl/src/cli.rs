@@ -210,6 +210,21 @@ pub(crate) struct Drain {
     /// Time over which the cluster's share of traffic falls to zero, such as 60s or 5m
     #[arg(long, default_value = "60s", value_parser = parse_duration)]
     pub(crate) over: u64,
+    /// Evacuate the cluster: also move its own callers and the visitors of its ingress gateways
+    #[arg(long)]
+    pub(crate) all: bool,
+    /// Change nothing, and show which services would fail if the cluster were switched off
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// End the drain this long after its start, such as 10m, even if the hub is unavailable then
+    #[arg(long = "for", value_name = "TIME", value_parser = parse_duration)]
+    pub(crate) drill: Option<u64>,
+    /// Show the progress until the traffic has left. If it does not, name the remaining callers and exit with status 1
+    #[arg(long)]
+    pub(crate) wait: bool,
+    /// How long --wait continues after the time of --over
+    #[arg(long, default_value = "60s", value_parser = parse_duration, requires = "wait")]
+    pub(crate) timeout: u64,
     #[command(flatten)]
     pub(crate) credential: CredentialArgs,
 }

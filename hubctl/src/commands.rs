@@ -9,6 +9,7 @@ mod cluster;
 mod completions;
 mod credentials;
 mod dashboard;
+mod drain;
 mod explain;
 #[cfg(fleets)]
 mod fleet;
@@ -91,7 +92,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Clusters => mesh::clusters(context).await,
         Command::Cluster(ClusterCommand::Leave(options)) => cluster::leave(context, options).await,
         Command::Trust(command) => trust::run(context, command).await,
-        Command::Drain(options) => cluster::drain(context, options).await,
+        Command::Drain(options) => Box::pin(drain::run(context, options)).await,
         Command::Undrain(options) => cluster::undrain(context, options).await,
         Command::ProxyStatus(options) => proxy_status::run(context, options.cluster.as_deref()).await,
         Command::Services => mesh::services(context).await,

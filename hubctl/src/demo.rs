@@ -1,8 +1,8 @@
 //! `hubctl demo`: everything once, with measurements.
 //!
 //! Builds missing executables, brings two clusters up, sends requests from one to a service that only the other
-//! exports, and restarts the gateways below an open connection. Then it kills one component after another under load and
-//! counts failures. It prints only what it measured.
+//! exports, relieves a slow cluster, and restarts the gateways below an open connection. Then it kills one component after
+//! another under load and counts failures. It prints only what it measured.
 
 mod build;
 mod clock;
@@ -13,6 +13,7 @@ mod report;
 mod requests;
 mod rollout;
 mod scenario;
+mod slow_cluster;
 mod traffic;
 
 use std::path::{Path, PathBuf};

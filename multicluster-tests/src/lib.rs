@@ -34,6 +34,7 @@ mod datagrams;
 pub mod every_ground;
 mod explain_check;
 mod flows;
+pub mod incidents;
 mod kind;
 pub mod lanes;
 mod long_flow;

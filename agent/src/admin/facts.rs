@@ -56,7 +56,12 @@ pub(super) fn imports(facts: &RemoteFacts) -> Imports {
             }),
             exports: exports.collect(),
             stale_since_ms: facts.hub_facts.stale.get(cluster).copied(),
-            share_percent: facts.hub_facts.draining.get(cluster).map_or(100, |drain| drain.share_percent),
+            share_percent: facts
+                .hub_facts
+                .draining
+                .get(cluster)
+                .and_then(|it| it.share(false, crate::facts::now_ms()))
+                .unwrap_or(100),
         }
     });
     let refused = facts.refused.iter().map(|refused| RefusedFact {

@@ -79,6 +79,7 @@ impl ClusterFixture {
                 trust_domain,
                 roots: vec![vec![1]],
                 bundle_serial: 1,
+                evacuation: None,
             },
             accepted: AcceptedFacts::default(),
             addresses: BTreeMap::new(),

@@ -16,7 +16,13 @@ use crate::imports::AcceptedMember;
 /// Replaces all of them: they are few.
 pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     snapshot.resources.retain(|kind, _| !matches!(kind, Kind::LocalGateway | Kind::Cluster));
-    snapshot.insert(Kind::Mesh, MESH_NAME.to_owned(), &api::discovery::Mesh::from(&inputs.sources.mesh));
+    // It is not in the sources' own `mesh`, because a change of that compiles everything.
+    let evacuation = inputs.sources.shares.get(&inputs.sources.mesh.cluster).copied();
+    snapshot.insert(
+        Kind::Mesh,
+        MESH_NAME.to_owned(),
+        &api::discovery::Mesh { evacuation, ..(&inputs.sources.mesh).into() },
+    );
     add_gateways(snapshot, inputs);
     add_clusters(snapshot, inputs);
 }

@@ -1,4 +1,4 @@
-//! Drains of other clusters: each cluster lowers the share by a clock of its own.
+//! Drains: each cluster lowers the share, and ends a drill, by a clock of its own.
 
 use std::collections::BTreeMap;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -19,11 +19,29 @@ pub(crate) struct DrainProgress {
     /// Duration of the drain, in milliseconds.
     #[serde(rename = "over_ms")]
     duration_ms: u64,
-    /// The remaining share of the cluster, in percent.
-    pub(crate) share_percent: u32,
+    /// The remaining share of the cluster, in percent. Older agents that share the store read it.
+    share_percent: u32,
+    /// Where the shares stood that an evacuation or a drill has taken over, so that it brings no traffic back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    ceiling_percent: Option<u32>,
+    /// The same for the cluster's own callers. Set only for an evacuation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    own_ceiling_percent: Option<u32>,
+    /// The length of a drill, in milliseconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    for_ms: Option<u64>,
 }
 
-/// The current progress of another cluster's drain.
+impl DrainProgress {
+    /// The share among the drained cluster's own callers, or among the others. `None` if the drain does not affect them.
+    pub(crate) fn share(&self, is_own: bool, now_ms: u64) -> Option<u32> {
+        let ceiling = if is_own { self.own_ceiling_percent? } else { self.ceiling_percent.unwrap_or(100) };
+        let is_over = self.for_ms.is_some_and(|for_ms| now_ms >= self.since_ms.saturating_add(for_ms));
+        (!is_over).then(|| ceiling.min(mesh::model::drain_share(self.since_ms, self.duration_ms, now_ms)))
+    }
+}
+
+/// The current progress of a drain.
 pub(super) fn draining(
     known: &BTreeMap<ClusterName, DrainProgress>,
     resource: &Resource,
@@ -31,14 +49,23 @@ pub(super) fn draining(
 ) -> Option<(ClusterName, DrainProgress)> {
     let drain = Drain::decode(resource.value.as_slice()).ok()?;
     let cluster: ClusterName = drain.cluster.parse().ok()?;
-    let same = known.get(&cluster).filter(|known| known.requested_at_ms == drain.started_at_ms);
-    let since_ms = same.map_or(now_ms, |known| known.since_ms);
-    let over_ms = if drain.leaving { 0 } else { drain.over_ms };
-    let share_percent = mesh::model::drain_share(since_ms, over_ms, now_ms);
-    Some((
-        cluster,
-        DrainProgress { since_ms, requested_at_ms: drain.started_at_ms, duration_ms: over_ms, share_percent },
-    ))
+    let before = known.get(&cluster);
+    let share_before = |is_own| before.and_then(|it| it.share(is_own, now_ms));
+    // An older agent stores a drain without its options.
+    let same = before.filter(|it| it.requested_at_ms == drain.started_at_ms);
+    let has_options = drain.all || drain.for_ms.is_some();
+    let own_ceiling = same.map_or_else(|| share_before(true), |it| it.own_ceiling_percent);
+    let mut progress = DrainProgress {
+        since_ms: same.map_or(now_ms, |it| it.since_ms),
+        requested_at_ms: drain.started_at_ms,
+        duration_ms: if drain.leaving { 0 } else { drain.over_ms },
+        share_percent: 100,
+        ceiling_percent: same.map_or_else(|| share_before(false), |it| it.ceiling_percent).filter(|_| has_options),
+        own_ceiling_percent: drain.all.then(|| own_ceiling.unwrap_or(100)),
+        for_ms: drain.for_ms,
+    };
+    progress.share_percent = progress.share(false, now_ms).unwrap_or(100);
+    Some((cluster, progress))
 }
 
 /// The local clock, in Unix milliseconds.
@@ -54,7 +81,7 @@ mod tests {
     #[test]
     fn a_drain_continues_from_when_it_was_first_seen() {
         let share = |known: &mut BTreeMap<ClusterName, DrainProgress>, started_at_ms, leaving, now_ms| {
-            let drain = Drain { cluster: "west".into(), started_at_ms, over_ms: 10_000, leaving };
+            let drain = Drain { cluster: "west".into(), started_at_ms, over_ms: 10_000, leaving, ..Drain::default() };
             let resource = Resource { key: None, revision: 1, value: drain.encode_to_vec() };
             known.extend(draining(known, &resource, now_ms));
             known[&"west".parse::<ClusterName>().expect("valid")].share_percent
@@ -64,5 +91,18 @@ mod tests {
         assert_eq!(shares, [100, 60, 0]);
         assert_eq!(share(known, 78, false, 1_011_000), 100, "another request starts again");
         assert_eq!(share(known, 79, true, 1_011_000), 0, "a leaving cluster is drained at once");
+    }
+
+    #[test]
+    fn an_evacuation_brings_no_traffic_back_and_a_stored_drill_ends_without_the_hub() {
+        let resource = |drain: &Drain| Resource { key: None, revision: 1, value: drain.encode_to_vec() };
+        let plain = Drain { cluster: "east".into(), started_at_ms: 1, over_ms: 10, ..Drain::default() };
+        let (east, drained) = draining(&BTreeMap::new(), &resource(&plain), 0).unwrap();
+        assert_eq!([true, false].map(|is_own| drained.share(is_own, 100)), [None, Some(0)]);
+        let drill = Drain { started_at_ms: 2, all: true, for_ms: Some(50), ..plain };
+        let (_, drill) = draining(&[(east, drained)].into(), &resource(&drill), 100).unwrap();
+        let stored: DrainProgress = serde_json::from_value(serde_json::to_value(drill).unwrap()).unwrap();
+        let shares = [105, 149, 150].map(|now| [true, false].map(|is_own| stored.share(is_own, now)));
+        assert_eq!(shares, [[Some(50), Some(0)], [Some(0), Some(0)], [None, None]]);
     }
 }

@@ -223,7 +223,7 @@ mod tests {
 
     #[test]
     fn nothing_is_imported_again_until_an_input_changes() {
-        let drain = Drain { cluster: "west".into(), started_at_ms: 7, over_ms: 10_000, leaving: false };
+        let drain = Drain { cluster: "west".into(), started_at_ms: 7, over_ms: 10_000, ..Drain::default() };
         let (quiet, drained) = (
             Arc::new(good(&Signer::new("west"))),
             Arc::new(mirror(11, vec![resource(Kind::Drain, "west", "", &drain)])),

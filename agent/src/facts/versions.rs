@@ -71,7 +71,11 @@ impl Versions {
         let changed = Some(without_additions(stored, &self.newest.accepted)).filter(|it| it != stored);
         self.behind_since = changed.as_ref().and(self.behind_since.or(Some(now)));
         let is_due = self.behind_since.is_some_and(|since| now >= since + GRACE);
-        self.combine(changed.filter(|_| is_due).unwrap_or_else(|| stored.clone()), self.revision, &self.stored)
+        let mut facts =
+            self.combine(changed.filter(|_| is_due).unwrap_or_else(|| stored.clone()), self.revision, &self.stored);
+        // A cluster whose store is broken is a likely one to be evacuated.
+        Arc::make_mut(&mut facts).hub_facts.draining.clone_from(&self.newest.hub_facts.draining);
+        facts
     }
 
     /// Whether time alone can change the result of [`Self::in_effect`].
@@ -104,6 +108,31 @@ mod tests {
         let member = facts.accepted.members.values().find(|it| it.bundle.present);
         let export = member.and_then(|it| it.exports.values().find(|export| export.present));
         (member.is_some(), export.map(|it| it.value.serial))
+    }
+
+    #[test]
+    fn a_drain_applies_before_it_is_stored() {
+        let drain = api::hub::Drain { cluster: "east".into(), all: true, ..Default::default() };
+        let drain = crate::facts::tests::resource(api::hub::Kind::Drain, "east", "", &drain);
+        let mut versions = Versions::new(Arc::default(), Instant::now());
+        versions.handle_import(import(&RemoteFacts::default(), &policy(), &mirror(1, vec![drain]), 0));
+        assert_eq!(versions.in_effect(Instant::now()).hub_facts.draining.len(), 1);
+    }
+
+    #[test]
+    fn a_replaced_root_loses_its_trust_although_nothing_is_stored() {
+        let [old, new] = ["west"; 2].map(Signer::new);
+        let now = Instant::now();
+        let stored = import(&RemoteFacts::default(), &policy(), &mirror(1, vec![old.bundle(1)]), 0);
+        let roots = |facts: &RemoteFacts| facts.accepted.members.values().next().unwrap().bundle.value.roots.clone();
+        let mut versions = Versions::new(Arc::new(stored.clone()), now);
+        for (bundle, revision) in old.replacement(2, &new).into_iter().zip(2..) {
+            versions.handle_import(import(&versions.newest(), &policy(), &mirror(revision, vec![bundle]), 0));
+            versions.in_effect(now);
+        }
+        versions.handle_reload(stored.clone(), now);
+        let trusted = roots(&versions.in_effect(now + GRACE));
+        assert!(trusted.len() == 1 && trusted != roots(&stored));
     }
 
     #[test]

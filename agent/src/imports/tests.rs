@@ -48,6 +48,12 @@ impl Signer {
         self.fact(FactKind::Bundle, "", &self.bundle_of(serial, vec![self.root()]))
     }
 
+    /// The two bundles of a rotation.
+    pub(crate) fn replacement(&self, serial: u64, successor: &Self) -> [Resource; 2] {
+        let both = self.bundle_of(serial, vec![self.root(), successor.root()]);
+        [self.fact(FactKind::Bundle, "", &both), successor.bundle(serial + 1)]
+    }
+
     pub(crate) fn gateways(&self, serial: u64, address: &str) -> Resource {
         let gateway = Gateway { name: "gateway-1".into(), quic_address: address.into(), tcp_address: String::new() };
         let set = GatewaySet { cluster: self.name.into(), serial, gateways: vec![gateway], ..Default::default() };

@@ -1,5 +1,6 @@
 //! The routes of an agent.
 
+mod dependence;
 mod discovery;
 mod exports;
 mod imports;
@@ -8,6 +9,7 @@ mod trust;
 
 use crate::route::route;
 use crate::view::MeshIdentity;
+pub use dependence::{Dependence, GetDependence, ServiceDependence};
 pub use discovery::{Addresses, Client, Clients, Progress, Snapshot, VirtualPort};
 pub use exports::{
     Condition, Export, ExportContent, ExportedWeights, Exports, Gateway, GatewaySet, Group, SplitWeight,
@@ -53,4 +55,8 @@ route! {
 route! {
     /// The state of SPIFFE federation.
     GetFederation, "/debug/federation", Federation
+}
+route! {
+    /// While this cluster is evacuated, the percentage that proxies are told to keep in it.
+    GetEvacuation, "/debug/evacuation", Option<u32>
 }

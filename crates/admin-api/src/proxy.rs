@@ -15,7 +15,7 @@ pub use decision::{
     Affinity, CrossCluster, Decision, InjectedFault, LocalTarget, NamedTarget, Outcome, Reason, RemoteTarget, Retry,
     Target, Tier,
 };
-pub use explain::{Division, Explain, Explanation, LocalHealth, RequestQuery};
+pub use explain::{Division, Explain, Explanation, LocalHealth, RequestQuery, Spill};
 
 route! {
     /// The proxy's configuration.

@@ -13,6 +13,9 @@ pub struct Mesh {
     pub roots: ::prost::alloc::vec::Vec<::prost::alloc::vec::Vec<u8>>,
     #[prost(uint64, tag = "5")]
     pub bundle_serial: u64,
+    /// Set while the cluster is evacuated: the percentage of its own callers' traffic that it still prefers to serve.
+    #[prost(uint32, optional, tag = "6")]
+    pub evacuation: ::core::option::Option<u32>,
 }
 /// Named `<namespace>/<name>`. Sidecars subscribe by name on demand; gateways get all exported and imported services.
 #[derive(Clone, PartialEq, ::prost::Message)]

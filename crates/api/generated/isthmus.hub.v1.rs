@@ -85,6 +85,12 @@ pub struct Drain {
     /// The cluster is leaving.
     #[prost(bool, tag = "4")]
     pub leaving: bool,
+    /// An evacuation: the cluster's own callers and visitors move too.
+    #[prost(bool, tag = "5")]
+    pub all: bool,
+    /// A drill, which ends so many milliseconds after its start.
+    #[prost(uint64, optional, tag = "6")]
+    pub for_ms: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactRequest {
@@ -311,6 +317,19 @@ pub struct DrainClusterRequest {
     /// At most a week; 0 = at once.
     #[prost(uint64, tag = "2")]
     pub over_ms: u64,
+    /// Needs feature level 4. Leave `cluster` empty then, so that an older node rejects the request and does not drain without end.
+    #[prost(message, optional, tag = "3")]
+    pub options: ::core::option::Option<DrainOptions>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DrainOptions {
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// As in Drain.
+    #[prost(bool, tag = "2")]
+    pub all: bool,
+    #[prost(uint64, optional, tag = "3")]
+    pub for_ms: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UndrainClusterRequest {

@@ -183,6 +183,9 @@ pub struct PathEvent {
     /// If set, the event asks inner connections to move, and is not about a path.
     #[prost(message, optional, tag = "8")]
     pub departure: ::core::option::Option<Departure>,
+    /// The round trip of a usable path, in milliseconds. Small changes are not reported.
+    #[prost(uint32, optional, tag = "9")]
+    pub round_trip_ms: ::core::option::Option<u32>,
 }
 /// A gateway is about to exit, or its cluster no longer lists it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -50,6 +50,7 @@ fn cluster() -> (Vec<Manifest>, LocalCluster, MeshInfo) {
         trust_domain,
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     };
     (manifests, local, mesh)
 }

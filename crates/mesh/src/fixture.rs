@@ -33,6 +33,7 @@ impl Mesh {
             trust_domain: trust_domain.clone(),
             roots: Vec::new(),
             bundle_serial: 1,
+            evacuation: None,
         };
         let gateway = LocalGateway {
             name: "gateway-1".into(),
@@ -150,6 +151,11 @@ impl Mesh {
 
     pub(crate) fn clusters(self, name: &str, rules: crate::model::ClusterTraffic) -> Self {
         self.edit(name, |service| Arc::make_mut(&mut service.config).clusters = Some(Arc::new(rules)))
+    }
+
+    pub(crate) fn evacuated(mut self, share_percent: u32) -> Self {
+        Arc::make_mut(self.view.mesh.as_mut().unwrap()).evacuation = Some(share_percent);
+        self
     }
 
     pub(crate) fn global(self, name: &str) -> Self {

@@ -9,6 +9,8 @@ mod backend_address;
 mod balance;
 mod blame;
 mod check_format;
+mod cluster_warmup;
+mod detour;
 mod external_auth;
 mod facts;
 mod failure;
@@ -33,6 +35,7 @@ mod resolve;
 mod response_policy;
 mod retry;
 mod route;
+mod server_load;
 mod session;
 mod source_connection_cap;
 mod spillover;
@@ -55,6 +58,8 @@ pub use backend_address::is_in_backend_scope;
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick, pick_pod};
 pub use blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use check_format::{CheckFacts, render_check_header, unsupported_check_operators};
+pub use cluster_warmup::ClusterWarmup;
+pub use detour::{Detour, DetourFacts, SpillBudget};
 pub use external_auth::{is_reserved_for_proxies, may_authorizer_edit, route_authorizer};
 pub use facts::{Claims, ClientCertificate, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
 pub use failure::{Failure, ResponseStatus, http_of_grpc};
@@ -94,12 +99,13 @@ pub use response_policy::{
 };
 pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use route::{
-    Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
-    Inspection, LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession, RouteDecision,
-    RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier, abandoned_session, apply_cors, apply_headers,
-    cors, has_address, header_operations, inspection, must_reroute, retarget, rewrite, route, route_call, route_check,
-    route_to, session_after, session_cookie,
+    Affinity, CallPurpose, CorsDecision, CrossClusterRouting, Dependence, ENVOY_HEADER_PREFIX, EntryPoint,
+    InjectedFault, Inspection, LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession,
+    RouteDecision, RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier, abandoned_session, apply_cors,
+    apply_headers, cors, dependence, gateway_obstacles, has_address, header_operations, inspection, must_reroute,
+    retarget, rewrite, route, route_call, route_check, route_to, session_after, session_cookie, turns_visitors_away,
 };
+pub use server_load::{Answer, Decline, ServerLoad, Ticket};
 pub use session::{Session, default_session_name};
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};

@@ -46,6 +46,8 @@ pub const RECOVERY_WAIT: Duration = Duration::from_secs(3);
 /// After this time and four round trips without an answer, flows avoid a remote gateway. One that cannot reach its pods takes
 /// several seconds to say so.
 pub const SLOW_ANSWER: Duration = Duration::from_secs(1);
+/// How long a declined request waits for a connection to another cluster, besides four round trips. It has a place to return to.
+pub const DETOUR_WAIT: Duration = Duration::from_secs(1);
 /// How long a gateway waits for one of its pods to accept a connection.
 pub const POD_DIAL_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a remote gateway may take to answer a flow: its dials of three pods, and a round trip.
@@ -71,6 +73,8 @@ pub const AFTER_ERRORS: Duration = Duration::from_secs(10);
 pub const EARLY_CLOSE: Duration = Duration::from_secs(1);
 /// How long a failure is remembered after it has stopped counting.
 pub const FAILURE_MEMORY: Duration = Duration::from_secs(60);
+/// How long a client remembers that the pods of another cluster have declined its requests.
+pub const DECLINE_MEMORY: Duration = Duration::from_secs(3);
 /// How long a client avoids a pod that has refused a connection. Refusals are retried, so an early try costs little.
 pub const AVOIDED_FOR_TCP: Duration = Duration::from_secs(3);
 /// The same for datagrams. A StatsD client sends every 10 seconds, and its next datagram must avoid the pod.

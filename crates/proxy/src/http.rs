@@ -1,6 +1,7 @@
 //! HTTP on one hop: serving it, and the heads, bodies and local replies of its messages.
 
 pub mod body;
+pub(crate) mod decline;
 pub(crate) mod extended_connect;
 pub(crate) mod framing;
 pub mod grpc_web;

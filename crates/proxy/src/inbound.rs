@@ -10,6 +10,7 @@ mod downstream;
 mod flow;
 mod http;
 mod joining;
+mod load;
 mod mtls;
 mod plain_text;
 mod remote_pod;
@@ -40,6 +41,7 @@ use crate::records::access::{
 use crate::transport::migration::MovableConnections;
 use crate::transport::pool::plain::{AppTarget, PlainPool};
 pub use client_address::{InterceptionMode, InvalidInterceptionMode};
+use load::PortLoad;
 use plain_text::PlainTextClients;
 use remote_pod::RemotePod;
 
@@ -103,6 +105,8 @@ struct Engine {
     plain_text_clients: PlainTextClients,
     /// One for all ports, and one for each port that has limits of its own.
     circuit_breakers: Mutex<BTreeMap<Option<u16>, Arc<CircuitBreaker>>>,
+    /// One for each port of a Service, and one for all others.
+    loads: Mutex<BTreeMap<Option<u16>, Arc<PortLoad>>>,
 }
 
 /// The peer's identity.
@@ -200,6 +204,7 @@ struct AdmittedPort {
     /// The application's address as text, formatted once for the `upstream` field of each request's record.
     upstream: Arc<str>,
     protocol: Protocol,
+    load: Arc<PortLoad>,
 }
 
 impl AdmittedPort {
@@ -223,6 +228,7 @@ impl Inbound {
             remote_pod: OnceLock::new(),
             plain_text_clients: PlainTextClients::new(),
             circuit_breakers: Mutex::default(),
+            loads: Mutex::default(),
             config,
         });
         let (swept, ended) = (Arc::downgrade(&engine), engine.config.life.ended.clone());
@@ -296,6 +302,11 @@ impl Engine {
         self.circuit_breakers.lock().unwrap_or_else(PoisonError::into_inner).entry(port).or_default().clone()
     }
 
+    fn load_of(&self, port: &WorkloadPort) -> Arc<PortLoad> {
+        let key = (!port.service_ports.is_empty()).then_some(port.number);
+        self.loads.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone()
+    }
+
     /// The decision on a port, and the application that it maps to if it may be opened.
     fn authorize_port(
         &self,
@@ -333,7 +344,8 @@ impl Engine {
                 application.mode.source(caller.source.ip(), peer.map(|peer| &peer.id), own.as_ref().map(|own| own.id()))
             });
             let app = AppTarget { address: app, source };
-            Ok(AdmittedPort { port, requested: number, app, upstream: app.to_string().into(), protocol })
+            let load = self.load_of(&port);
+            Ok(AdmittedPort { port, requested: number, app, upstream: app.to_string().into(), protocol, load })
         });
         (decision, admitted)
     }

@@ -45,6 +45,8 @@ const ADMIN_PORT: u16 = 15020;
 pub const STATUS_PORT: u16 = 15021;
 /// Istio's path for them.
 const STATUS_PATH: &str = "/healthz/ready";
+/// For global load balancers. Readiness must not fail in an evacuation, or Kubernetes would refuse the remaining visitors.
+const SERVING_PATH: &str = "/healthz/serving";
 /// Istio's path with which a job ends its sidecar.
 const QUIT_PATH: &str = "/quitquitquit";
 
@@ -70,6 +72,7 @@ pub struct Admin {
     routes: BTreeMap<&'static str, Handler>,
     subtrees: BTreeMap<&'static str, SubtreeHandler>,
     merge: Option<Merge>,
+    is_evacuated: Option<Arc<dyn Fn() -> bool + Send + Sync>>,
     access: Access,
 }
 
@@ -113,6 +116,7 @@ impl Admin {
             routes: BTreeMap::new(),
             subtrees: BTreeMap::new(),
             merge: None,
+            is_evacuated: None,
             access: Access::Read,
         }
     }
@@ -123,7 +127,13 @@ impl Admin {
         Self { access: Access::ReadAndQuit, ..self }
     }
 
-    /// Serves `/healthz/ready` alone. The process does not depend on it, so a port that is taken is only a warning.
+    /// Adds `/healthz/serving`, which fails like `/healthz/ready` and also in an evacuation.
+    #[must_use]
+    pub fn with_serving(self, is_evacuated: impl Fn() -> bool + Send + Sync + 'static) -> Self {
+        Self { is_evacuated: Some(Arc::new(is_evacuated)), ..self }
+    }
+
+    /// Serves only the health paths. The process does not depend on it, so a port that is taken is only a warning.
     pub async fn serve_status(self, address: SocketAddr, shutdown: Shutdown) {
         let served = match crate::listen::listen(address).await {
             Ok(listener) => Self { access: Access::Status, ..self }.serve(listener, shutdown).await,
@@ -280,6 +290,11 @@ impl AdminService {
     async fn answer(&self, request: &Request<Incoming>, is_local: bool) -> Response<Body> {
         match (request.uri().path(), request.method(), self.admin.access) {
             (STATUS_PATH, &Method::GET | &Method::HEAD, _) => return self.ready(),
+            // HAProxy checks with OPTIONS by default.
+            (SERVING_PATH, &Method::GET | &Method::HEAD | &Method::OPTIONS, _) if self.admin.is_evacuated.is_some() => {
+                let is_evacuated = self.admin.is_evacuated.as_ref().is_some_and(|ask| ask());
+                return self.health("serving", is_evacuated.then_some("the cluster is evacuated"));
+            }
             (_, _, Access::Status) => return response(StatusCode::NOT_FOUND, TEXT, "not found\n".to_owned()),
             (QUIT_PATH, &Method::POST, Access::ReadAndQuit) => return self.quit(is_local),
             (QUIT_PATH, _, Access::ReadAndQuit) => return only("POST"),
@@ -339,12 +354,17 @@ impl AdminService {
     }
 
     fn ready(&self) -> Response<Body> {
+        self.health("ready", None)
+    }
+
+    fn health(&self, key: &str, blocker: Option<&'static str>) -> Response<Body> {
         let mut blockers = self.admin.readiness.blockers();
+        blockers.extend(blocker);
         if self.shutdown.draining().is_cancelled() {
             blockers.push("draining");
         }
         let status = if blockers.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-        json_response(status, &json!({"ready": blockers.is_empty(), "blockers": blockers}))
+        json_response(status, &json!({key: blockers.is_empty(), "blockers": blockers}))
     }
 }
 

@@ -36,6 +36,7 @@ pub(crate) fn view(revision: u64, hosts: impl IntoIterator<Item = (ServiceName, 
         trust_domain: TrustDomain::new("east.demo").unwrap(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     };
     let hosts = hosts.into_iter().collect();
     Arc::new(View { revision, mesh: Some(Arc::new(mesh)), hosts, ..View::default() })

@@ -133,15 +133,16 @@ fn check_cap(cap: &Cap, errors: &mut FieldErrors) {
 /// Rejects fields that would have no effect.
 fn check_consistency(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) {
     let share = spec.cap.as_ref().is_some_and(|cap| cap.max_share_percent.is_some());
+    let mode = spec.mode.as_deref();
+    let is_only_on_load = spec.overflow.as_ref().is_some_and(|it| it.on_load.is_some() && it.healthy_percent.is_none());
     let said = [
-        ("spec.overflow", spec.overflow.is_some()),
+        ("spec.overflow", spec.overflow.is_some() && !(is_only_on_load && mode == Some("weighted"))),
         ("spec.hysteresis", spec.hysteresis.is_some()),
         ("spec.cap.maxSharePercent", share),
     ];
-    let mode = spec.mode.as_deref();
     for (path, _) in said.iter().filter(|(_, is_there)| *is_there && matches!(mode, Some("weighted" | "local-only"))) {
         let hint = "the field applies only in mode local-first, where traffic prefers the local cluster and spills \
-             over to others";
+             over to others; overflow.onLoad also applies in mode weighted";
         errors.add(*path, format!("does not apply in mode {}", mode.unwrap_or_default()), hint);
     }
     let others = [

@@ -21,11 +21,13 @@ const EXPLAIN_HINT: &str =
     "/debug/explain?host=shop.example.com&port=443; more: method=, path=, headers= (one `name: value` a line), claims=";
 
 impl Edge {
-    /// Adds the debug pages.
+    /// Adds the debug pages and the health path.
     pub(crate) fn admin(self: &Arc<Self>, admin: Admin) -> Admin {
         let [listed, viewed, ranked, pooled] = [self.clone(), self.clone(), self.clone(), self.clone()];
         let explaining = self.clone();
+        let checked = self.clone();
         admin
+            .with_serving(move || checked.outbound.turns_visitors_away())
             .document(move |Explain(query)| {
                 let edge = explaining.clone();
                 async move { edge.explain(&query).await.into() }

@@ -1,6 +1,7 @@
 //! What all requests of a client's connection have in common.
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use http::HeaderMap;
 use http::uri::Authority;
@@ -13,11 +14,15 @@ use super::forwarded::PeerAddress;
 use super::misdirected::Misdirected;
 use super::servers::listener;
 
+/// In an evacuation, a visitor's connection ends with its first response after this age. The next may reach another cluster.
+const EVACUATION_LIFETIME: Duration = Duration::from_secs(10);
+
 /// A connection whose handshakes are complete, so its properties no longer change.
 pub(super) struct HttpConnection {
     pub(super) info: ConnectionInfo,
     pub(super) address: PeerAddress,
     last_host: PerView<Authority, HostRules>,
+    opened_at: Instant,
 }
 
 /// How the listener treats the requests for one host on one connection.
@@ -31,7 +36,12 @@ pub(super) struct HostRules {
 
 impl HttpConnection {
     pub(super) fn new(info: ConnectionInfo) -> Self {
-        Self { address: PeerAddress::new(info.source), info, last_host: PerView::default() }
+        Self { address: PeerAddress::new(info.source), info, last_host: PerView::default(), opened_at: Instant::now() }
+    }
+
+    /// Whether the current request should be its last.
+    pub(super) fn should_end(&self, view: &View) -> bool {
+        view.evacuation().is_some() && self.info.peer.is_none() && self.opened_at.elapsed() >= EVACUATION_LIFETIME
     }
 
     pub(super) fn rules_for(&self, view: &Arc<View>, authority: &Authority) -> HostRules {

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
+use http::{HeaderMap, HeaderValue, Request, Response, StatusCode, Version};
 use identity::PeerIdentity;
 use mesh::model::{Denial, Reason, View};
 use mesh::request::{
@@ -41,11 +41,19 @@ impl Edge {
         let edge = self.clone();
         let connection = Arc::new(HttpConnection::new(connection));
         let of_connection = connection.clone();
+        let life = &mut life.clone();
+        life.draining = life.draining.child_token();
+        let go_away = life.draining.clone();
         let handle: serve::Handler = Box::new(move |request, share| {
             let edge = edge.clone();
             let connection = connection.clone();
+            let view = edge.view();
+            let should_end = connection.should_end(&view);
+            let is_http2 = request.version() == Version::HTTP_2;
+            if should_end && is_http2 {
+                go_away.cancel();
+            }
             Box::pin(async move {
-                let view = edge.view();
                 let plan =
                     ResponsePlan::of(&view, &request, connection.info.source.ip(), connection.info.trusted_hops(&view));
                 let mut response = edge.handle_request(request, share, view, &connection).await;
@@ -53,6 +61,10 @@ impl Edge {
                 if connection.info.peer.is_none() {
                     // Clients outside the mesh do not get internal headers.
                     headers::strip_internal(response.headers_mut());
+                }
+                // Closing an idle connection instead could cut off a POST.
+                if should_end && !is_http2 && response.status() != StatusCode::SWITCHING_PROTOCOLS {
+                    response.headers_mut().insert(http::header::CONNECTION, HeaderValue::from_static("close"));
                 }
                 response
             })

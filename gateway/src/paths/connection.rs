@@ -223,6 +223,11 @@ impl Connection {
         self.nearness().is_near(now)
     }
 
+    /// The round trip by which proxies order clusters.
+    pub(super) fn steady_rtt(&self) -> Option<Duration> {
+        self.nearness().round_trip()
+    }
+
     pub(super) fn observe_nearness(&self, now: Instant) {
         let min_rtt = self.wire.quic().map_or_else(|| self.rtt(), quinn::Connection::min_rtt);
         let rtt = self.rtt();

@@ -24,6 +24,7 @@ pub(crate) struct PathState {
     /// It runs over TCP, and new flows take QUIC.
     pub(crate) superseded: bool,
     pub(crate) lossy: bool,
+    pub(crate) round_trip: Option<Duration>,
 }
 
 /// The health of all connections, by id.

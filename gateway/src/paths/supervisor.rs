@@ -307,6 +307,7 @@ impl Supervisor {
             near,
             superseded,
             lossy: peer.is_lossy(),
+            round_trip: slot.current().and_then(|it| it.steady_rtt()),
         };
         context.reports.publish(&slot.id, Some(state));
     }

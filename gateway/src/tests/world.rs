@@ -106,6 +106,7 @@ pub(super) fn own(name: &str) -> Option<Arc<MeshInfo>> {
         trust_domain: TrustDomain::new(format!("{name}.demo")).unwrap(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     }))
 }
 

@@ -1,7 +1,7 @@
 //! Drains and removals of clusters, requested by operators or by the cluster itself. The state authorizes them.
 
 use api::hub as pb;
-use hub_state::{Action, Leave, LeaveStep, Permission};
+use hub_state::{Action, DrainOptions, Leave, LeaveStep, Permission};
 use mesh::model::ClusterName;
 use tonic::{Request, Response, Status};
 
@@ -14,9 +14,15 @@ type MembershipResult = Result<Response<pb::MembershipChange>, Status>;
 impl HubService {
     pub(super) async fn drain(&self, request: Request<pb::DrainClusterRequest>) -> MembershipResult {
         let caller = self.node.authorize(&request, Permission::WriteResources).await?;
-        let pb::DrainClusterRequest { cluster, over_ms } = request.into_inner();
-        let cluster = ClusterName::new(cluster).map_err(invalid)?;
-        let action = Action::Drain { cluster, role: caller.role.clone(), over_ms };
+        let pb::DrainClusterRequest { cluster, over_ms, options } = request.into_inner();
+        let role = caller.role.clone();
+        let action = match options {
+            None => Action::Drain { cluster: ClusterName::new(cluster).map_err(invalid)?, role, over_ms },
+            Some(pb::DrainOptions { cluster, all, for_ms }) => {
+                let cluster = ClusterName::new(cluster).map_err(invalid)?;
+                Action::DrainWithOptions { cluster, role, over_ms, options: DrainOptions { all, for_ms } }
+            }
+        };
         self.change(&caller, action).await
     }
 

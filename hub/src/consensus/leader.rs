@@ -55,16 +55,21 @@ impl Consensus {
         })
     }
 
-    /// Expires leases while this node leads.
+    /// Expires leases and drills while this node leads.
     pub(super) async fn expire_leases(self: Arc<Self>) {
         loop {
-            let expire = |(cluster, epoch)| {
-                let (proposer, action) = (self.proposer.clone(), Action::ExpireLease { cluster, epoch });
+            let propose = |action| {
+                let proposer = self.proposer.clone();
                 async move { proposer.propose(HUB_ACTOR.to_owned(), action).await }
             };
+            let leadership = self.confirmed_leadership();
+            let leases = self.leases.expired(leadership, &self.replica).into_iter();
+            let drills = leadership.map(|_| self.replica.read(|state| state.ended_drills(self.environment.now_ms())));
+            let actions = leases
+                .map(|(cluster, epoch)| Action::ExpireLease { cluster, epoch })
+                .chain(drills.unwrap_or_default().into_iter().map(|cluster| Action::EndDrill { cluster }));
             // Those that are still queued at the next check are dropped, and decided again.
-            let _proposals: JoinSet<_> =
-                self.leases.expired(self.confirmed_leadership(), &self.replica).into_iter().map(expire).collect();
+            let _proposals: JoinSet<_> = actions.map(propose).collect();
             tokio::time::sleep(self.leases.check_interval()).await;
         }
     }

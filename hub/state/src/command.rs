@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::authorize::Role;
 use crate::credential::IssuedCredential;
+use crate::drain::DrainOptions;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
@@ -125,6 +126,22 @@ pub enum Action {
         /// The hash of the new root.
         root: String,
     },
+    /// An evacuation or a drill.
+    DrainWithOptions {
+        /// The cluster to drain.
+        cluster: ClusterName,
+        /// The role of the actor.
+        role: Role,
+        /// The time in which its share falls to zero, in milliseconds.
+        over_ms: u64,
+        /// Who moves, and for how long.
+        options: DrainOptions,
+    },
+    /// Removes a cluster's drain if it is a drill whose time is over.
+    EndDrill {
+        /// The drained cluster.
+        cluster: ClusterName,
+    },
 }
 
 impl Action {
@@ -148,6 +165,7 @@ impl Action {
             Self::CreateCredential { .. } | Self::RevokeCredential { .. } | Self::RecordRootRotation { .. } => {
                 FeatureLevel::CREDENTIALS
             }
+            Self::DrainWithOptions { .. } | Self::EndDrill { .. } => FeatureLevel::EVACUATION,
         }
     }
 
@@ -160,7 +178,8 @@ impl Action {
             Self::Join(_) => "join",
             Self::ExpireLease { .. } => "expire-lease",
             Self::ReviveLease { .. } => "revive-lease",
-            Self::Drain { .. } => "drain",
+            Self::Drain { .. } | Self::DrainWithOptions { .. } => "drain",
+            Self::EndDrill { .. } => "end-drill",
             Self::Undrain { .. } => "undrain",
             Self::Leave(_) => "leave",
             Self::RaiseFeatureLevel { .. } => "raise-feature-level",

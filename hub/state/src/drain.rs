@@ -12,3 +12,19 @@ pub struct DrainRecord {
     /// It is about to leave: its exports are withdrawn, and it publishes no more.
     pub leaving: bool,
 }
+
+/// What a drain can do since feature level 4.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DrainOptions {
+    /// An evacuation: the cluster's own callers and visitors move too.
+    pub all: bool,
+    /// A drill, which ends so many milliseconds after its start.
+    pub for_ms: Option<u64>,
+}
+
+impl DrainOptions {
+    /// Whether a drain with these options has ended by itself.
+    pub fn is_over(self, record: &DrainRecord, now_ms: u64) -> bool {
+        self.for_ms.is_some_and(|for_ms| now_ms >= record.started_at_ms.saturating_add(for_ms))
+    }
+}

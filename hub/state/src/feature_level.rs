@@ -15,8 +15,10 @@ impl FeatureLevel {
     pub const VERSIONED: Self = Self(2);
     /// Operators have named credentials with roles.
     pub const CREDENTIALS: Self = Self(3);
+    /// A drain can be an evacuation or a drill.
+    pub const EVACUATION: Self = Self(4);
     /// The highest level that this build supports.
-    pub const LATEST: Self = Self::CREDENTIALS;
+    pub const LATEST: Self = Self::EVACUATION;
 
     /// The level of this number, which this build need not support.
     pub const fn new(level: u32) -> Self {

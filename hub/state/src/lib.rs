@@ -55,7 +55,7 @@ pub use command::{
 pub use credential::{
     Credential, CredentialState, IssuedCredential, Operator, OperatorRole, ROOT_HOLDER, SHARED_CREDENTIAL,
 };
-pub use drain::DrainRecord;
+pub use drain::{DrainOptions, DrainRecord};
 pub use feature_level::{FeatureLevel, HistoryId};
 pub use format::FormatError;
 pub use history::History;

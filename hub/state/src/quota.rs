@@ -72,7 +72,7 @@ impl Usage {
                 let exports = usize::from(matches!(key, Key::Export(..)));
                 Some((fact.content.cluster.clone(), Self { exports, bytes: fact.bytes.len(), addresses: 0 }))
             }
-            Value::Cluster(_) | Value::Lease(_) | Value::Drain(_) => None,
+            Value::Cluster(_) | Value::Lease(_) | Value::Drain(_) | Value::DrainWithOptions(..) => None,
         }
     }
 

@@ -7,7 +7,7 @@ use mesh::model::{ClusterName, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::address::AddressRecord;
-use crate::drain::DrainRecord;
+use crate::drain::{DrainOptions, DrainRecord};
 use crate::key::{Key, Kind};
 use crate::lease::LeaseRecord;
 
@@ -36,9 +36,20 @@ pub enum Value {
     Lease(LeaseRecord),
     /// Requested by an operator or by the cluster itself.
     Drain(DrainRecord),
+    /// An evacuation or a drill.
+    DrainWithOptions(DrainRecord, DrainOptions),
 }
 
 impl Value {
+    /// The drain, if the value is one.
+    pub fn drain(&self) -> Option<(&DrainRecord, DrainOptions)> {
+        match self {
+            Self::Drain(record) => Some((record, DrainOptions::default())),
+            Self::DrainWithOptions(record, options) => Some((record, *options)),
+            _ => None,
+        }
+    }
+
     /// The signed fact, if the value is one.
     pub fn signed(&self) -> Option<&SignedFact> {
         match self {
@@ -127,6 +138,6 @@ pub(crate) fn matches(key: &Key, value: &Value) -> bool {
         Value::Cluster(_) => key.kind() == Kind::Cluster,
         Value::Address(_) => key.kind() == Kind::Address,
         Value::Lease(_) => key.kind() == Kind::Lease,
-        Value::Drain(_) => key.kind() == Kind::Drain,
+        Value::Drain(_) | Value::DrainWithOptions(..) => key.kind() == Kind::Drain,
     }
 }

@@ -40,7 +40,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         | Command::Credential(CredentialCommand::Create(_) | CredentialCommand::Revoke { .. })
         | Command::Quota(QuotaCommand::Set { .. } | QuotaCommand::Reset { .. }) => Some(Target::Hub),
         Command::Cluster(ClusterCommand::Leave(options)) => Some(of_credential(&options.credential)),
-        Command::Drain(options) => Some(of_credential(&options.credential)),
+        Command::Drain(options) => (!options.dry_run).then(|| of_credential(&options.credential)),
         Command::Undrain(options) => Some(of_credential(&options.credential)),
         Command::Register(options) => Some(Target::Agents(std::slice::from_ref(&options.data))),
         Command::Uninstall(options) => Some(Target::Context(Some(&options.context))),

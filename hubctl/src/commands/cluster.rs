@@ -1,4 +1,4 @@
-//! `hubctl drain|undrain` and `hubctl cluster leave`: requested by an operator, or by the cluster itself.
+//! `hubctl undrain` and `hubctl cluster leave`: requested by an operator, or by the cluster itself.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,26 +12,12 @@ use mesh::CollectTree as _;
 use serde_json::json;
 use tonic::Code;
 
-use crate::cli::{CredentialArgs, Drain, Leave, Undrain};
+use crate::cli::{CredentialArgs, Leave, Undrain};
 use crate::context::Context;
 use crate::output::{self, note};
 
 /// How long a step may take to propagate, before the next one.
 const PROPAGATION_DELAY: Duration = Duration::from_secs(3);
-
-pub(super) async fn drain(context: &Context, options: Drain) -> Result<u8> {
-    let cluster = ClusterName::new(options.name)?;
-    let client = client(context, &options.credential, &cluster).await?;
-    let request = DrainClusterRequest { cluster: cluster.to_string(), over_ms: options.over.saturating_mul(1000) };
-    let revision = client.drain_cluster(request).await?.revision;
-    note(&format!(
-        "traffic to {cluster} decreases over {} s; after that it receives only requests that no other cluster can \
-         serve",
-        options.over
-    ));
-    note(&format!("run `hubctl clusters` to see the progress, or `hubctl undrain {cluster}` to stop draining"));
-    print_result(context, &cluster, "draining", revision)
-}
 
 pub(super) async fn undrain(context: &Context, options: Undrain) -> Result<u8> {
     let cluster = ClusterName::new(options.name)?;
@@ -85,13 +71,13 @@ async fn drain_first(client: &HubClient, cluster: &ClusterName) -> Result<bool> 
     if !client.read(request).await?.resources.is_empty() {
         return Ok(false);
     }
-    client.drain_cluster(DrainClusterRequest { cluster: cluster.to_string(), over_ms: 0 }).await?;
+    client.drain_cluster(DrainClusterRequest { cluster: cluster.to_string(), over_ms: 0, options: None }).await?;
     tokio::time::sleep(PROPAGATION_DELAY).await;
     Ok(true)
 }
 
 /// A client of the hub for a request about a member.
-async fn client(context: &Context, credential: &CredentialArgs, cluster: &ClusterName) -> Result<HubClient> {
+pub(super) async fn client(context: &Context, credential: &CredentialArgs, cluster: &ClusterName) -> Result<HubClient> {
     if let Some(directory) = &credential.data {
         return member_client(directory).with_context(|| {
             format!("{} is not the data directory of an agent that has joined a mesh", directory.display())

@@ -325,10 +325,16 @@ fn drain_status(drain: &Drain, now_ms: u64) -> String {
     if drain.leaving {
         return "leaving".to_owned();
     }
-    match ::mesh::model::drain_share(drain.started_at_ms, drain.over_ms, now_ms) {
-        0 => format!("drained, since {}", format_relative_time(drain.started_at_ms.saturating_add(drain.over_ms))),
-        share => format!("{share} % of its share, over {}", format_duration(drain.over_ms / 1000)),
-    }
+    let drained_at = format_relative_time(drain.started_at_ms.saturating_add(drain.over_ms));
+    let over = format_duration(drain.over_ms / 1000);
+    let progress = match (::mesh::model::drain_share(drain.started_at_ms, drain.over_ms, now_ms), drain.all) {
+        (0, false) => format!("drained, since {drained_at}"),
+        (0, true) => format!("evacuated, since {drained_at}"),
+        (share, false) => format!("{share} % of its share, over {over}"),
+        (share, true) => format!("evacuating: {share} % of its share, over {over}"),
+    };
+    let left_ms = drain.for_ms.map(|for_ms| drain.started_at_ms.saturating_add(for_ms).saturating_sub(now_ms));
+    progress + &left_ms.map(|ms| format!(", ends in {}", format_duration(ms / 1000))).unwrap_or_default()
 }
 
 fn now_ms() -> u64 {

@@ -16,12 +16,25 @@ pub(super) struct DemoReport {
     pub(super) first_answer_s: f64,
     /// The requests of the first half.
     pub(super) answers: Vec<RequestTrace>,
+    /// A slow pod without and with `overflow.onLoad`.
+    pub(super) slow_cluster: Vec<SlowClusterReport>,
     /// One connection through a restart of every gateway.
     pub(super) rollout: Option<RolloutReport>,
     /// The same load with nothing killed.
     pub(super) baseline: Option<FailureReport>,
     /// One entry per kill.
     pub(super) failures: Vec<FailureReport>,
+}
+
+/// What the callers of a slow pod saw.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(super) struct SlowClusterReport {
+    pub(super) on_load: bool,
+    pub(super) requests: usize,
+    pub(super) failed: usize,
+    /// Requests that the other cluster served.
+    pub(super) spilled: usize,
+    pub(super) longest_wait_ms: f64,
 }
 
 /// What one connection saw of the restarts of gateways.

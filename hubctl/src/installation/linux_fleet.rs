@@ -182,6 +182,7 @@ fn fleet_manifests(fleet: &Fleet, newer: Option<(&ClusterName, &[Manifest])>) ->
             trust_domain: cluster.trust_domain.clone(),
             roots: Vec::new(),
             bundle_serial: 0,
+            evacuation: None,
         };
         let mut read = manifests::of_directory(mesh, &fleet.layout.manifests(cluster.name.as_str()), newer);
         add_clients(&mut read, cluster);

@@ -8,7 +8,7 @@ use clap::{Parser, ValueEnum};
 /// Markdown, JSON and SVG.
 ///
 /// It builds the programs for release, unless ISTHMUS_TEST_PROGRAMS names a directory that has them.
-#[derive(Parser)]
+#[derive(Parser, Clone)]
 #[command(name = "cargo compare")]
 pub(crate) struct Arguments {
     /// What to measure.
@@ -45,7 +45,8 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(crate) profile: bool,
     /// Build only the sidecar and the gateway, optimised and incrementally, and take the other programs from the dev
-    /// build. For `pair`, `wan`, `zones`, `long`, `ingress` and `instructions`; the figures are not for publication.
+    /// build. For `pair`, `wan`, `zones`, `long`, `ingress`, `incidents` and `instructions`; the figures are not for
+    /// publication.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) quick: bool,
     /// Build the sidecar and the gateway as they are published, with link-time and profile-guided optimisation.
@@ -88,6 +89,8 @@ pub(crate) enum Part {
     Routes,
     /// Rate limits that 3 and 10 ingress gateways share.
     Limits,
+    /// Overloaded, slow and failing pods beside an idle cluster, with Envoy's load-aware policy too. A run takes at least 30 s.
+    Incidents,
     /// An outbound-only cluster beside a reachable one, a machine member, and one gateway with 200 idle sites.
     Sites,
     /// Instructions and allocations of a proxy for one request, by callgrind; little depends on the machine's load.
@@ -107,6 +110,7 @@ impl Part {
             Self::Ingress => "ingress",
             Self::Routes => "routes",
             Self::Limits => "limits",
+            Self::Incidents => "incidents",
             Self::Sites => "sites",
             Self::Instructions => "instructions",
         }
@@ -114,7 +118,10 @@ impl Part {
 
     /// Whether the sidecar and the gateway are the only programs of this workspace whose speed the part reports.
     pub(crate) fn measures_only_proxies(self) -> bool {
-        matches!(self, Self::Pair | Self::Wan | Self::Zones | Self::Long | Self::Ingress | Self::Instructions)
+        matches!(
+            self,
+            Self::Pair | Self::Wan | Self::Zones | Self::Long | Self::Ingress | Self::Incidents | Self::Instructions
+        )
     }
 
     /// The page that shows the part's tables, relative to the repository.
@@ -124,6 +131,10 @@ impl Part {
 }
 
 impl Arguments {
+    pub(crate) fn lasting_at_least(&self, seconds: u64) -> Self {
+        Self { seconds: self.seconds.max(seconds), ..self.clone() }
+    }
+
     pub(crate) fn wants(&self, case: &str) -> bool {
         self.only.is_empty() || self.only.iter().any(|text| case.contains(text))
     }

@@ -22,6 +22,9 @@ const INSTRUCTIONS: &str = "instructions";
 const REQUESTS: u64 = 1024;
 /// How much a count may exceed the published one.
 const GROWTH_MAX: f64 = 1.03;
+/// Each second's `date` header makes HPACK's search longer, until the table of a connection is full after this many seconds.
+/// That adds more than `onLoad` does, so its cases need connections of that age.
+const HPACK_FULL_AFTER: u64 = 70;
 /// Runs sidecars and the gateway `quiet` under callgrind.
 const WRAPPER: &str = r#"#!/bin/sh
 case "$0 $*" in
@@ -80,6 +83,18 @@ fn between_sidecars() -> impl Iterator<Item = Case> {
     })
 }
 
+/// A calm service that another cluster has too.
+fn by_overflow() -> impl Iterator<Item = Case> {
+    [("without", false), ("with", true)].into_iter().map(|(word, is_set)| Case {
+        name: format!("local first {word} onLoad"),
+        client: Client::Http1,
+        url: "http://both.default.svc.clusterset.local:9080/".to_owned(),
+        server: Some("east/both-1/sidecar"),
+        traced_percent: None,
+        objects: Some(multicluster_tests::incidents::on_load("both", "").replace("true", &is_set.to_string())),
+    })
+}
+
 /// Each balancer with one pod and with many. The pods have no sidecars.
 fn by_balancer() -> impl Iterator<Item = Case> {
     let balancers = [
@@ -123,7 +138,9 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
         let send = async |extent: Extent| traffic.send(gateway, extent).await;
         counter.count(traffic.name, &[("ingress gateway", "east/quiet")], send).await;
     }
-    for Case { name, client, url, server, traced_percent, objects } in between_sidecars().chain(by_balancer()) {
+    for Case { name, client, url, server, traced_percent, objects } in
+        between_sidecars().chain(by_overflow()).chain(by_balancer())
+    {
         let mut proxies = vec![("client's sidecar", "east/web-1/sidecar")];
         proxies.extend(server.map(|server| ("server's sidecar", server)));
         if !counter.wants(&name, &proxies) {
@@ -133,6 +150,9 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
             scenario.apply("east", &objects).await;
         }
         let send = async |extent: Extent| load::saturate(scenario, (OUR_CLIENT, &url), client, extent).await;
+        if name.ends_with("without onLoad") {
+            send(Extent::Seconds(HPACK_FULL_AFTER)).await;
+        }
         Box::pin(tracing::sampling(scenario, traced_percent, counter.count(&name, &proxies, send))).await;
     }
     if arguments.check {

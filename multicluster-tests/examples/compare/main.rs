@@ -9,6 +9,7 @@ mod delayed_links;
 mod dns_shim;
 mod envoy;
 mod fast_link;
+mod incidents;
 mod ingress;
 mod instructions;
 mod limits;
@@ -63,7 +64,7 @@ fn main() -> ExitCode {
         // A process of its own, whose environment the fleet inherits. Fleets on loopback get a network without the machine's
         // firewall rules.
         let status = Command::new("unshare")
-            .args(matches!(part, Part::Ingress | Part::Routes | Part::Limits).then_some("--net"))
+            .args(matches!(part, Part::Ingress | Part::Routes | Part::Incidents | Part::Limits).then_some("--net"))
             .arg(std::env::current_exe().expect("the path of this"))
             .args(std::env::args_os().skip(1))
             .env(PART_VARIABLE, part.name())
@@ -85,6 +86,10 @@ fn measure(part: Part, arguments: &Arguments) {
         Part::Ingress => runtime().block_on(ingress::measure(arguments)).publish(part, arguments),
         Part::Routes => runtime().block_on(routes::measure(arguments)).publish(part, arguments),
         Part::Limits => runtime().block_on(limits::measure(arguments)).publish(part, arguments),
+        Part::Incidents => {
+            let arguments = &arguments.lasting_at_least(incidents::SECONDS_MIN);
+            runtime().block_on(incidents::measure(arguments)).publish(part, arguments);
+        }
         Part::Sites => sites::measure(arguments).publish(part, arguments),
         _ => measure_on_common_fleet(part, arguments),
     }
@@ -107,7 +112,9 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
             Part::Dns => dns_shim::measure(scenario, arguments).await,
             Part::Agent => agent_load::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
-            Part::Ingress | Part::Routes | Part::Limits | Part::Sites => unreachable!("they start their own fleets"),
+            Part::Ingress | Part::Routes | Part::Incidents | Part::Limits | Part::Sites => {
+                unreachable!("they start their own fleets")
+            }
         };
         report.publish(part, arguments);
     };

@@ -148,7 +148,8 @@ clusters:
             let ingress = format!(
                 "      - {{name: origin, mesh: false, {app}}}\n    ingress: [{{name: quiet}}, {{name: logging}}]\n"
             );
-            pair.replace("name: web", &format!("name: web, {app}")) + &ingress + &west
+            let both = format!("      - {{name: both, export: true, {app}}}\n");
+            pair.replace("name: web", &format!("name: web, {app}")) + &both + &ingress + &west + &both
         }
         Part::Sites => {
             pair + &west + &west.replace("west", "site\n    outboundOnly: true").replace("name: far", "name: inside")

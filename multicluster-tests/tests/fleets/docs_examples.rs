@@ -83,7 +83,7 @@ async fn the_examples_of_the_documentation_do_what_their_pages_say() {
     // These need hosts outside the machine, a collector, TLS that nothing here terminates, or several clusters, zones
     // or namespaces; other tests have similar ones.
     let expected = [
-        "cluster-traffic-policy 1",
+        "cluster-traffic-policy 2",
         "destination-rule 3",
         "gateway 2",
         "gateway-api-certificates 1",
@@ -109,6 +109,14 @@ async fn has_effect(scenario: &Scenario, certificates: &Certificates, name: &str
         "gateway-api-auth 1" => login(scenario).await,
         "service-entry 2" => leads_to(scenario, "db.internal.example:5432", &["10.20.0.11", "10.20.0.12"]).await,
         "workload-entry 1" => leads_to(scenario, "legacy.internal.example:8080", &["10.30.0.7", "sa/legacy"]).await,
+        "cluster-traffic-policy 1" => {
+            leads_to(
+                scenario,
+                "http://reviews.default.svc.clusterset.local:9080",
+                &["ClusterTrafficPolicy istio-system/default"],
+            )
+            .await
+        }
         "sidecar 1" => registry(scenario).await,
         "peer-authentication 1" => strict(scenario).await,
         "request-authentication 1" => tokens(scenario).await,

@@ -4,6 +4,7 @@
 
 mod adoption;
 mod conformance;
+mod evacuation;
 mod everyday;
 mod faults;
 mod figures;

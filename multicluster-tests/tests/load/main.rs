@@ -8,6 +8,7 @@ mod addresses;
 mod check_faults;
 mod churn;
 mod cluster_policy;
+mod evacuation;
 mod failover;
 mod fairness;
 mod floods;
@@ -16,6 +17,7 @@ mod isolation;
 mod routine;
 mod shared_limits;
 mod sick_pods;
+mod spillover;
 
 /// Each test holds this from its first line.
 static MACHINE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());

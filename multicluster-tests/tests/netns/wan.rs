@@ -12,6 +12,7 @@ mod near;
 mod outbound_only;
 mod rollouts;
 mod shares;
+mod spillover;
 mod traffic;
 mod udp;
 

@@ -84,6 +84,11 @@ impl<'a> HubNodes<'a> {
             if can_be_raised() {
                 let refusal = self.fleet.scenario.fails(&RAISE).await;
                 assert!(refusal.contains("upgrade"), "{refusal}");
+                // An older leader must not take it for a plain drain.
+                let refusal = self.fleet.scenario.fails(&["drain", "west", "--all"]).await;
+                assert!(refusal.contains("feature level 4"), "{refusal}");
+            }
+            if release().feature_level < 3 {
                 self.check_named_credentials_get_nothing().await;
             }
         }

@@ -107,7 +107,7 @@ pub struct Explanation {
 }
 
 /// How requests are divided between clusters right now.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Division {
     /// The share of the local cluster, 0 to 1; null where the order of clusters does not depend on its health.
@@ -116,6 +116,21 @@ pub struct Division {
     pub local: Option<LocalHealth>,
     /// Requests and connections in flight to other clusters.
     pub remote_under_way: u32,
+    /// Set if requests have spilled over under load in the last 30 seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub spill: Option<Spill>,
+}
+
+/// Requests that pods have declined and another cluster has taken.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Spill {
+    /// Why the last one was declined: `overloaded` or `failing`.
+    pub why: String,
+    /// How many there were since the last pause of 30 seconds.
+    pub requests: u64,
+    /// The age of the last one.
+    pub seconds_ago: u64,
 }
 
 /// Counts of the local endpoints of a service.

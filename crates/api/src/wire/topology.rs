@@ -19,6 +19,7 @@ impl TryFrom<&discovery::Mesh> for MeshInfo {
             trust_domain: parse("trust_domain", &mesh.trust_domain)?,
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
+            evacuation: mesh.evacuation,
         })
     }
 }
@@ -31,6 +32,7 @@ impl From<&MeshInfo> for discovery::Mesh {
             trust_domain: mesh.trust_domain.to_string(),
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
+            evacuation: mesh.evacuation,
         }
     }
 }

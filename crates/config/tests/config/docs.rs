@@ -41,7 +41,7 @@ fn every_example_is_valid_and_compiles() {
     let cluster = ClusterName::new("east").unwrap();
     let mesh_id = MeshId::new("demo").unwrap();
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
-    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1 };
+    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None };
     let mut count = 0;
     for page in pages(&docs()) {
         let text = std::fs::read_to_string(&page).unwrap();

@@ -14,6 +14,7 @@ pub(crate) fn mesh_info() -> MeshInfo {
         trust_domain: "east.demo".parse().unwrap(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     }
 }
 

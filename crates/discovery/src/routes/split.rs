@@ -13,7 +13,7 @@ use crate::types::{fnv1a, version_of};
 /// A workload that has routes.
 #[derive(Debug)]
 pub(crate) struct SplitWorkload {
-    workload: Workload,
+    pub(crate) workload: Workload,
     /// The workload without its routes.
     rest: wire::Workload,
     /// By the origin of the server.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use mesh::model::{SpiffeId, Workload};
+use mesh::model::{SpiffeId, View, Workload};
 use prost::Message;
 
 use super::encoded::EncodedResource;
@@ -45,6 +45,22 @@ impl Snapshot {
     /// The resources of one kind.
     pub fn of_kind(&self, kind: Kind) -> impl Iterator<Item = (&String, &Arc<EncodedResource>)> {
         self.resources.get(&kind).into_iter().flat_map(|resources| resources.iter())
+    }
+
+    /// What a proxy would know that has all resources of these kinds. Like a proxy, it leaves out invalid ones.
+    pub fn view(&self, kinds: &[Kind]) -> View {
+        let mut view = View { revision: self.revision, ..View::default() };
+        for kind in kinds {
+            for (name, resource) in self.of_kind(*kind) {
+                let _invalid = (kind.declaration().put)(&mut view, name, &resource.bytes);
+            }
+        }
+        view
+    }
+
+    /// The workloads of gateways that have routes.
+    pub fn gateways(&self) -> impl Iterator<Item = &Workload> {
+        self.of_kind(Kind::Workload).filter_map(|(_, it)| Some(&it.routes.as_ref()?.workload))
     }
 
     /// One resource.

@@ -63,6 +63,11 @@ pub enum Reason {
         /// The part of its usual share that it still gets.
         percent: u32,
     },
+    /// Pods declined the request, and it went to another cluster.
+    Spilled {
+        /// `overloaded` or `failing`.
+        why: &'static str,
+    },
     /// No gateway of the local cluster is known, so no other cluster can be reached.
     NoGateway,
     /// A rule in a configuration object determined the outcome.
@@ -156,6 +161,7 @@ impl fmt::Display for Reason {
                      last resort"
                 )
             }
+            Self::Spilled { why } => write!(f, "the request spilled over, because the preferred pods are {why}"),
             Self::NoGateway => f.write_str("this cluster has no gateway"),
             Self::Rule { origin } => write!(f, "{origin}"),
             Self::NoRule { object } => write!(f, "no rule of {object} matches"),

@@ -93,6 +93,16 @@ impl View {
         self.mesh.as_deref().map(|mesh| &mesh.cluster)
     }
 
+    /// How much of its usual share a cluster gets, in percent. The local one is `None`.
+    pub fn share_percent(&self, cluster: Option<&ClusterName>) -> u32 {
+        cluster.map_or(self.evacuation(), |name| Some(self.clusters.get(name)?.share_percent)).unwrap_or(100)
+    }
+
+    /// See [`MeshInfo::evacuation`].
+    pub fn evacuation(&self) -> Option<u32> {
+        self.mesh.as_ref()?.evacuation
+    }
+
     /// How paths of requests are normalized.
     pub fn paths(&self) -> PathNormalization {
         self.workload.as_deref().map(|workload| workload.config.paths).unwrap_or_default()
@@ -128,6 +138,9 @@ pub struct MeshInfo {
     pub roots: Vec<Vec<u8>>,
     /// Serial of the local bundle.
     pub bundle_serial: u64,
+    /// Set while the cluster is evacuated: the percentage of its own callers' traffic that it still prefers to serve.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub evacuation: Option<u32>,
 }
 
 /// Another member cluster.

@@ -42,7 +42,7 @@ impl Load {
         CLASSES.iter().position(|class| class(self)).unwrap_or(CLASSES.len())
     }
 
-    fn is_preferred(&self) -> bool {
+    pub(super) fn is_preferred(&self) -> bool {
         self.is_untried() && !self.backing_off
     }
 
@@ -166,7 +166,7 @@ fn first_tier(
 }
 
 /// The tiers in the order in which they are tried.
-fn tier_order(tiers: &[Tier], tie_break: &TieBreak<'_>) -> impl Iterator<Item = usize> {
+pub(super) fn tier_order(tiers: &[Tier], tie_break: &TieBreak<'_>) -> impl Iterator<Item = usize> {
     let deferred = tie_break.deferred_tiers.min(tiers.len());
     (deferred..tiers.len()).chain(0..deferred)
 }
@@ -223,7 +223,7 @@ fn loads(decision: &RouteDecision, tier: &Tier, load: &dyn Fn(&Target) -> Load) 
 }
 
 /// The index of one of a tier's targets that belong to the class.
-fn choose(
+pub(super) fn choose(
     decision: &RouteDecision,
     tier: &Tier,
     loads: &[Load],
@@ -293,14 +293,17 @@ fn less_busy(one: WeightedTarget, two: WeightedTarget) -> WeightedTarget {
     if is_one { one } else { two }
 }
 
-/// The weight of a target in its slow start (Envoy: the greater of the minimum share and time ^ (1 / aggression)).
+/// As in Envoy: the greater of the minimum share and time ^ (1 / aggression).
+pub(super) fn warmup_share(age: Duration, warmup: &Warmup) -> f64 {
+    let time = (age.as_secs_f64() / warmup.duration.as_secs_f64().max(0.001)).min(1.0);
+    time.powf(1.0 / warmup.aggression.max(0.01)).max(warmup.minimum_percent / 100.0).clamp(0.0, 1.0)
+}
+
+/// The weight of a target in its slow start.
 fn warmup_weight(weight: u32, age: Option<Duration>, warmup: Option<&Warmup>) -> u64 {
     const FINE: f64 = 1000.0;
     let Some(warmup) = warmup else { return u64::from(weight) };
-    let share = age.map_or(1.0, |age| {
-        let time = (age.as_secs_f64() / warmup.duration.as_secs_f64().max(0.001)).min(1.0);
-        time.powf(1.0 / warmup.aggression.max(0.01)).max(warmup.minimum_percent / 100.0).clamp(0.0, 1.0)
-    });
+    let share = age.map_or(1.0, |age| warmup_share(age, warmup));
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most 1000 times a u32")]
     let warmed = (f64::from(weight) * FINE * share) as u64;
     warmed.max(u64::from(weight > 0))

@@ -23,7 +23,7 @@ const HELD_PER_ROOM: u64 = 15;
 const DISPLACING_RATIO: u64 = 16;
 
 /// Who a flow counts for.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Source {
     /// The sidecar's own workload.
     Own,

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use super::outlier::Outcome;
 use crate::timers::{
-    AFTER_ERROR, AFTER_ERRORS, BACKOFF_FIRST, BACKOFF_LONGEST, EARLY_CLOSE, FAILURE_MEMORY, SERIES_GAP,
+    AFTER_ERROR, AFTER_ERRORS, BACKOFF_FIRST, BACKOFF_LONGEST, DECLINE_MEMORY, EARLY_CLOSE, FAILURE_MEMORY, SERIES_GAP,
 };
 
 /// The load and the recent failures of an upstream.
@@ -15,6 +15,8 @@ pub struct Health {
     outage: Option<Outage>,
     failing_until: Option<Instant>,
     refusing_until: Option<Instant>,
+    /// How many requests in a row it has declined, and when the last.
+    declines: Option<(u16, Instant)>,
 }
 
 /// Failures to connect, without a success since.
@@ -46,6 +48,25 @@ impl Health {
     /// It has accepted a connection, or responded.
     pub fn record_reached(&mut self) {
         self.outage = None;
+        self.declines = None;
+    }
+
+    /// A sidecar has declined a request.
+    pub fn record_decline(&mut self, now: Instant) {
+        self.outage = None;
+        self.declines = Some((self.recent_declines(now).saturating_add(1), now));
+    }
+
+    fn recent_declines(&self, now: Instant) -> u16 {
+        self.declines.filter(|(_, at)| now < *at + DECLINE_MEMORY).map_or(0, |(count, _)| count)
+    }
+
+    /// Whether a request that spills over should try it. `draw` is random, from 0 to 1. Asking a full cluster costs a round
+    /// trip, but one that is avoided for a fixed time falls idle.
+    pub fn may_have_room(&self, now: Instant, draw: f64) -> bool {
+        const ALWAYS_ASKED: f64 = 0.1;
+        const DECLINES_BY_CHANCE: f64 = 4.0;
+        draw < ALWAYS_ASKED || draw * f64::from(self.recent_declines(now)) < DECLINES_BY_CHANCE
     }
 
     /// An attempt has ended. Only a failure needs the time.

@@ -17,6 +17,7 @@ mod draw;
 mod edits;
 mod entries;
 mod entry_names;
+mod evacuation;
 mod gateway;
 mod host_routes;
 mod index;
@@ -56,6 +57,7 @@ pub use decision::{
     ServiceScope, SetCookie,
 };
 pub use edits::{RequestEdits, apply_headers, header_operations, rewrite};
+pub use evacuation::{Dependence, dependence, gateway_obstacles, turns_visitors_away};
 pub use index::has_address;
 pub use inspection::{Inspection, inspection};
 pub use newer_view::{must_reroute, retarget};

@@ -95,9 +95,13 @@ pub fn decide_spillover(
 ) -> SpilloverDecision {
     let cap = if health.healthy == 0 { 1.0 } else { f64::from(rules.max_share_percent) / 100.0 };
     let spill = (1.0 - local_share).clamp(0.0, cap);
-    #[expect(clippy::cast_precision_loss, reason = "a draw between 0 and 1")]
-    let drawn = (entropy >> 11) as f64 / (1_u64 << 53) as f64;
-    if drawn < spill { SpilloverDecision::Spill } else { SpilloverDecision::Local }
+    if fraction(entropy) < spill { SpilloverDecision::Spill } else { SpilloverDecision::Local }
+}
+
+/// A random number from 0 to 1.
+#[expect(clippy::cast_precision_loss, reason = "53 bits fit")]
+pub(super) fn fraction(entropy: u64) -> f64 {
+    (entropy >> 11) as f64 / (1_u64 << 53) as f64
 }
 
 #[cfg(test)]

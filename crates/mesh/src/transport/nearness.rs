@@ -17,6 +17,8 @@ const LOST_MIN: u64 = 3;
 const LOSS_DIVISOR: u64 = 200;
 /// How long a connection stays lossy. It is longer than a period, so that steady loss causes no changes.
 const LOSSY_FOR: Duration = Duration::from_secs(15);
+/// The reported round trip is the least one of a period of this length.
+const ROUND_TRIP_PERIOD: Duration = Duration::from_secs(2);
 
 /// What one end of a connection has sent since the connection began.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -44,6 +46,9 @@ pub struct Nearness {
     own: LossPeriod,
     peer: LossPeriod,
     lossy_at: Option<Instant>,
+    round_trip: Option<Duration>,
+    /// When the current period began, and its least round trip.
+    least: (Instant, Duration),
 }
 
 #[derive(Debug, Clone)]
@@ -69,7 +74,15 @@ impl Nearness {
     /// A new connection, which is not near until its round trip is known.
     pub fn new(now: Instant) -> Self {
         let period = LossPeriod { began: now, before: PacketCounts::default() };
-        Self { was_short: false, short_at: now, own: period.clone(), peer: period, lossy_at: None }
+        Self {
+            was_short: false,
+            short_at: now,
+            own: period.clone(),
+            peer: period,
+            lossy_at: None,
+            round_trip: None,
+            least: (now, Duration::MAX),
+        }
     }
 
     /// Takes the least and the smoothed round trip, and the packets of this end.
@@ -81,6 +94,18 @@ impl Nearness {
         if self.own.is_lossy(now, counts) {
             self.lossy_at = Some(now);
         }
+        let (began, least) = &mut self.least;
+        *least = rtt.min(*least);
+        if self.round_trip.is_none() || now.saturating_duration_since(*began) >= ROUND_TRIP_PERIOD {
+            let is_similar = |known: &Duration| known.abs_diff(*least) <= NEAR_RTT.max(*known / 5);
+            self.round_trip = self.round_trip.filter(is_similar).or(Some(*least));
+            self.least = (now, Duration::MAX);
+        }
+    }
+
+    /// The round trip without its jitter, because each change is sent to all proxies.
+    pub fn round_trip(&self) -> Option<Duration> {
+        self.round_trip
     }
 
     /// Takes the packets of the other end, as it has reported them.
@@ -138,5 +163,17 @@ mod tests {
     #[test]
     fn rare_losses_do_not_count() {
         assert_eq!(history(&[(12, 1, [2, 2])]), "n".repeat(12));
+    }
+
+    #[test]
+    fn only_a_large_and_lasting_change_of_the_round_trip_is_reported() {
+        let mut now = Instant::now();
+        let mut nearness = Nearness::new(now);
+        let reported = [20, 23, 90, 100, 100].map(Duration::from_millis).map(|rtt| {
+            now += ROUND_TRIP_PERIOD / 2;
+            nearness.observe(now, (rtt, rtt), PacketCounts::default());
+            nearness.round_trip().unwrap().as_millis()
+        });
+        assert_eq!(reported, [20, 20, 20, 20, 100]);
     }
 }

@@ -3,7 +3,8 @@
 //! `/control` is requested at the application's own address, without any sidecar:
 //! * `/control/seen` – how many requests were served and what the last one looked like;
 //! * `/control/metrics` – that number in the text format of Prometheus;
-//! * `/control/fail/<n>/<status>` – the next *n* requests return *status* (`/control/fail/0/0`: no more).
+//! * `/control/fail/<n>/<status>` – the next *n* requests return *status* (`/control/fail/0/0`: no more);
+//! * `/control/slow/<milliseconds>` – requests are served one at a time, and each takes so long (0: as before).
 //!
 //! Headers of a request override its response: `x-echo-status: <status>`, `x-echo-delay: <milliseconds>` and
 //! `x-echo-header: <name>=<value>`, which is added to the response.
@@ -12,7 +13,7 @@
 //! meaning (503: UNAVAILABLE, 504: DEADLINE_EXCEEDED, …).
 
 use std::sync::{Mutex, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use fleet::echo::{EchoAnswer, RequestStats, Whoami};
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
@@ -29,6 +30,8 @@ pub(super) struct State {
 struct ControlState {
     stats: RequestStats,
     failures: Option<InjectedFailures>,
+    /// How long each request takes, and when the last one will be done.
+    slowness: Option<(Duration, Instant)>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -50,6 +53,23 @@ impl State {
         let failing = memory.failures.as_mut().filter(|failing| failing.left > 0)?;
         failing.left -= 1;
         Some(failing.status)
+    }
+
+    /// `false`: the number is invalid.
+    pub(super) fn slow_down(&self, milliseconds: &str) -> bool {
+        let Ok(milliseconds) = milliseconds.parse::<u16>() else { return false };
+        let slowness = (Duration::from_millis(milliseconds.into()), Instant::now());
+        self.control.lock().unwrap_or_else(PoisonError::into_inner).slowness = Some(slowness);
+        true
+    }
+
+    /// Puts a request into the queue of a slow server, and returns how long it takes.
+    pub(super) fn queue(&self) -> Duration {
+        let mut memory = self.control.lock().unwrap_or_else(PoisonError::into_inner);
+        let Some((work, done_at)) = &mut memory.slowness else { return Duration::ZERO };
+        let now = Instant::now();
+        *done_at = now.max(*done_at) + *work;
+        *done_at - now
     }
 
     /// Statistics of the requests so far.

@@ -74,7 +74,7 @@ impl EchoService {
         };
         let failing = self.state.count(&answer);
         let overrides = ResponseOverrides::from_headers(&metadata);
-        tokio::time::sleep(overrides.delay).await;
+        tokio::time::sleep(overrides.delay + self.state.queue()).await;
         match failing.or(overrides.status).map_or(Code::Ok, code) {
             Code::Ok => Ok(serde_json::to_string(&answer).unwrap_or_default()),
             code => Err(Status::new(code, "as you wish")),

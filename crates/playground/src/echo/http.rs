@@ -75,7 +75,10 @@ async fn answer(request: Request<Incoming>, state: &Arc<State>) -> Response<Body
         ["control", "fail", count, status] if state.inject_failures(count, status) => {
             return plain(StatusCode::OK, "as you wish");
         }
-        ["control", ..] => return plain(StatusCode::BAD_REQUEST, "expected seen, metrics or fail/<n>/<status>"),
+        ["control", "slow", millis] if state.slow_down(millis) => return plain(StatusCode::OK, "as you wish"),
+        ["control", ..] => {
+            return plain(StatusCode::BAD_REQUEST, "expected seen, metrics, slow/<ms> or fail/<n>/<status>");
+        }
         ["bytes", count] => {
             return match count.parse() {
                 Ok(count) if count <= BYTES_MAX => bytes(count),
@@ -111,7 +114,7 @@ async fn answer(request: Request<Incoming>, state: &Arc<State>) -> Response<Body
         }
         _ => {}
     }
-    tokio::time::sleep(overrides.delay).await;
+    tokio::time::sleep(overrides.delay + state.queue()).await;
     let mut response = json(failing.or(overrides.status).unwrap_or(StatusCode::OK), &answer);
     response.headers_mut().extend(overrides.headers);
     response

@@ -1,5 +1,6 @@
 //! One HTTP request for the application.
 
+use std::borrow::Cow;
 use std::future::ready;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,13 +10,15 @@ use http::uri::Authority;
 use http::{HeaderValue, Request, Response, StatusCode, Version};
 use http_body::Body as _;
 use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View};
-use mesh::request::{Blame, Culprit, Failure, HeadRules, parse_value};
+use mesh::request::{Answer, Blame, Culprit, Decline, Failure, HeadRules, parse_value};
 
 use super::downstream::{add_forwarded_client, add_server_names};
+use super::load::{LoadWatch, answer_of};
 use super::remote_pod::test_when_slow;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::{POD_RESET, UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, Oversize, TrackedBody};
+use crate::http::decline::{Mark, Unserved};
 use crate::http::headers;
 use crate::http::peer_report::PeerReport;
 use crate::http::reply;
@@ -54,6 +57,7 @@ impl Engine {
         let policy = policy.filter(|policy| !policy.authorization.is_empty() || !policy.rate_limits.is_empty());
         let own_report = policy.filter(|_| flow.is_none()).map(|_| PeerReport::of_request(request.headers()));
         let named = request.headers().get(headers::PORT).and_then(parse_value);
+        let mark = Mark::take(request.headers_mut()).filter(|_| flow.is_none());
         target::keep_absolute_form(&mut request);
         // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
         // workloads. The bytes of a flow may come from the workload itself.
@@ -90,6 +94,7 @@ impl Engine {
             Ok(admitted) => admitted,
             Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
         };
+        let load = LoadWatch::new(&admitted.load, &source);
         if let Err(error) = record.admit(&self.config.life.shares, share, source) {
             return Box::pin(ready(record.refuse_overload(&error, grpc)));
         }
@@ -115,8 +120,33 @@ impl Engine {
                 add_server_names(&mut downstream, &view, &admitted, authority.as_str(), report);
             }
         }
-        let context = RequestContext { view, downstream, admitted, authority, protocol, switch, grpc, record };
-        Box::pin(Arc::clone(self).forward_request(request, context))
+        let decline = mark
+            .as_ref()
+            .filter(|it| it.permits_decline())
+            .and_then(|mark| load.decline().map(|why| (mark.clone(), why)));
+        let context =
+            RequestContext { view, downstream, admitted, authority, protocol, switch, grpc, record, load, mark };
+        match decline {
+            Some((mark, why)) => Box::pin(Arc::clone(self).decline_request(request, context, mark, why)),
+            None => Box::pin(Arc::clone(self).forward_request(request, context)),
+        }
+    }
+
+    /// Policies come first: another cluster may lack them, and must not serve what they deny.
+    async fn decline_request(
+        self: Arc<Self>,
+        mut request: Request<Body>,
+        context: RequestContext,
+        mark: Mark,
+        why: Decline,
+    ) -> Response<Body> {
+        let RequestContext { view, downstream, record, .. } = context;
+        let policy = policy_for(&view, &downstream);
+        if let Err(refusal) = self.config.policy_enforcer.admit_uncounted(&policy, &downstream, &mut request).await {
+            return refused_response(*refusal, record, Some(&mark));
+        }
+        record.discard();
+        mark.decline(why)
     }
 
     /// Authorizes a TCP port once for all requests of a connection that see the same view.
@@ -142,6 +172,8 @@ impl Engine {
             switch,
             grpc,
             mut record,
+            mut load,
+            ref mark,
         } = context;
         let (response_headers, permit) = match self.authorize_request(view, downstream, &mut request, protocol).await {
             Ok((Admission { response_headers, reasons, audit, claims, .. }, permit)) => {
@@ -157,7 +189,7 @@ impl Engine {
                 });
                 (response_headers, permit)
             }
-            Err(refusal) => return refusal.respond(record),
+            Err(refusal) => return refused_response(*refusal, record, mark.as_ref()),
         };
         request = request.map(|body| record.watch_upload(body));
         if let Some(switch) = switch {
@@ -166,6 +198,7 @@ impl Engine {
             response_headers.apply(response.headers_mut());
             return response;
         }
+        load.begin();
         let oversize = Oversize::of(request.extensions());
         // `select!` would copy it.
         let sending = std::pin::pin!(self.plain.send(&mut request, admitted.app, authority, protocol));
@@ -178,9 +211,14 @@ impl Engine {
         match answered {
             Err(error) => {
                 self.remote_pod.get().inspect(|pod| pod.test(admitted.app.address));
+                let is_of_server = record.blame(error.facts()).culprit == Culprit::Server;
+                // Clients avoid a pod that refuses connections anyway, and a decline would hide that from them.
+                if is_of_server && error.failure != Failure::Connect {
+                    load.finish(Answer::Failed);
+                }
                 let is_reset = self.remote_pod.get().is_some()
                     && matches!(error.failure, Failure::Broken | Failure::Reset)
-                    && record.blame(error.facts()).culprit == Culprit::Server;
+                    && is_of_server;
                 let mut response = upstream_error_response(&error, record, grpc);
                 if is_reset {
                     response.headers_mut().insert(headers::DENIAL, HeaderValue::from_static(POD_RESET));
@@ -193,13 +231,17 @@ impl Engine {
                 headers::strip_hop_by_hop(&mut head.headers);
                 headers::strip_trusted_headers(&mut head.headers);
                 response_headers.apply(&mut head.headers);
+                let grpc_status = body::grpc_status(&head.headers);
+                let answer = answer_of(head.status.as_u16(), grpc_status.as_deref());
+                load.end(answer);
                 record.count_response_head(head.status, &head.headers);
                 record.update(|record| {
                     record.status = head.status.as_u16();
                     record.keep_response_headers(&head.headers);
-                    record.grpc_status = body::grpc_status(&head.headers);
+                    record.grpc_status = grpc_status;
                 });
                 let body = TrackedBody::wrap(record.count_response_messages(body), move |ending| {
+                    load.finish(ending.grpc_status.as_deref().map_or(answer, |status| answer_of(200, Some(status))));
                     record.finish(&ending);
                     drop((lease, permit));
                 });
@@ -219,6 +261,8 @@ struct RequestContext {
     switch: Option<Switch>,
     grpc: bool,
     record: OpenRecord,
+    load: LoadWatch,
+    mark: Option<Mark>,
 }
 
 impl Engine {
@@ -230,9 +274,7 @@ impl Engine {
         request: &mut Request<Body>,
         upstream_protocol: UpstreamProtocol,
     ) -> Result<(Admission, Option<Permit>), Box<Refusal>> {
-        static NOTHING: LazyLock<InboundPolicy> = LazyLock::new(InboundPolicy::default);
-        let policy = view.workload.as_ref().map_or(&*NOTHING, |workload| &workload.config.inbound);
-        let policy = &*mesh::request::policy_for_peer(view, policy, downstream.peer.as_ref().map(|peer| &peer.id));
+        let policy = &*policy_for(view, downstream);
         let admission = self.config.policy_enforcer.admit(policy, downstream, request).await?;
         let Some((pool, port)) = policy.pool_of(downstream.port) else { return Ok((admission, None)) };
         let is_exclusive = || upstream_protocol == UpstreamProtocol::Http1;
@@ -258,6 +300,21 @@ impl Engine {
             Err(error) => upstream_error_response(&UpstreamError::connect(error.to_string()), upgrade.record, grpc),
         }
     }
+}
+
+fn policy_for<'a>(view: &'a View, downstream: &DownstreamInfo) -> Cow<'a, InboundPolicy> {
+    static NOTHING: LazyLock<InboundPolicy> = LazyLock::new(InboundPolicy::default);
+    let policy = view.workload.as_ref().map_or(&*NOTHING, |workload| &workload.config.inbound);
+    mesh::request::policy_for_peer(view, policy, downstream.peer.as_ref().map(|peer| &peer.id))
+}
+
+/// A request that has spilled over to this pod can return to the cluster that allows it.
+fn refused_response(refusal: Refusal, record: OpenRecord, mark: Option<&Mark>) -> Response<Body> {
+    let mut response = refusal.respond(record);
+    if let Some(mark) = mark {
+        mark.answer(Unserved::Refused, response.headers_mut());
+    }
+    response
 }
 
 /// The application's protocol. Between sidecars everything is HTTP/2, so there only gRPC tells the client's version.

@@ -97,7 +97,18 @@ impl Outbound {
             local_share,
             local: local.map(Into::into),
             remote_under_way: destination.spillover.in_flight(),
+            spill: destination.spillover.recent_spill(),
         })
+    }
+
+    /// Whether load balancers should send visitors to other clusters.
+    pub fn turns_visitors_away(&self) -> bool {
+        let view = self.0.view();
+        let gateways = &self.0.remote_dialer.gateways;
+        if view.evacuation().is_some() {
+            gateways.follow_reports(&view);
+        }
+        mesh::request::turns_visitors_away(&view, |cluster| gateways.has_path(cluster))
     }
 
     /// The connections that are open, for the debug pages.

@@ -83,11 +83,31 @@ impl PolicyEnforcer {
     /// Decides on a request before any of it is forwarded: authorizers, tokens, policies, then limits, as in Istio.
     /// The request has been admitted ([`crate::http::headers::admit`]): policies match the path that is forwarded. Each step sees the
     /// headers that the steps before it added or removed.
-    pub async fn admit(
+    pub fn admit(
         &self,
         policy: &InboundPolicy,
         downstream: &DownstreamInfo,
         request: &mut Request<Body>,
+    ) -> impl Future<Output = Result<Admission, Box<Refusal>>> {
+        self.evaluate(policy, downstream, request, !self.0.counts_after_routing)
+    }
+
+    /// Like [`Self::admit`], but takes no token from a rate limit.
+    pub(crate) async fn admit_uncounted(
+        &self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+        request: &mut Request<Body>,
+    ) -> Result<Admission, Box<Refusal>> {
+        self.evaluate(policy, downstream, request, false).await
+    }
+
+    async fn evaluate(
+        &self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+        request: &mut Request<Body>,
+        is_counted: bool,
     ) -> Result<Admission, Box<Refusal>> {
         let mut evaluation = PolicyEvaluation::default();
         // Most workloads have no policy, and skip the work.
@@ -101,7 +121,7 @@ impl PolicyEnforcer {
         }
         let grpc = crate::http::reply::is_grpc(request.headers());
         let decided: Pin<Box<dyn Future<Output = Result<(), RefusalReason>> + Send + '_>> =
-            Box::pin(self.decide(policy, downstream, request, &mut evaluation));
+            Box::pin(self.decide(policy, downstream, request, is_counted, &mut evaluation));
         match decided.await {
             Ok(()) => Ok(evaluation.admit()),
             Err(reason) => Err(Box::new(reason.into_refusal(evaluation, request, downstream, grpc))),
@@ -113,6 +133,7 @@ impl PolicyEnforcer {
         policy: &InboundPolicy,
         downstream: &DownstreamInfo,
         request: &mut Request<Body>,
+        is_counted: bool,
         evaluation: &mut PolicyEvaluation,
     ) -> Result<(), RefusalReason> {
         let downstream = &downstream.with_remote_ip(policy, request.headers());
@@ -129,7 +150,7 @@ impl PolicyEnforcer {
         let applied = with_access_request(downstream, Some(&*request), claims, |access| {
             mesh::request::applicable_rate_limits(&policy.rate_limits, access)
         });
-        if self.0.counts_after_routing {
+        if !is_counted {
             evaluation.uncounted = applied;
             return Ok(());
         }

@@ -96,6 +96,7 @@ impl ViewBuilder {
             trust_domain: td(name),
             roots: Vec::new(),
             bundle_serial: 1,
+            evacuation: None,
         };
         let other = if name == "east" { "west" } else { "east" };
         let clusters = BTreeMap::from([(ClusterName::new(other).unwrap(), Arc::new(member(other)))]);

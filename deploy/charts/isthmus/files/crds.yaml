@@ -3643,6 +3643,12 @@ others:
                       format: int64
                       nullable: true
                       type: integer
+                    onLoad:
+                      description: >-
+                        Whether HTTP and gRPC requests also spill over while ready pods are overloaded,
+                        slow or failing. Defaults to false.
+                      nullable: true
+                      type: boolean
                   type: object
                 services:
                   description: |-

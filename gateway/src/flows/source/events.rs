@@ -88,6 +88,7 @@ fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
         near: usable && state.near,
         superseded: usable && state.superseded,
         lossy: usable && state.lossy,
+        round_trip_ms: state.round_trip.filter(|_| usable).and_then(|it| it.as_millis().try_into().ok()),
         withdrawn: None,
         departure: None,
     };

@@ -3,6 +3,7 @@
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::{addresses, credentials, join, leases, membership, nodes, quotas, raise, tokens, transact};
 use crate::command::{Action, ApplyResult, Command};
+use crate::drain::DrainOptions;
 use crate::refusal::Refusal;
 use crate::state::State;
 
@@ -44,8 +45,12 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<Command
         Action::ExpireLease { cluster, epoch } => leases::expire(context, cluster, *epoch, command.now_ms),
         Action::ReviveLease { cluster } => leases::revive(context, cluster, command.now_ms),
         Action::Drain { cluster, role, over_ms } => {
-            membership::drain(context, (role, cluster), *over_ms, command.now_ms)
+            membership::drain(context, (role, cluster), *over_ms, DrainOptions::default(), command.now_ms)
         }
+        Action::DrainWithOptions { cluster, role, over_ms, options } => {
+            membership::drain(context, (role, cluster), *over_ms, *options, command.now_ms)
+        }
+        Action::EndDrill { cluster } => Ok(membership::end_drill(context, cluster, command.now_ms)),
         Action::Undrain { cluster, role } => membership::undrain(context, role, cluster),
         Action::Leave(leave) => membership::leave(context, leave, command.now_ms),
         Action::RaiseFeatureLevel { level, history_id } => raise::apply(context, *level, *history_id),

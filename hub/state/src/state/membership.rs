@@ -11,11 +11,12 @@ use super::apply_context::{ApplyContext, CommandEffect};
 use super::former_members;
 use crate::authorize::Role;
 use crate::command::{Leave, LeaveStep};
-use crate::drain::DrainRecord;
-use crate::key::Key;
+use crate::drain::{DrainOptions, DrainRecord};
+use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::refusal::Refusal;
 use crate::resource::{Resources, Value};
+use crate::state::State;
 
 /// The longest drain, a week.
 const OVER_MAX_MS: u64 = 7 * 24 * 3600 * 1000;
@@ -24,21 +25,69 @@ pub(super) fn drain(
     context: &mut ApplyContext<'_>,
     (role, cluster): (&Role, &ClusterName),
     over_ms: u64,
+    options: DrainOptions,
     now_ms: u64,
 ) -> Result<CommandEffect, Refusal> {
     authorize_for_cluster(role, cluster)?;
     context.require_member(cluster)?;
-    if over_ms > OVER_MAX_MS {
-        return Err(Refusal::Invalid { why: "a drain takes at most a week".to_owned() });
+    let invalid = |why: String| Err(Refusal::Invalid { why });
+    if over_ms.max(options.for_ms.unwrap_or_default()) > OVER_MAX_MS {
+        return invalid("a drain takes at most a week".to_owned());
     }
-    match drain_record(context, cluster) {
-        Some(known) if known.leaving => return Err(Refusal::Leaving { cluster: cluster.clone() }),
+    match context.state().current_drain(cluster, now_ms) {
+        Some((known, _)) if known.leaving => return Err(Refusal::Leaving { cluster: cluster.clone() }),
         // A retry must not restart the drain.
-        Some(known) if known.over_ms == over_ms => return Ok(CommandEffect::Replayed(context.revision() - 1)),
+        Some((known, before)) if known.over_ms == over_ms && before == options => {
+            return Ok(CommandEffect::Replayed(context.revision() - 1));
+        }
+        Some((_, before)) if (before.all && !options.all) || (before.for_ms.is_none() && options.for_ms.is_some()) => {
+            return invalid(format!(
+                "{cluster} is drained already, and this would bring traffic back to it; hint: run `hubctl undrain {cluster}` first"
+            ));
+        }
         _ => {}
     }
-    set(context, cluster, DrainRecord { started_at_ms: now_ms, over_ms, leaving: false });
-    Ok(CommandEffect::Changed(format!("drain cluster {cluster} over {} s", over_ms / 1000)))
+    if options.all && !has_undrained_partner(context.state(), cluster, now_ms) {
+        return invalid(format!(
+            "{cluster} is the last cluster that is not drained; hint: undrain another cluster first"
+        ));
+    }
+    let record = DrainRecord { started_at_ms: now_ms, over_ms, leaving: false };
+    if options == DrainOptions::default() {
+        set(context, cluster, record);
+    } else {
+        context.put(Key::Drain(cluster.clone()), Value::DrainWithOptions(record, options));
+    }
+    let who = if options.all { ", all callers" } else { "" };
+    let time = options.for_ms.map(|ms| format!(", for {} s", ms / 1000)).unwrap_or_default();
+    Ok(CommandEffect::Changed(format!("drain cluster {cluster} over {} s{who}{time}", over_ms / 1000)))
+}
+
+fn has_undrained_partner(state: &State, cluster: &ClusterName, now_ms: u64) -> bool {
+    let mut members = state.of_kind(Kind::Cluster).filter_map(|(key, _)| key.cluster());
+    members.any(|other| other != cluster && state.current_drain(other, now_ms).is_none())
+}
+
+/// Agents end a drill by their own clocks. Older agents, and those that have seen it late, need this.
+pub(super) fn end_drill(context: &mut ApplyContext<'_>, cluster: &ClusterName, now_ms: u64) -> CommandEffect {
+    if !context.state().ended_drills(now_ms).contains(cluster) {
+        return CommandEffect::Replayed(context.revision() - 1);
+    }
+    context.delete(Key::Drain(cluster.clone()));
+    CommandEffect::Changed(format!("end the drill of cluster {cluster}"))
+}
+
+impl State {
+    /// The clusters whose drains are drills that are over.
+    pub fn ended_drills(&self, now_ms: u64) -> Vec<ClusterName> {
+        let drained = self.of_kind(Kind::Drain).filter_map(|(key, _)| key.cluster());
+        drained.filter(|cluster| self.current_drain(cluster, now_ms).is_none()).cloned().collect()
+    }
+
+    fn current_drain(&self, cluster: &ClusterName, now_ms: u64) -> Option<(&DrainRecord, DrainOptions)> {
+        let drain = self.resources.get(&Key::Drain(cluster.clone()))?.value.drain();
+        drain.filter(|(record, options)| !options.is_over(record, now_ms))
+    }
 }
 
 pub(super) fn undrain(
@@ -118,10 +167,7 @@ fn authorize_for_cluster(role: &Role, cluster: &ClusterName) -> Result<(), Refus
 
 /// The drain of a member, if there is one.
 pub(super) fn drain_record<'a>(context: &'a ApplyContext<'_>, cluster: &ClusterName) -> Option<&'a DrainRecord> {
-    match &context.state().resources.get(&Key::Drain(cluster.clone()))?.value {
-        Value::Drain(record) => Some(record),
-        _ => None,
-    }
+    Some(context.state().resources.get(&Key::Drain(cluster.clone()))?.value.drain()?.0)
 }
 
 fn set(context: &mut ApplyContext<'_>, cluster: &ClusterName, record: DrainRecord) {

@@ -314,6 +314,28 @@ fn a_cluster_drains_and_comes_back() {
 }
 
 #[test]
+fn an_evacuation_needs_a_partner_and_only_a_drill_ends_by_itself() {
+    let mut state = State::default();
+    member(&mut state, "east");
+    member(&mut state, "west");
+    let drain = |name: &str, all, for_ms| {
+        let options = hub_state::DrainOptions { all, for_ms };
+        Action::DrainWithOptions { cluster: cluster(name), role: Role::Operator, over_ms: 0, options }
+    };
+    assert_eq!(refusal(apply(&mut state, drain("east", true, None))), "feature-level");
+    let level = hub_state::FeatureLevel::EVACUATION;
+    revision(apply(&mut state, Action::RaiseFeatureLevel { level, history_id: hub_state::HistoryId([1; 16]) }));
+    revision(apply_at(&mut state, 1000, drain("east", true, Some(5000))));
+    assert_eq!(refusal(apply_at(&mut state, 2000, drain("west", true, None))), "invalid", "the last cluster");
+    assert_eq!([5999, 6000].map(|now| state.ended_drills(now).len()), [0, 1]);
+    revision(apply_at(&mut state, 6000, drain("east", true, None)));
+    assert!(apply_at(&mut state, 6001, Action::EndDrill { cluster: cluster("east") }).changes.is_empty());
+    for weaker in [drain("east", false, None), drain("east", true, Some(5000))] {
+        assert_eq!(refusal(apply_at(&mut state, 7000, weaker)), "invalid");
+    }
+}
+
+#[test]
 fn a_cluster_leaves_in_two_steps_and_its_name_is_free_again() {
     let mut state = State::default();
     member(&mut state, "east");

@@ -78,6 +78,8 @@ const REASONS = new Map([
   ["no-local-endpoint", "No local endpoint"],
   ["cluster-policy", "Cluster policy"],
   ["draining", "Local cluster is draining"],
+  ["overloaded", "Spilled over: pods are overloaded"],
+  ["failing", "Spilled over: pods are failing"],
 ]);
 
 /** Why a request left its cluster. A reason from a newer proxy is shown by its name. */

@@ -41,7 +41,7 @@ pub(super) fn render(
     let sentences = if because.is_empty() { decision.reasons.iter().map(sentence).collect() } else { because.clone() };
     text.extend(sentences.iter().map(|sentence| format!("  - {sentence}\n")));
     if let Some(across) = &decision.cross_cluster {
-        let division = explained.division.flatten().unwrap_or_default();
+        let division = explained.division.clone().flatten().unwrap_or_default();
         text.push_str(&format!("clusters  {}\n", clusters::render(&across.rules, &division)));
     }
     if !matches!(decision.outcome, Outcome::Refuse) {

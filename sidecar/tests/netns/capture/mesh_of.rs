@@ -130,6 +130,7 @@ fn view(workload: Workload) -> View {
         trust_domain: trust_domain(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     };
     let pods = addresses(["10.77.0.2", "fd77::2"]).into_iter().map(|address| {
         let services = services.iter().map(|service| service.name.clone()).collect();

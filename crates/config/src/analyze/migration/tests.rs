@@ -50,6 +50,7 @@ fn expect(snapshot: &Snapshot, verdict: Verdict, names: &str) -> Report {
         trust_domain: "east.demo".parse().unwrap(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     };
     let report = assess(snapshot, &mesh, |name| name != "istio-system");
     let found: Vec<_> =

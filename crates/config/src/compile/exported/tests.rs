@@ -46,6 +46,7 @@ fn routing(objects: &[&str]) -> ExportedRouting {
         trust_domain: "west.demo".parse().unwrap(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     };
     let local = local::build(&Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     let mut compiled = compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &[].into() });

@@ -25,6 +25,9 @@ pub struct ClusterTraffic {
     pub import_from: Option<BTreeSet<ClusterName>>,
     /// Below this share of healthy local endpoints, in percent, requests spill over in proportion; 0 = only without any.
     pub overflow_percent: u32,
+    /// Whether requests that overloaded or failing pods decline go to other clusters.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub on_load: bool,
     /// From this share of healthy local endpoints on, in percent, all requests return; at least `overflow_percent`.
     pub return_percent: u32,
     /// For how long the local endpoints must have been that healthy before requests return.
@@ -51,6 +54,7 @@ impl Default for ClusterTraffic {
             tiers: Vec::new(),
             import_from: None,
             overflow_percent: 50,
+            on_load: false,
             return_percent: 80,
             return_after: Duration::from_secs(5),
             max_share_percent: 100,
@@ -62,6 +66,11 @@ impl Default for ClusterTraffic {
 }
 
 impl ClusterTraffic {
+    /// Whether a tier names the cluster.
+    pub fn lists(&self, cluster: &ClusterName) -> bool {
+        self.tiers.iter().flat_map(|tier| &tier.clusters).any(|it| it.cluster == *cluster)
+    }
+
     /// Whether a cluster's exports are imported.
     pub fn imports_from(&self, cluster: &ClusterName) -> bool {
         self.import_from.as_ref().is_none_or(|from| from.contains(cluster))

@@ -6,7 +6,7 @@ use super::context::Context;
 use super::decision::{CrossClusterRouting, LocalTiers, RouteDecision};
 use super::draw::{self, DrawPurpose, draw};
 use super::locality::{self, TargetCandidate};
-use super::tier::{Target, Tier};
+use super::tier::Tier;
 use crate::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, Reason, Service, View};
 
 /// Without a policy of the service.
@@ -27,6 +27,7 @@ pub(super) struct ClusterDraw {
     weighted: Vec<ClusterName>,
     /// The draining clusters that this request avoids, with their remaining percentage.
     spared: Vec<(ClusterName, u32)>,
+    spares_local: bool,
 }
 
 impl ClusterDraw {
@@ -47,11 +48,28 @@ impl ClusterDraw {
                 weighted.push(left.remove(index).0.clone());
             }
         }
-        Self { weighted, spared: spared.collect() }
+        Self {
+            weighted,
+            spared: spared.collect(),
+            spares_local: !service.imports.is_empty() && spares_local(view, entropy),
+        }
     }
 
     pub(super) fn is_worth_keeping(&self) -> bool {
         self.weighted.len() <= KEPT_DRAWS_MAX
+    }
+}
+
+/// Whether an evacuation makes the local cluster the last resort of this request.
+pub(super) fn spares_local(view: &View, entropy: u64) -> bool {
+    view.evacuation().is_some_and(|share| draw(entropy, DrawPurpose::Evacuation) % 100 >= u64::from(share))
+}
+
+/// Replaces the reason that says that the local endpoints are preferred.
+pub(super) fn note_evacuation(view: &View, decision: &mut RouteDecision) {
+    let reason = view.cluster().cloned().map(|cluster| Reason::Draining { cluster, percent: view.share_percent(None) });
+    if let Some(index) = decision.reasons.iter().rposition(|it| matches!(it, Reason::LocalFirst { .. })) {
+        decision.reasons.splice(index..=index, reason);
     }
 }
 
@@ -84,17 +102,23 @@ pub(super) fn tiers(
     decision: &mut RouteDecision,
 ) -> Vec<Tier> {
     let rules = rules(service);
-    let ServiceCandidates { local, remote, local_endpoints } = candidates;
+    let ServiceCandidates { mut local, remote, local_endpoints } = candidates;
     if let Some(origin) = &rules.origin {
         decision.reasons.push(Reason::ClusterPolicy { object: origin.clone(), mode: rules.mode.as_str() });
     }
     let (fallback, draining_fallback) = split_off_draining(drawn, remote.fallback, decision);
     let (remote, draining) = split_off_draining(drawn, remote.preferred, decision);
+    let mut evacuated = Vec::new();
+    let is_evacuated = drawn.spares_local && !local.is_empty() && !remote.is_empty();
+    if is_evacuated {
+        evacuated = std::mem::take(&mut local);
+        note_evacuation(context.view, decision);
+    }
     let policy = Arc::clone(&decision.policy);
     let by_locality = |local, remote| locality::tiers(context, &policy.locality, local, remote);
-    let mut tiers = match rules.mode {
+    let own = context.view.cluster();
+    let mut tiers: Vec<Tier> = match rules.mode {
         ClusterMode::Weighted => {
-            let own = context.view.cluster();
             let all = local.into_iter().chain(remote).collect();
             order_by_tiers(drawn, rules, all, own, decision)
                 .into_iter()
@@ -109,10 +133,16 @@ pub(super) fn tiers(
             tiers
         }
     };
-    for last_resort in [fallback, draining, draining_fallback] {
+    let regular_tiers = tiers.len();
+    for last_resort in [fallback, evacuated, draining, draining_fallback] {
         tiers.extend(by_locality(Vec::new(), last_resort));
     }
-    decision.cross_cluster = cross_cluster(rules, &tiers, local_endpoints);
+    decision.cross_cluster = tiers.iter().any(has_remote_target).then(|| CrossClusterRouting {
+        rules: Arc::clone(rules),
+        local: local_tiers(rules, &tiers, local_endpoints),
+        regular_tiers,
+        is_evacuated,
+    });
     tiers
 }
 
@@ -181,13 +211,13 @@ fn by_weight<'a>(
     there.iter().map(|(name, _)| part.extract_if(.., |candidate| is_of(candidate, name)).collect()).collect()
 }
 
-/// How requests are divided; `None` unless there is another cluster to use.
-fn cross_cluster(rules: &Arc<ClusterTraffic>, tiers: &[Tier], local_endpoints: usize) -> Option<CrossClusterRouting> {
-    let is_remote = |target: &Target| target.cluster().is_some();
-    let any = |tier: &Tier| tier.targets.iter().any(is_remote);
-    let local_tiers = tiers.iter().position(any)?;
-    let apart = tiers[local_tiers..].iter().all(|tier| tier.targets.iter().all(is_remote));
-    let is_first = rules.mode == ClusterMode::LocalFirst && apart && local_endpoints > 0;
-    let local = is_first.then_some(LocalTiers { tiers: local_tiers, endpoints: local_endpoints });
-    Some(CrossClusterRouting { rules: Arc::clone(rules), local })
+fn has_remote_target(tier: &Tier) -> bool {
+    tier.targets.iter().any(|target| target.cluster().is_some())
+}
+
+/// The local cluster's part, if it comes before all others.
+fn local_tiers(rules: &ClusterTraffic, tiers: &[Tier], endpoints: usize) -> Option<LocalTiers> {
+    let count = tiers.iter().position(has_remote_target)?;
+    let apart = tiers[count..].iter().flat_map(|tier| &tier.targets).all(|target| target.cluster().is_some());
+    (rules.mode == ClusterMode::LocalFirst && apart && endpoints > 0).then_some(LocalTiers { tiers: count, endpoints })
 }

@@ -107,6 +107,12 @@ pub struct CrossClusterRouting {
     /// The local tiers, which come first and may spill over; `None` where the order of tiers is all.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub local: Option<LocalTiers>,
+    /// So many tiers, from the first, may take the load of others. The rest are a last resort, such as drained clusters.
+    #[serde(skip)]
+    pub regular_tiers: usize,
+    /// The local endpoints are among the rest, because the cluster is evacuated.
+    #[serde(skip)]
+    pub is_evacuated: bool,
 }
 
 /// The local cluster's part of a decision.
@@ -215,6 +221,18 @@ impl RouteDecision {
     /// Whether later requests of the client should reach the same pod.
     pub fn is_sticky(&self) -> bool {
         self.affinity.is_some() || self.resumed.is_some()
+    }
+
+    /// Whether a pod may decline the request, provided that its body can be sent again.
+    pub fn spills_on_load(&self) -> bool {
+        self.cross_cluster.as_ref().is_some_and(|it| it.rules.on_load)
+            && self.balanced_over.is_some()
+            && !self.is_sticky()
+    }
+
+    /// Whether the request leaves an evacuated cluster that could serve it.
+    pub fn is_evacuated(&self) -> bool {
+        self.cross_cluster.as_ref().is_some_and(|it| it.is_evacuated)
     }
 
     /// The port to dial if the outcome is [`RouteOutcome::Passthrough`].

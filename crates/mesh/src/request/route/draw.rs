@@ -16,6 +16,8 @@ pub(super) enum DrawPurpose {
     Draining(usize),
     /// The split of each exporter.
     Split,
+    /// Whether the evacuated local cluster takes part.
+    Evacuation,
 }
 
 /// A number that depends on the entropy and the purpose only, evenly distributed (splitmix64).
@@ -29,6 +31,7 @@ pub(super) fn draw(entropy: u64, purpose: DrawPurpose) -> u64 {
         DrawPurpose::Cluster(tier) => (1_u64 << 32).wrapping_add(tier as u64),
         DrawPurpose::Draining(index) => (1_u64 << 33).wrapping_add(index as u64),
         DrawPurpose::Split => 1 << 34,
+        DrawPurpose::Evacuation => 1 << 35,
     };
     let state = entropy.wrapping_add(position.wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

@@ -27,7 +27,9 @@ pub(super) fn resume(
     let RouteOutcome::Forward { tiers } = &resumed.outcome else { return None };
     let (tier, target) =
         tiers.iter().enumerate().find_map(|(number, tier)| Some((number, tier.with_session_id(session.target)?)))?;
-    let is_drained = |reason: &Reason| matches!(reason, Reason::Draining { cluster, percent: 0 } if target.cluster() == Some(cluster));
+    let home = target.cluster().or(context.view.cluster());
+    let is_drained =
+        |reason: &Reason| matches!(reason, Reason::Draining { cluster, percent: 0 } if Some(cluster) == home);
     if resumed.reasons.iter().any(is_drained) {
         return None;
     }

@@ -163,6 +163,22 @@ impl Replay {
         Some(AttemptBody { shared: state.clone(), attempt }.boxed_unsync())
     }
 
+    /// Whether there is no body.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// Reads the body before the first attempt, for at most this time. Returns whether all of it is kept.
+    pub(crate) async fn buffer_whole(&self, patience: Duration) -> bool {
+        let Some(shared) = &self.0 else { return true };
+        if lock(shared).declared.is_some_and(|length| length > REPLAY_MAX as u64) {
+            return false;
+        }
+        let _elapsed = tokio::time::timeout(patience, poll_fn(|cx| lock(shared).poll_read_ahead(cx))).await;
+        let state = lock(shared);
+        state.ended && state.keep && !state.lost
+    }
+
     /// Whether [`Replay::attempt`] would yield a body.
     pub fn is_replayable(&self) -> bool {
         self.state().is_none_or(|state| !state.lost)

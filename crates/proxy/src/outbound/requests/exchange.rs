@@ -95,6 +95,9 @@ impl Engine {
             if let Some(name) = reported_sni(outgoing.view, attempts.decision) {
                 request.headers_mut().insert(headers::SNI, name);
             }
+            if let Some(mark) = attempts.mark() {
+                mark.add_to(request.headers_mut());
+            }
             crate::http::target::write_headers(&mut request);
             if !lease.is_introduced() {
                 introduces = Self::introduce(outgoing.view, request.headers_mut());

@@ -108,6 +108,11 @@ impl Engine {
     ) -> Result<ForwardedResponse, ForwardError> {
         let mut attempts = Attempts::new(self, decision, outgoing.upload.clone());
         attempts.destination.circuit_breaker.record_request(&decision.policy);
+        if (decision.spills_on_load() || decision.is_evacuated())
+            && (outgoing.body.is_empty() || Box::pin(outgoing.buffer_body()).await)
+        {
+            attempts.set_marked();
+        }
         let expired = outgoing.body.timeout(decision.timeout);
         tokio::pin!(expired);
         loop {
@@ -118,6 +123,8 @@ impl Engine {
             if attempts.made > 1 {
                 outgoing.attempted.retry();
             }
+            let spill_reason = attempts.spill_reason(&chosen);
+            spill_reason.inspect(|why| outgoing.attempted.set_spilled(*why));
             if let Some(span) = outgoing.span {
                 span.attempt_started();
             }
@@ -131,6 +138,11 @@ impl Engine {
             };
             let (error, blame, failed_response) = match tried {
                 Ok((mut exchange, permit)) => {
+                    if attempts.take_decline(&chosen, exchange.response.headers_mut()) {
+                        outgoing.attempted.forget();
+                        continue;
+                    }
+                    spill_reason.inspect(|why| attempts.destination.spillover.record_spill(*why));
                     add_session_token(decision, outgoing, &chosen, &mut exchange);
                     let deferred_outcome = attempts.record_response(&chosen, &exchange.response);
                     let error = retriable_response_error(decision, &exchange.response);
@@ -144,6 +156,10 @@ impl Engine {
                 }
                 Err(error) => {
                     let blame = attempts.record_failure(&chosen, &error);
+                    if error.failure != Failure::Timeout && attempts.survives_on_detour(&chosen, &error, &blame) {
+                        outgoing.attempted.forget();
+                        continue;
+                    }
                     let error = error.cause(&blame);
                     count_failure(&attempts, &error);
                     if error.flag != flag::UPSTREAM_OVERFLOW {

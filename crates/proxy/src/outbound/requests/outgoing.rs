@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
+use std::time::Duration;
 
 use http::uri::Authority;
 use http::{HeaderName, HeaderValue, Request, request};
@@ -18,6 +19,8 @@ use crate::transport::pool::connection::RESENDS_MAX;
 
 /// Which attempt at a request this is, the first being 1.
 const ATTEMPT_COUNT: HeaderName = HeaderName::from_static("x-envoy-attempt-count");
+/// A body that takes longer to arrive is taken for a stream. Nothing else tells a unary gRPC call from a streaming one.
+const BODY_PATIENCE: Duration = Duration::from_millis(20);
 
 /// One request that may be sent more than once.
 pub(crate) struct OutgoingRequest<'a> {
@@ -59,6 +62,11 @@ impl OutgoingRequest<'_> {
             && self.idempotent
             && self.body.is_replayable()
             && self.resends.fetch_add(1, Ordering::Relaxed) < RESENDS_MAX
+    }
+
+    /// Returns whether the whole body is buffered, so that a decline cannot lose it.
+    pub(crate) async fn buffer_body(&self) -> bool {
+        !self.head.headers.contains_key(http::header::EXPECT) && self.body.buffer_whole(BODY_PATIENCE).await
     }
 
     /// The copy for one attempt.

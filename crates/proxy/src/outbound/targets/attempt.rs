@@ -1,5 +1,6 @@
 //! Attempts: which target is next, and what its failure means for the following ones.
 
+mod declines;
 mod loads;
 pub(crate) mod selected;
 mod stale;
@@ -7,16 +8,16 @@ mod stale;
 use std::sync::{Arc, OnceLock};
 
 use http::Response;
-use mesh::model::Denial;
+use mesh::model::{ClusterName, Denial};
 use mesh::request::{
-    Attempt, Blame, Culprit, FailedAttempt, Failure, NoHealthyUpstream, Outcome, PODS_TRIED_MAX, RetryDecision,
-    RouteDecision, RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
+    Attempt, Blame, Culprit, Decline, Detour, FailedAttempt, Failure, NoHealthyUpstream, Outcome, PODS_TRIED_MAX, Pick,
+    RetryDecision, RouteDecision, RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
 };
 use tokio::time::Instant;
 
 use super::destinations::{Destination, OutlierContext};
 use super::outcome::{ClientWatch, DeferredOutcome, awaits_grpc_trailers, status_of};
-use super::spillover::HealthView;
+use super::spillover::{ClusterOrder, HealthView};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{Body, UploadWatch};
 use crate::outbound::{Engine, TargetKey};
@@ -36,6 +37,11 @@ pub(crate) struct Attempts<'a> {
     tried: Vec<TargetKey>,
     /// How many tiers, from the first, are tried after the others.
     deprioritized_tiers: usize,
+    /// The clusters that warm up, and whether this request tries the others first.
+    returning: Vec<(Option<ClusterName>, bool)>,
+    is_marked: bool,
+    must_stay_local: bool,
+    declined: Option<Box<Declined>>,
     /// Whether the limit of requests to other clusters was reached.
     capped: bool,
     /// The tier that retries stay in, when the policy does not let them go elsewhere.
@@ -50,6 +56,18 @@ pub(crate) struct Attempts<'a> {
     pub(crate) made: u32,
     /// Number of attempts that count against the retry policy ([`mesh::request::counts_as_attempt`]).
     counted: u32,
+}
+
+/// A request that has been declined.
+struct Declined {
+    why: Decline,
+    detour: Detour,
+    /// How many targets had failed before. Those that have only declined may get a later attempt.
+    failed_targets: usize,
+    /// It has not left the local cluster yet, and `cap.maxSharePercent` applies.
+    needs_budget: bool,
+    /// One number for all attempts, so that a full cluster stays skipped.
+    draw: f64,
 }
 
 /// What a retry depends on, apart from the failure itself.
@@ -72,12 +90,16 @@ impl<'a> Attempts<'a> {
         let destination = engine.destinations.of(decision);
         let keys = targets(decision).filter_map(|target| TargetKey::of(decision, target));
         destination.track_new_endpoints(decision, keys);
-        let deprioritized_tiers = {
+        let ClusterOrder { deprioritized_tiers, returning } = {
             let is_healthy = engine.is_healthy(decision, &destination);
             let may_probe_after_ejection = engine.may_probe_after_backoff(decision, &destination);
-            destination.spillover.deprioritized_tiers(
+            destination.spillover.cluster_order(
                 decision,
-                &HealthView { is_healthy: &is_healthy, may_probe_after_ejection: &may_probe_after_ejection },
+                &HealthView {
+                    is_healthy: &is_healthy,
+                    may_probe_after_ejection: &may_probe_after_ejection,
+                    view: &|| engine.view(),
+                },
             )
         };
         Self {
@@ -88,6 +110,10 @@ impl<'a> Attempts<'a> {
             retargeted: None,
             tried: Vec::new(),
             deprioritized_tiers,
+            returning,
+            is_marked: false,
+            must_stay_local: false,
+            declined: None,
             capped: false,
             pinned_tier: None,
             permit: None,
@@ -104,6 +130,23 @@ impl<'a> Attempts<'a> {
         let in_flight = self.destination.spillover.try_acquire(limit);
         self.capped = in_flight.is_none();
         let now = std::time::Instant::now();
+        let is_declined = self.declined.is_some();
+        let on_detour = if is_declined { self.pick_on_detour(now) } else { None };
+        let pick = on_detour.or_else(|| self.pick(now))?;
+        let key = TargetKey::of(self.decision, &pick.target)?;
+        self.made += 1;
+        if self.made > 1 && !is_declined {
+            self.count(MetricEvent::Retry);
+        }
+        let spillover = in_flight.filter(|_| pick.target.cluster().is_some());
+        let group = key.remote().map(|key| self.destination.group(key, &self.engine.health));
+        let whole_group = group.as_ref().filter(|_| !pick.target.is_remote_pod());
+        let target = whole_group.map_or_else(|| self.engine.health.entry(&key), |group| group.health.clone()).start();
+        let load = LoadGuards { target, pod: OnceLock::new(), _spillover: spillover };
+        Some(SelectedTarget { target: pick.target, tier: pick.tier, key, group, load })
+    }
+
+    fn pick(&self, now: std::time::Instant) -> Option<Pick> {
         let load = |target: &Target| self.load_of(target, now);
         let tables = |tier: &Tier| self.destination.hash_ring(self.decision, tier);
         let deferred_tiers = self.deprioritized_tiers;
@@ -115,18 +158,7 @@ impl<'a> Attempts<'a> {
             may_have_ejected: self.destination.has_ejected(self.decision),
             may_be_warming: self.destination.is_warming(self.decision),
         };
-        let pick = mesh::request::pick(self.current(), &load, tie_break)?;
-        let key = TargetKey::of(self.decision, &pick.target)?;
-        self.made += 1;
-        if self.made > 1 {
-            self.count(MetricEvent::Retry);
-        }
-        let spillover = in_flight.filter(|_| pick.target.cluster().is_some());
-        let group = key.remote().map(|key| self.destination.group(key, &self.engine.health));
-        let whole_group = group.as_ref().filter(|_| !pick.target.is_remote_pod());
-        let target = whole_group.map_or_else(|| self.engine.health.entry(&key), |group| group.health.clone()).start();
-        let load = LoadGuards { target, pod: OnceLock::new(), _spillover: spillover };
-        Some(SelectedTarget { target: pick.target, tier: pick.tier, key, group, load })
+        mesh::request::pick(self.current(), &load, tie_break)
     }
 
     /// The error of a request that has no target.
@@ -251,6 +283,7 @@ impl<'a> Attempts<'a> {
         blame: Blame,
         repeatable: RetrySafety,
     ) -> Result<(), NoRetry> {
+        self.end_detour();
         let culprits = self.culprits(&chosen, error, &blame);
         let SelectedTarget { key, load, tier, .. } = chosen;
         drop(load);

@@ -1,24 +1,49 @@
 //! The spillover state of a destination: the share of the local cluster, and what is in flight to others.
 
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use admin_api::proxy::Spill;
+use mesh::model::{ClusterName, View};
 use mesh::request::{
-    CrossClusterRouting, LocalHealth, LocalShare, RouteDecision, RouteOutcome, SpilloverDecision, Target,
+    ClusterWarmup, CrossClusterRouting, Decline, LocalHealth, LocalShare, RouteDecision, RouteOutcome, SpillBudget,
+    SpilloverDecision, Target,
 };
 use tokio::time::Instant;
+
+use crate::http::decline::Marks;
 
 /// How long the health of the local endpoints is cached.
 const HEALTH_TTL: Duration = Duration::from_millis(50);
 /// How often a request probes a local endpoint that has failed.
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
+/// After this time without a spilled request, `explain` no longer reports any.
+const SPILL_GAP: Duration = Duration::from_secs(30);
 
 /// The spillover state of one destination.
 #[derive(Debug, Default)]
 pub(crate) struct Spillover {
     local: Mutex<LocalClusterHealth>,
     in_flight: Arc<AtomicU32>,
+    pub(crate) marks: Marks,
+    budget: Mutex<SpillBudget>,
+    warmup: Mutex<ClusterWarmup>,
+    /// When and why a request last spilled over under load, and how many have since the last [`SPILL_GAP`].
+    last_spill: Mutex<Option<(Instant, Decline, u64)>>,
+}
+
+/// How one request departs from the order of its decision's tiers.
+#[derive(Default)]
+pub(crate) struct ClusterOrder {
+    /// How many tiers, from the first, it tries after the others.
+    pub(crate) deprioritized_tiers: usize,
+    /// See [`ClusterWarmup::returning`].
+    pub(crate) returning: Vec<(Option<ClusterName>, bool)>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The health of targets, as this proxy observes it.
@@ -27,6 +52,8 @@ pub(crate) struct HealthView<'a> {
     pub(crate) is_healthy: &'a dyn Fn(&Target) -> bool,
     /// Whether a target may have recovered, so that one request probes it.
     pub(crate) may_probe_after_ejection: &'a dyn Fn(&Target) -> bool,
+    /// The newest view, which has the drains.
+    pub(crate) view: &'a dyn Fn() -> Arc<View>,
 }
 
 #[derive(Debug, Default)]
@@ -69,13 +96,13 @@ impl Spillover {
         decision: &RouteDecision,
         is_healthy: &dyn Fn(&Target) -> bool,
     ) -> Option<(LocalHealth, f64)> {
-        let (Some(CrossClusterRouting { rules, local: Some(part) }), RouteOutcome::Forward { tiers }) =
+        let (Some(CrossClusterRouting { rules, local: Some(part), .. }), RouteOutcome::Forward { tiers }) =
             (&decision.cross_cluster, &decision.outcome)
         else {
             return None;
         };
         let now = Instant::now();
-        let mut local = self.local.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut local = lock(&self.local);
         if let Some((at, revision, health, share)) = local.cached
             && revision == decision.revision
             && now.duration_since(at) < HEALTH_TTL
@@ -90,24 +117,67 @@ impl Spillover {
         Some((health, share))
     }
 
-    /// How many tiers, from the first, a request tries after the others.
-    pub(crate) fn deprioritized_tiers(&self, decision: &RouteDecision, health_view: &HealthView<'_>) -> usize {
-        let Some((health, share)) = self.local_health(decision, health_view.is_healthy) else { return 0 };
-        let Some(CrossClusterRouting { rules, local: Some(part) }) = &decision.cross_cluster else { return 0 };
+    /// Decides which clusters a new request or connection prefers.
+    pub(crate) fn cluster_order(&self, decision: &RouteDecision, health_view: &HealthView<'_>) -> ClusterOrder {
+        let mut order = ClusterOrder::default();
+        let Some(CrossClusterRouting { rules, local, .. }) = &decision.cross_cluster else { return order };
         // Requests with the same affinity stay together.
         let entropy = decision.affinity.as_ref().map_or_else(rand::random, |affinity| affinity.hash);
-        match mesh::request::decide_spillover(rules, share, health, entropy) {
-            SpilloverDecision::Local => 0,
-            // Without requests nobody would notice that an endpoint has recovered. A failed probe costs a retry elsewhere.
-            SpilloverDecision::Spill if self.probes_local(decision, part.tiers, health_view) => 0,
-            SpilloverDecision::Spill => part.tiers,
+        let local_health = self.local_health(decision, health_view.is_healthy);
+        // Without requests nobody would notice that an endpoint has recovered. A failed probe costs a retry elsewhere.
+        if let Some((part, (health, share))) = local.zip(local_health)
+            && mesh::request::decide_spillover(rules, share, health, entropy) == SpilloverDecision::Spill
+            && !self.probes_local(decision, part.tiers, health_view)
+        {
+            order.deprioritized_tiers = part.tiers;
         }
+        if decision.policy.warmup.is_some() {
+            let now = Instant::now().into_std();
+            let mut warmup = lock(&self.warmup);
+            if warmup.observed_at().is_none_or(|at| now - at >= HEALTH_TTL) {
+                // The local warm-up begins after `returnAfter`.
+                let is_back = local_health.is_none_or(|(_, share)| share > 0.0);
+                let is_healthy = |it: &Target| (is_back || it.cluster().is_some()) && (health_view.is_healthy)(it);
+                warmup.observe(&(health_view.view)(), decision, &is_healthy, now);
+            }
+            order.returning = warmup.returning(decision, entropy, now);
+        }
+        if rules.on_load && has_share_cap(decision) {
+            lock(&self.budget).earn(rules.max_share_percent);
+            if order.deprioritized_tiers > 0 || order.returning.contains(&(None, true)) {
+                self.spend_budget(decision);
+            }
+        }
+        order
+    }
+
+    /// Whether `cap.maxSharePercent` lets a declined request leave the cluster.
+    pub(crate) fn has_budget(&self, decision: &RouteDecision) -> bool {
+        !has_share_cap(decision) || lock(&self.budget).has_room()
+    }
+
+    pub(crate) fn spend_budget(&self, decision: &RouteDecision) {
+        if has_share_cap(decision) {
+            lock(&self.budget).spend();
+        }
+    }
+
+    /// Another cluster has taken a declined request.
+    pub(crate) fn record_spill(&self, why: Decline) {
+        let mut last = lock(&self.last_spill);
+        let before = last.filter(|(at, ..)| at.elapsed() < SPILL_GAP).map_or(0, |(.., requests)| requests);
+        *last = Some((Instant::now(), why, before + 1));
+    }
+
+    pub(crate) fn recent_spill(&self) -> Option<Spill> {
+        let (at, why, requests) = lock(&self.last_spill).filter(|(at, ..)| at.elapsed() < SPILL_GAP)?;
+        Some(Spill { why: why.as_str().to_owned(), requests, seconds_ago: at.elapsed().as_secs() })
     }
 
     /// Whether this request probes the local endpoints.
     fn probes_local(&self, decision: &RouteDecision, tiers: usize, health_view: &HealthView<'_>) -> bool {
         let RouteOutcome::Forward { tiers: all } = &decision.outcome else { return false };
-        let mut local = self.local.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut local = lock(&self.local);
         let now = Instant::now();
         let is_due = local.last_probe.is_none_or(|tried| now.duration_since(tried) >= PROBE_INTERVAL);
         let mut targets = all.iter().take(tiers).flat_map(|tier| &tier.targets);
@@ -117,6 +187,10 @@ impl Spillover {
         local.last_probe = Some(now);
         true
     }
+}
+
+fn has_share_cap(decision: &RouteDecision) -> bool {
+    decision.cross_cluster.as_ref().is_some_and(|it| it.rules.max_share_percent < 100)
 }
 
 #[cfg(test)]

@@ -2,6 +2,9 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use mesh::model::Reason;
+use mesh::request::Decline;
+
 use super::{Record, Server};
 
 /// The most repeated attempts that a record keeps. A wait for a healthy upstream can make many.
@@ -15,6 +18,7 @@ pub(crate) struct AttemptedServer(Mutex<Servers>);
 struct Servers {
     latest: Option<Arc<Server>>,
     retried: Vec<Arc<Server>>,
+    spilled: Option<Decline>,
 }
 
 impl AttemptedServer {
@@ -27,9 +31,21 @@ impl AttemptedServer {
         self.lock().latest.get_or_insert_with(|| Arc::new(server()));
     }
 
+    /// The attempt is in another cluster, because pods have declined the request.
+    pub(crate) fn set_spilled(&self, why: Decline) {
+        self.lock().spilled = Some(why);
+    }
+
+    /// The latest attempt was declined, which is no failure.
+    pub(crate) fn forget(&self) {
+        let mut servers = self.lock();
+        servers.latest = None;
+        servers.spilled = None;
+    }
+
     /// Another attempt begins, because the latest one has failed.
     pub(crate) fn retry(&self) {
-        let Servers { latest, retried } = &mut *self.lock();
+        let Servers { latest, retried, .. } = &mut *self.lock();
         let has_room = retried.len() < RETRIED_MAX;
         retried.extend(latest.take().filter(|_| has_room));
     }
@@ -41,9 +57,13 @@ impl AttemptedServer {
         }
     }
 
-    /// Moves the servers of the repeated attempts into the record.
+    /// Moves the servers of the repeated attempts, and the reason for a spill, into the record.
     pub(crate) fn note_retried(&mut self, record: &mut Record) {
-        record.retried.append(&mut self.0.get_mut().unwrap_or_else(PoisonError::into_inner).retried);
+        let servers = self.0.get_mut().unwrap_or_else(PoisonError::into_inner);
+        record.retried.append(&mut servers.retried);
+        if let Some(why) = servers.spilled.take() {
+            record.reasons.push(Reason::Spilled { why: why.as_str() });
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, Servers> {

@@ -188,6 +188,13 @@ impl OpenRecord {
         self.local_reply(reply::for_refused_head(refusal, version, grpc))
     }
 
+    /// Reports nothing, because the request counts where it is served.
+    pub(crate) fn discard(mut self) {
+        if let Some(record) = self.record.take() {
+            record.recycle();
+        }
+    }
+
     /// The response was forwarded completely, or failed.
     pub fn finish(mut self, ending: &BodyEnd) {
         self.update(|record| {

@@ -13,6 +13,9 @@ impl Record {
         if self.reporter != Reporter::Source || !is_remote {
             return None;
         }
+        if let Some(Reason::Spilled { why }) = self.reasons.last() {
+            return Some(why);
+        }
         let has = |wanted: &dyn Fn(&Reason) -> bool| self.reasons.iter().any(wanted);
         Some(if has(&|reason| matches!(reason, Reason::NoLocalEndpoint)) {
             "no-local-endpoint"
@@ -23,7 +26,7 @@ impl Record {
         } else if has(&|reason| matches!(reason, Reason::ClusterPolicy { .. })) {
             "cluster-policy"
         } else {
-            // Local endpoints are ejected or overloaded, or a DestinationRule's locality settings prefer others.
+            // Local endpoints are ejected or warming up, or a DestinationRule's locality settings prefer others.
             "failover"
         })
     }

@@ -106,7 +106,8 @@ pub(super) struct RemoteLabels {
     destination_cluster: String,
     /// `no-local-endpoint`: the client's cluster has no healthy endpoint. `retry`: an earlier attempt failed. `draining`:
     /// a cluster is being drained. `cluster-policy`: a ClusterTrafficPolicy applies. `failover`: local endpoints are
-    /// ejected or overloaded, or locality settings prefer another cluster.
+    /// ejected or warming up, or locality settings prefer another cluster. `overloaded`, `failing`: pods declined the
+    /// request under `overflow.onLoad`.
     reason: &'static str,
 }
 

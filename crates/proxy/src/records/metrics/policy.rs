@@ -25,6 +25,8 @@ pub enum MetricEvent {
     Overflow,
     /// An endpoint was ejected by this detector.
     Ejected(&'static str),
+    /// A pod declined a request for this reason.
+    Declined(&'static str),
     /// An injected delay.
     Delay,
     /// An injected response.
@@ -44,6 +46,7 @@ impl MetricEvent {
             Self::TryTimeout => ("per_try_timeout", ""),
             Self::Overflow => ("overflow", ""),
             Self::Ejected(detector) => ("ejection", detector),
+            Self::Declined(why) => ("decline", why),
             Self::Delay => ("fault_delay", ""),
             Self::Abort => ("fault_abort", ""),
             Self::Mirrored => ("mirror", ""),
@@ -59,9 +62,10 @@ struct Labels {
     /// `retry`: a retry. `retry_overflow`: a retry exceeded a limit. `timeout`: a request timed out. `per_try_timeout`:
     /// an attempt timed out. `overflow`: a request or connection exceeded a limit. `ejection`: an endpoint was ejected.
     /// `fault_delay`, `fault_abort`: a fault was injected. `mirror`: a request was mirrored. `mirror_skipped`: a
-    /// request was not mirrored because its body is too large or too many mirrored requests are in flight.
+    /// request was not mirrored because its body is too large or too many mirrored requests are in flight. `decline`: a pod
+    /// declined a request under `overflow.onLoad`.
     event: &'static str,
-    /// For an `ejection`, the `outlierDetection` rule that caused it.
+    /// For an `ejection`, the `outlierDetection` rule that caused it. For a `decline`, `overloaded` or `failing`.
     detector: &'static str,
 }
 

@@ -12,7 +12,7 @@ use dial::{Chooser, Dialer};
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, KeyedSemaphore, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
-use mesh::transport::GatewayRank;
+use mesh::transport::{BestPath, GatewayRank};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -47,6 +47,8 @@ pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
 pub struct Gateways {
     pool: Pool<SocketAddr, GatewayConnection>,
     load: HealthTable<SocketAddr>,
+    /// Held while [`Self::follow_reports`] connects.
+    following: Arc<tokio::sync::Mutex<()>>,
     pub(super) failures: GatewayFailures,
     /// The inner connections through the gateways.
     pub(crate) watched: Arc<WatchedConnections>,
@@ -83,6 +85,7 @@ impl Gateways {
             view,
             on_path_event,
             near: NearClusters::default(),
+            following: Arc::default(),
             shares: Shares::default(),
             moving: KeyedSemaphore::new(MOVING_MAX),
             move_metrics: MoveMetrics::default(),
@@ -122,6 +125,34 @@ impl Gateways {
     /// Whether the paths to a cluster are short and lose few packets. None is before a gateway has reported on them.
     pub fn is_near(&self, cluster: &ClusterName) -> bool {
         self.near.contains(cluster.as_str())
+    }
+
+    /// The shortest round trip that the connected gateways report for a cluster.
+    pub(crate) fn round_trip(&self, cluster: &ClusterName) -> Option<Duration> {
+        self.near.round_trip(cluster.as_str())
+    }
+
+    /// Whether a connected gateway has a usable path to a cluster. `None` if no gateway is connected.
+    pub(crate) fn has_path(&self, cluster: &ClusterName) -> Option<bool> {
+        let mut has_path = None;
+        self.pool.for_each(|_, connection, _| {
+            has_path = has_path.max(Some(connection.paths.best(cluster.as_str()) != BestPath::Down));
+        });
+        has_path
+    }
+
+    /// Stays connected to all gateways without any request, so that their reports arrive.
+    pub(crate) fn follow_reports(self: &Arc<Self>, view: &Arc<View>) {
+        let Ok(turn) = Arc::clone(&self.following).try_lock_owned() else { return };
+        let gateways = Arc::clone(self);
+        let view = Arc::clone(view);
+        telemetry::spawn(async move {
+            let _turn = turn;
+            for gateway in view.gateways.values() {
+                let dial = || gateways.dial(gateway, mesh::timers::GATEWAY_HEDGE_DELAY);
+                drop(gateways.pool.get(&gateway.hbone_address, dial).await);
+            }
+        });
     }
 
     /// The gateways in the order in which to try them for a service in a cluster.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use api::tunnel::PathEvent;
 use foldhash::fast::RandomState;
@@ -15,12 +16,17 @@ pub(super) struct NearClusters(Arc<Mutex<HashMap<String, PathCounts, RandomState
 struct PathCounts {
     usable: usize,
     near: usize,
+    round_trips_ms: Vec<u32>,
 }
 
 impl NearClusters {
     /// A gateway may put a flow on any of its paths, so one that is long or lossy decides for all.
     pub(super) fn contains(&self, cluster: &str) -> bool {
         self.counts().get(cluster).is_some_and(|paths| paths.near == paths.usable)
+    }
+
+    pub(super) fn round_trip(&self, cluster: &str) -> Option<Duration> {
+        self.counts().get(cluster)?.round_trips_ms.iter().min().map(|ms| Duration::from_millis((*ms).into()))
     }
 
     fn add(&self, path: &PathEvent) {
@@ -30,6 +36,7 @@ impl NearClusters {
         let mut clusters = self.counts();
         let paths = clusters.entry(path.cluster.clone()).or_default();
         paths.usable += 1;
+        paths.round_trips_ms.extend(path.round_trip_ms);
         paths.near += usize::from(path.near);
     }
 
@@ -38,6 +45,9 @@ impl NearClusters {
         let Some(paths) = clusters.get_mut(&path.cluster).filter(|_| !path.superseded) else { return };
         paths.usable -= 1;
         paths.near -= usize::from(path.near);
+        if let Some(index) = paths.round_trips_ms.iter().position(|it| Some(*it) == path.round_trip_ms) {
+            paths.round_trips_ms.swap_remove(index);
+        }
         if paths.usable == 0 {
             clusters.remove(&path.cluster);
         }

@@ -109,6 +109,11 @@ fn actions() -> impl Strategy<Value = Action> {
         1 => (0..4usize).prop_map(|of| Action::ReviveLease { cluster: cluster(of) }),
         2 => (0..4usize, roles(), 0..3u64)
             .prop_map(|(of, role, over_ms)| Action::Drain { cluster: cluster(of), role, over_ms }),
+        1 => (0..4usize, roles(), any::<bool>(), prop::option::of(0..3u64)).prop_map(|(of, role, all, for_ms)| {
+            let options = hub_state::DrainOptions { all, for_ms };
+            Action::DrainWithOptions { cluster: cluster(of), role, over_ms: 0, options }
+        }),
+        1 => (0..4usize).prop_map(|of| Action::EndDrill { cluster: cluster(of) }),
         1 => (0..4usize, roles()).prop_map(|(of, role)| Action::Undrain { cluster: cluster(of), role }),
         2 => (0..4usize, roles(), any::<bool>(), any::<bool>()).prop_map(|(of, role, force, first)| {
             let step = if first { LeaveStep::Withdraw } else { LeaveStep::Remove };

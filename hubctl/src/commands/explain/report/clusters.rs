@@ -1,6 +1,6 @@
 //! How requests are divided between clusters, in one line.
 
-use admin_api::proxy::{Division, LocalHealth};
+use admin_api::proxy::{Division, LocalHealth, Spill};
 use mesh::model::{ClusterMode, ClusterTraffic};
 
 /// The configured division and the current one.
@@ -18,7 +18,14 @@ pub(super) fn render(rules: &ClusterTraffic, division: &Division) -> String {
         parts.push(format!("{under_way} of at most {limit} requests to other clusters are in flight"));
     }
     if let (Some(share), Some(LocalHealth { healthy, known })) = (division.local_share, division.local) {
-        parts.push(format!("now {:.0} % stay here, {healthy} of {known} endpoints are healthy", share * 100.0));
+        let verb = if division.spill.is_some() { "try this cluster first" } else { "stay here" };
+        parts.push(format!("now {:.0} % {verb}, {healthy} of {known} endpoints are healthy", share * 100.0));
+    }
+    match &division.spill {
+        Some(Spill { why, requests, seconds_ago }) => parts
+            .push(format!("pods are {why}: {requests} requests have spilled over, the last one {seconds_ago} s ago")),
+        None if rules.on_load => parts.push("onLoad is set, and no request has spilled over lately".to_owned()),
+        None => {}
     }
     parts.join("; ")
 }
@@ -38,8 +45,12 @@ mod tests {
     #[test]
     fn the_rules_and_what_holds_now_are_one_line() {
         let rules = ClusterTraffic { max_requests: Some(20), ..ClusterTraffic::default() };
-        let division =
-            Division { local_share: Some(0.5), local: Some(LocalHealth { healthy: 1, known: 4 }), remote_under_way: 3 };
+        let division = Division {
+            local_share: Some(0.5),
+            local: Some(LocalHealth { healthy: 1, known: 4 }),
+            remote_under_way: 3,
+            spill: None,
+        };
         assert_eq!(
             render(&rules, &division),
             "the default: local-first; requests spill over below 50 % healthy local endpoints and return after 5 s at 80 %; \

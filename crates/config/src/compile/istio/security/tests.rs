@@ -42,6 +42,7 @@ pub(crate) fn mesh_info() -> MeshInfo {
         trust_domain: TrustDomain::new("east.demo").unwrap(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     }
 }
 

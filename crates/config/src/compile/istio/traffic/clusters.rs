@@ -163,6 +163,7 @@ fn rules(
         tiers: spec.tiers.iter().map(tier).collect::<Result<_, _>>()?,
         import_from: import_from.transpose()?,
         overflow_percent,
+        on_load: spec.overflow.as_ref().and_then(|it| it.on_load).unwrap_or_default(),
         return_percent: return_percent.max(overflow_percent),
         return_after: return_after.unwrap_or(default.return_after),
         max_share_percent: count(cap.and_then(|it| it.max_share_percent), default.max_share_percent)?,

@@ -55,6 +55,7 @@ fn mesh_info() -> MeshInfo {
         trust_domain: TrustDomain::new("east.demo").unwrap(),
         roots: Vec::new(),
         bundle_serial: 1,
+        evacuation: None,
     }
 }
 

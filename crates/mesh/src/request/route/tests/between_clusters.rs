@@ -117,6 +117,21 @@ fn a_cluster_that_drains_gets_less_and_at_last_only_what_nobody_else_can_serve()
 }
 
 #[test]
+fn an_evacuated_cluster_is_the_last_resort_of_its_own_callers() {
+    use ClusterMode::{LocalOnly, Weighted};
+    check_shares(&mesh().evacuated(30).view(), &[("east", 0.3), ("north south west", 0.7)]);
+    for (mesh, expected) in [
+        (mesh(), "north south west | east"),
+        (mesh().draining("west", 0), "north south | east | west"),
+        (mesh().clusters("reviews", rules(Weighted, "east=100 west=1")), "west | north south | east"),
+        (mesh().clusters("reviews", rules(LocalOnly, "")), "east"),
+        (Mesh::east().local("reviews", 2).import("reviews", "west", 0), "east"),
+    ] {
+        assert_eq!(describe(&decide(&mesh.evacuated(0).view(), 7)), expected);
+    }
+}
+
+#[test]
 fn what_may_spill_over_is_reported() {
     let across = |mesh: Mesh| decide(&mesh.view(), 1).cross_cluster;
     let part = |mesh: Mesh| across(mesh).and_then(|across| across.local).map(|local| (local.tiers, local.endpoints));

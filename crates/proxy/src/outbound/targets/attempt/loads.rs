@@ -21,14 +21,17 @@ impl Attempts<'_> {
         let cluster = TargetKey::of_cluster(self.decision, target);
         // A session falls back to the group when its pods fail, in case the export is out of date.
         let follows_pods = cluster.is_none();
+        let returning = self.returning.iter().find(|(cluster, _)| cluster.as_ref() == target.cluster());
         Load {
             backing_off: own.backing_off
+                || returning.is_some_and(|(_, is_spared)| *is_spared)
                 || (pod.backing_off && follows_pods)
                 || cluster.is_some_and(|it| self.engine.health.is_backing_off(&it)),
             outlier_ejected: own.outlier_ejected || pod.outlier_ejected,
             tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
-            capped: self.capped && target.cluster().is_some(),
-            age: self.destination.age(self.decision, &key),
+            capped: (self.capped || self.must_stay_local) && target.cluster().is_some(),
+            // The warm-up of a cluster replaces that of its targets.
+            age: self.destination.age(self.decision, &key).filter(|_| returning.is_none()),
             ..own
         }
     }

@@ -1,8 +1,8 @@
 //! What the golden files are made of. Every action is accepted, and together they write every kind of row.
 
 use hub_state::{
-    Action, Compare, FactContent, FeatureLevel, Key, NodeChange, Operation, OperatorRole, QuotaOverrides, Refusal,
-    Role, SignedFact, Statement,
+    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, Key, NodeChange, Operation, OperatorRole,
+    QuotaOverrides, Refusal, Role, SignedFact, Statement,
 };
 
 use crate::commands::support::*;
@@ -22,6 +22,13 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
         actions.extend(OperatorRole::ALL.map(|role| create_credential(role.as_str(), role, 1)));
         actions.extend(["read-only", "operator"].map(revoke_credential));
         actions.push(Action::RecordRootRotation { root: "second".to_owned() });
+    }
+    if level >= FeatureLevel::EVACUATION {
+        actions.push(Action::RaiseFeatureLevel { level: FeatureLevel::EVACUATION, history_id: HistoryId([7; 16]) });
+        actions.extend([token("d", "north", "north.demo"), Action::Join(join("d", "north"))]);
+        let options = DrainOptions { all: true, for_ms: Some(0) };
+        actions.push(Action::DrainWithOptions { cluster: cluster("east"), role: east(), over_ms: 5, options });
+        actions.push(Action::EndDrill { cluster: cluster("east") });
     }
     actions
 }

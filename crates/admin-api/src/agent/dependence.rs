@@ -1,0 +1,54 @@
+//! How the callers in an agent's cluster depend on one cluster.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::route::Route;
+
+/// Asks what the loss of a cluster would mean for the callers in the agent's cluster.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GetDependence {
+    /// The agent's own cluster if it is empty.
+    pub cluster: String,
+}
+
+impl Route for GetDependence {
+    const PATH: &'static str = "/debug/dependence";
+    /// Null before the first snapshot.
+    type Document = Option<Dependence>;
+
+    fn from_parameters<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Self {
+        Self { cluster: parameter("cluster").unwrap_or_default().to_owned() }
+    }
+
+    fn parameters(&self) -> Vec<(&'static str, String)> {
+        vec![("cluster", self.cluster.clone())]
+    }
+}
+
+/// The answer to [`GetDependence`].
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Dependence {
+    /// The services whose calls can reach that cluster, by `<namespace>/<name>`.
+    pub services: BTreeMap<String, ServiceDependence>,
+    /// The ready pods of each Service in the agent's own cluster, if it has any.
+    pub local_pods: BTreeMap<String, usize>,
+    /// The other clusters that are being drained.
+    pub drained: Vec<String>,
+}
+
+/// One service.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct ServiceDependence {
+    /// The ready pods that callers can reach, by cluster.
+    pub pods: BTreeMap<String, usize>,
+    /// Why some calls have no other cluster.
+    pub obstacle: Option<String>,
+    /// Whether its `cluster.local` name leads to other clusters too.
+    pub global: bool,
+    /// Whether callers dial single pods.
+    pub headless: bool,
+}

@@ -1,0 +1,60 @@
+use super::*;
+use crate::fixture::{Mesh, cluster, service};
+use crate::model::{ClusterTier, ClusterTraffic, ClusterWeight, Host};
+use crate::request::{RouteRequest, route};
+
+pub(super) fn decide(mesh: Mesh) -> RouteDecision {
+    route(&mesh.view(), &RouteRequest::to(&Host::Clusterset(service("api")), 9080))
+}
+
+pub(super) fn round_trip(cluster: &ClusterName) -> Option<Duration> {
+    Some(Duration::from_millis(if cluster.as_str() == "west" { 20 } else { 100 }))
+}
+
+pub(super) fn three_clusters() -> Mesh {
+    Mesh::east().local("api", 3).import("api", "west", 3).import("api", "north", 3)
+}
+
+/// The initials of the clusters that a request visits if every pod declines it.
+fn visited(decision: &RouteDecision) -> String {
+    let facts = DetourFacts { load: &|_| Load::default(), round_trip: &round_trip, elapsed: Duration::ZERO };
+    let mut detour = Detour::default();
+    let mut initials = String::new();
+    while let Some(Pick { tier, target }) = detour.next(decision, &facts, &7.into()) {
+        initials.push_str(&target.cluster().map_or("east", ClusterName::as_str)[..1]);
+        detour.record(tier, &target);
+    }
+    initials
+}
+
+#[test]
+fn a_declined_request_follows_distance_tiers_weights_drains_and_its_timeout() {
+    let listed = |weights: &[(&str, Option<u32>)]| {
+        let clusters = weights.iter().map(|(name, weight)| ClusterWeight { cluster: cluster(name), weight: *weight });
+        let tiers = vec![ClusterTier { clusters: clusters.collect() }];
+        three_clusters().clusters("api", ClusterTraffic { tiers, ..ClusterTraffic::default() })
+    };
+    for (mesh, expected) in [
+        (three_clusters(), "eewwnn"),
+        (listed(&[("north", None)]), "eennww"),
+        (listed(&[("north", Some(1_000_000)), ("west", Some(1))]), "eennww"),
+        (three_clusters().draining("west", 0), "eenn"),
+        (three_clusters().evacuated(0), "wwnn"),
+        (three_clusters().not_ready("api"), "wwnn"),
+    ] {
+        assert_eq!(visited(&decide(mesh)), expected);
+    }
+    let hurried = RouteDecision { timeout: Some(Duration::from_millis(150)), ..decide(three_clusters()) };
+    assert_eq!(visited(&hurried), "eeww");
+}
+
+#[test]
+fn calm_times_save_up_little_of_the_cap() {
+    let mut budget = SpillBudget::default();
+    (0..100_000).for_each(|_| budget.earn(20));
+    let spilled = (0..1000).filter(|_| {
+        budget.earn(20);
+        budget.has_room().then(|| budget.spend()).is_some()
+    });
+    assert_eq!(spilled.count(), 209);
+}

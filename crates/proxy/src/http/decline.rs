@@ -1,0 +1,107 @@
+//! How a client's proxy allows a server's sidecar to decline a request, and how that sidecar does so (ADR 41).
+//!
+//! A decline makes the client send even a POST again, so it must repeat the random token of the request. Every version of the
+//! proxy removes the request's header, so no application knows the token.
+
+use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode};
+use mesh::request::Decline;
+
+use crate::http::body::{self, Body};
+
+static MAY_DECLINE: HeaderName = HeaderName::from_static("x-isthmus-spill");
+static DECLINED: HeaderName = HeaderName::from_static("x-isthmus-declined");
+
+/// Asks a sidecar to say if its application has not seen the request.
+#[derive(Debug, Clone)]
+pub(crate) struct Mark(HeaderValue);
+
+/// Why the application has not seen a marked request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Unserved {
+    Declined(Decline),
+    /// By a policy or a limit. The response is the usual one for that.
+    Refused,
+}
+
+impl Unserved {
+    const ALL: [Self; 3] = [Self::Declined(Decline::Overloaded), Self::Declined(Decline::Failing), Self::Refused];
+
+    fn as_str(self) -> &'static str {
+        match self {
+            Self::Declined(why) => why.as_str(),
+            Self::Refused => "refused",
+        }
+    }
+}
+
+/// The marks of one destination. All its requests share them, so that HPACK sends each once.
+#[derive(Debug)]
+pub(crate) struct Marks {
+    pub(crate) declinable: Mark,
+    /// A negative token permits no decline.
+    pub(crate) refusable: Mark,
+}
+
+impl Default for Marks {
+    fn default() -> Self {
+        let token = rand::random_range(1..i64::MAX);
+        Self { declinable: Mark(token.into()), refusable: Mark((-token).into()) }
+    }
+}
+
+impl Mark {
+    pub(crate) fn permits_decline(&self) -> bool {
+        !self.0.as_bytes().starts_with(b"-")
+    }
+
+    pub(crate) fn add_to(&self, request: &mut HeaderMap) {
+        request.insert(&MAY_DECLINE, self.0.clone());
+    }
+
+    /// Only for the head of a peer's own stream: a request inside a flow is written by the peer's application.
+    pub(crate) fn take(request: &mut HeaderMap) -> Option<Self> {
+        request.remove(&MAY_DECLINE).map(Self)
+    }
+
+    /// The response that declines the request.
+    pub(crate) fn decline(&self, why: Decline) -> Response<Body> {
+        let mut response = Response::new(body::empty());
+        *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
+        self.answer(Unserved::Declined(why), response.headers_mut());
+        response
+    }
+
+    pub(crate) fn answer(&self, why: Unserved, response: &mut HeaderMap) {
+        if let Ok(value) = HeaderValue::from_bytes(&[self.0.as_bytes(), b";", why.as_str().as_bytes()].concat()) {
+            response.insert(&DECLINED, value);
+        }
+    }
+
+    /// Removes the answer from a response, and returns it if it has the token.
+    pub(crate) fn take_answer(&self, response: &mut HeaderMap) -> Option<Unserved> {
+        // Comparing a few names is cheaper than hashing one.
+        response.keys().find(|name| **name == DECLINED)?;
+        let value = response.remove(&DECLINED)?;
+        let why = value.as_bytes().strip_prefix(self.0.as_bytes())?.strip_prefix(b";")?;
+        Unserved::ALL.into_iter().find(|it| it.as_str().as_bytes() == why)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_answer_with_the_token_of_the_request_is_believed() {
+        let mark = Marks::default().declinable;
+        for why in Unserved::ALL {
+            let mut headers = HeaderMap::new();
+            mark.add_to(&mut headers);
+            Mark::take(&mut headers).unwrap().answer(why, &mut headers);
+            assert_eq!(mark.take_answer(&mut headers), Some(why));
+            Marks::default().declinable.answer(why, &mut headers);
+            assert_eq!(mark.take_answer(&mut headers), None);
+            assert!(headers.is_empty());
+        }
+    }
+}

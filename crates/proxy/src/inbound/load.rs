@@ -1,0 +1,74 @@
+//! Feeds a port's [`ServerLoad`] with all its requests, so that the usual latency is known before any client asks.
+
+use std::hash::BuildHasher;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+use foldhash::fast::RandomState;
+use mesh::request::{Answer, Decline, ResponseStatus, ServerLoad, Ticket};
+
+use crate::overload::Source;
+
+/// The load of one port of the application.
+pub(super) struct PortLoad {
+    state: Mutex<ServerLoad>,
+    hasher: RandomState,
+}
+
+/// One request of a caller.
+pub(super) struct LoadWatch {
+    port: Arc<PortLoad>,
+    caller: u64,
+    /// Set while the application has the request and has not responded.
+    ticket: Option<Ticket>,
+}
+
+impl Default for PortLoad {
+    fn default() -> Self {
+        Self { state: Mutex::new(ServerLoad::new(Instant::now())), hasher: RandomState::default() }
+    }
+}
+
+impl LoadWatch {
+    pub(super) fn new(port: &Arc<PortLoad>, source: &Source) -> Self {
+        Self { port: Arc::clone(port), caller: port.hasher.hash_one(source), ticket: None }
+    }
+
+    fn state(&self) -> MutexGuard<'_, ServerLoad> {
+        self.port.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn decline(&self) -> Option<Decline> {
+        self.state().decline(self.caller, Instant::now(), rand::random)
+    }
+
+    pub(super) fn begin(&mut self) {
+        let ticket = self.state().begin(self.caller, Instant::now());
+        self.ticket = Some(ticket);
+    }
+
+    /// Takes the head of the response, or the failure to get one.
+    pub(super) fn end(&mut self, answer: Answer) {
+        if let Some(ticket) = self.ticket.take() {
+            self.state().end(ticket, answer, Instant::now());
+        }
+    }
+
+    /// Takes the final status.
+    pub(super) fn finish(mut self, answer: Answer) {
+        self.end(answer);
+        self.state().record_status(self.caller, answer == Answer::Failed, Instant::now);
+    }
+}
+
+impl Drop for LoadWatch {
+    fn drop(&mut self) {
+        self.end(Answer::Abandoned);
+    }
+}
+
+/// Judges the HTTP status and the gRPC status of a response.
+pub(super) fn answer_of(status: u16, grpc: Option<&str>) -> Answer {
+    let response = ResponseStatus { status, grpc: grpc.and_then(|it| it.parse().ok()), rate_limited: false };
+    if response.effective() >= 500 { Answer::Failed } else { Answer::Served }
+}

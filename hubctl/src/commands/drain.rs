@@ -1,0 +1,147 @@
+//! `hubctl drain`: moves the callers of other clusters away from a cluster, or with `--all` every caller.
+
+mod forecast;
+mod wait;
+
+use std::time::Duration;
+
+use ::mesh::model::ClusterName;
+use admin_api::agent::{Dependence, GetDependence};
+use anyhow::Result;
+use api::hub::{DrainClusterRequest, DrainOptions};
+use futures_util::future::{join_all, select_ok};
+use hint::Hint;
+use hub_client::HubClient;
+use serde_json::json;
+use tonic::Code;
+
+use crate::cli::Drain;
+use crate::context::Context;
+use crate::installation::{Cluster, Installation};
+use crate::output::{self, note};
+use forecast::Forecast;
+use wait::PATIENCE;
+
+/// How long an agent may take to answer.
+const AGENT_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
+    let cluster = ClusterName::new(options.name.clone())?;
+    if options.dry_run {
+        return dry_run(context, &cluster).await;
+    }
+    let over = options.over;
+    if options.drill.is_some_and(|drill| drill <= over) {
+        let hint = "the ramp is part of the drill; raise --for or lower --over";
+        return Err(Hint::error(format!("--for must be longer than --over, which is {over} s"), hint));
+    }
+    let client = super::cluster::client(context, &options.credential, &cluster).await?;
+    if options.wait && !context.has_installation() {
+        context.installation().await?;
+    }
+    if options.all {
+        let asking = async { forecast(context, &context.partial_installation().await?, &cluster).await };
+        match tokio::time::timeout(PATIENCE, Box::pin(asking)).await {
+            Ok(Ok(forecast)) => forecast.warnings().iter().for_each(|line| note(line)),
+            _ => note(&format!("warning: cannot tell which services depend on {cluster}; try --dry-run")),
+        }
+    }
+    let revision = request(&client, &cluster, &options).await?;
+    announce(&cluster, &options);
+    let state = if options.all { "evacuating" } else { "draining" };
+    let mut document = json!({"cluster": cluster, "state": state, "revision": revision});
+    let mut is_done = true;
+    if options.wait {
+        let remains = wait::until_idle(&context.partial_installation().await?, cluster.as_str(), &options).await;
+        is_done = remains.is_idle();
+        if !context.output.is_document() {
+            remains.print()?;
+        }
+        note(&remains.conclusion(cluster.as_str()));
+        document["idle"] = is_done.into();
+        document["remaining"] = serde_json::to_value(remains)?;
+    } else if options.all && !wait::is_confirmed_soon(context, cluster.as_str()).await {
+        note(&format!("warning: the agents of {cluster} have not confirmed it; until they do, its own callers stay"));
+    }
+    if context.output.is_document() {
+        output::document(context.output, &document)?;
+    }
+    Ok(u8::from(!is_done))
+}
+
+/// Returns the hub's revision.
+async fn request(client: &HubClient, cluster: &ClusterName, options: &Drain) -> Result<u64> {
+    let over_ms = options.over.saturating_mul(1000);
+    let for_ms = options.drill.map(|seconds| seconds.saturating_mul(1000));
+    if !options.all && for_ms.is_none() {
+        return Ok(client
+            .drain_cluster(DrainClusterRequest { cluster: cluster.to_string(), over_ms, options: None })
+            .await?
+            .revision);
+    }
+    let options = Some(DrainOptions { cluster: cluster.to_string(), all: options.all, for_ms });
+    let error = match client.drain_cluster(DrainClusterRequest { cluster: String::new(), over_ms, options }).await {
+        Ok(change) => return Ok(change.revision),
+        Err(error) => error,
+    };
+    // An older node complains about the empty name.
+    if error.code() == Some(Code::InvalidArgument) && client.status().await.is_ok_and(|it| it.feature_level < 4) {
+        let hint = "upgrade every node of the hub, then run `hubctl hub feature-level --raise`";
+        return Err(Hint::error("--all and --for need feature level 4", hint));
+    }
+    Err(error.into())
+}
+
+fn announce(cluster: &ClusterName, Drain { over, all, drill, .. }: &Drain) {
+    note(&format!(
+        "traffic to {cluster} decreases over {over} s; after that it receives only requests that no other cluster can \
+         serve"
+    ));
+    if *all {
+        note("its own callers move too, and its ingress gateways fail /healthz/serving");
+    } else {
+        note("its own callers and visitors stay; to move them too, add --all");
+    }
+    if let Some(seconds) = drill {
+        note(&format!("this is a drill, which ends {seconds} s after its start"));
+    }
+    note(&format!("run `hubctl clusters` to see the progress, or `hubctl undrain {cluster}` to stop draining"));
+}
+
+/// Exit code 1 if the answer is incomplete.
+async fn dry_run(context: &Context, cluster: &ClusterName) -> Result<u8> {
+    let forecast = forecast(context, &context.partial_installation().await?, cluster).await?;
+    output::print(context.output, &forecast.table(), &forecast)?;
+    forecast.warnings().iter().for_each(|line| note(line));
+    if forecast.failing.is_empty() && forecast.unanswered.is_empty() {
+        note(&format!("no service fails if {cluster} is switched off"));
+    }
+    Ok(u8::from(!forecast.unanswered.is_empty()))
+}
+
+async fn forecast(context: &Context, installation: &Installation, cluster: &ClusterName) -> Result<Forecast> {
+    let route = GetDependence { cluster: cluster.to_string() };
+    let members = tokio::time::timeout(PATIENCE, async { super::mesh::members(&context.hub()?).await });
+    let (answers, members) =
+        tokio::join!(join_all(installation.clusters.iter().map(|it| ask(it, &route))), Box::pin(members));
+    // Members that the command cannot reach may have callers too.
+    let mut members = members.ok().and_then(Result::ok).unwrap_or_default();
+    members.extend(installation.unreadable.iter().map(|it| it.cluster.clone()));
+    if !members.contains(&route.cluster) {
+        installation.cluster(&route.cluster)?;
+    }
+    let mut by_cluster = std::collections::BTreeMap::new();
+    by_cluster.extend(members.into_iter().map(|name| (name, None)));
+    by_cluster.extend(installation.clusters.iter().map(|it| it.name.clone()).zip(answers));
+    Ok(Forecast::of(cluster.as_str(), &by_cluster))
+}
+
+/// The answer of whichever agent has one first.
+async fn ask(cluster: &Cluster, route: &GetDependence) -> Option<Dependence> {
+    cluster.agents.first()?;
+    let asked = cluster
+        .agents
+        .iter()
+        .map(|agent| Box::pin(async { agent.admin.get_document(route, AGENT_TIMEOUT).await.ok().flatten().ok_or(()) }));
+    Some(select_ok(asked).await.ok()?.0)
+}

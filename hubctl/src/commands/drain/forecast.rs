@@ -1,0 +1,154 @@
+//! What becomes of each service without a cluster, from what the agents of all clusters say. Pure.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use admin_api::agent::Dependence;
+use mesh::CollectTree as _;
+use mesh::model::SYSTEM_NAMESPACE;
+use serde::Serialize;
+
+use crate::output::Table;
+
+/// The most services that a warning names.
+const NAMED_MAX: usize = 10;
+
+#[derive(Debug, Serialize)]
+pub(super) struct Forecast {
+    cluster: String,
+    /// The services that fail without the cluster.
+    pub(super) failing: Vec<String>,
+    services: Vec<ServiceForecast>,
+    /// The clusters whose callers are not covered.
+    pub(super) unanswered: Vec<String>,
+    /// Other clusters that may be about to be switched off too.
+    drained: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ServiceForecast {
+    service: String,
+    outcome: Outcome,
+    /// Ready pods in the cluster.
+    pods: usize,
+    /// Ready pods in all others.
+    remaining_pods: usize,
+    why: String,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+enum Outcome {
+    /// No other cluster runs it, or callers in another cluster have no alternative.
+    Fails,
+    /// Calls cannot move, but the other clusters have pods for their own callers.
+    Stays,
+    Moves,
+}
+
+impl Forecast {
+    pub(super) fn of(cluster: &str, answers: &BTreeMap<String, Option<Dependence>>) -> Self {
+        let known: Vec<_> = answers.iter().filter_map(|(name, it)| Some((name.as_str(), it.as_ref()?))).collect();
+        let names: BTreeSet<_> = known.iter().flat_map(|(_, it)| it.services.keys()).collect_tree();
+        let mut services: Vec<_> = names.into_iter().map(|service| judge(service, cluster, &known)).collect();
+        services.retain(|it| it.outcome != Outcome::Stays || !is_infrastructure(&it.service));
+        services.sort_by_key(|it| it.outcome);
+        let drained: BTreeSet<_> =
+            known.iter().flat_map(|(_, it)| &it.drained).filter(|it| *it != cluster).collect_tree();
+        Self {
+            drained: drained.into_iter().cloned().collect(),
+            cluster: cluster.to_owned(),
+            failing: services.iter().filter(|it| it.outcome == Outcome::Fails).map(|it| it.service.clone()).collect(),
+            services,
+            unanswered: answers.iter().filter(|(_, it)| it.is_none()).map(|(name, _)| name.clone()).collect(),
+        }
+    }
+
+    pub(super) fn table(&self) -> Table {
+        let mut table = Table::new(&["SERVICE", "OUTCOME", "PODS", "REMAINING", "WHY"]);
+        for ServiceForecast { service, outcome, pods, remaining_pods, why } in &self.services {
+            let outcome = format!("{outcome:?}").to_lowercase();
+            table.row([service.clone(), outcome, pods.to_string(), remaining_pods.to_string(), why.clone()]);
+        }
+        table
+    }
+
+    pub(super) fn warnings(&self) -> Vec<String> {
+        let cluster = &self.cluster;
+        let staying = self.services.iter().filter(|it| it.outcome == Outcome::Stays).map(|it| it.service.clone());
+        let lists = [
+            (format!("these services fail if {cluster} is switched off"), &self.failing),
+            (format!("calls to these services stay in {cluster}"), &staying.collect()),
+            ("the remaining pods include those of clusters that are drained too".to_owned(), &self.drained),
+            (
+                "the agents of these clusters are unreachable or older than 0.5.0, so the result is incomplete"
+                    .to_owned(),
+                &self.unanswered,
+            ),
+        ];
+        let line = |(text, names): (String, &Vec<String>)| {
+            let (named, rest) = names.split_at(names.len().min(NAMED_MAX));
+            let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
+            (!names.is_empty()).then(|| format!("warning: {text}: {}{more}", named.join(", ")))
+        };
+        lists.into_iter().filter_map(line).collect()
+    }
+}
+
+fn judge(service: &str, cluster: &str, answers: &[(&str, &Dependence)]) -> ServiceForecast {
+    let rows = || answers.iter().filter_map(|(from, it)| Some((*from, it.services.get(service)?)));
+    // A cluster's own count replaces what others have heard of it.
+    let mut pods: BTreeMap<&str, usize> =
+        rows().flat_map(|(_, it)| &it.pods).map(|(name, count)| (name.as_str(), *count)).collect_tree();
+    pods.extend(answers.iter().filter_map(|(from, it)| Some((*from, *it.local_pods.get(service)?))));
+    let own_pods = pods.remove(cluster).unwrap_or_default();
+    let remaining_pods: usize = pods.values().sum();
+    let own = rows().find(|(from, _)| *from == cluster).map(|(_, it)| it);
+    let stranded =
+        rows().filter(|(from, _)| *from != cluster).filter_map(|(from, it)| Some((from, it.obstacle.as_ref()?)));
+    let (callers, obstacles): (Vec<_>, Vec<_>) = stranded.unzip();
+    let (outcome, why) = if remaining_pods == 0 {
+        (Outcome::Fails, "no other cluster has a ready pod".to_owned())
+    } else if let Some(obstacle) = obstacles.first() {
+        (Outcome::Fails, format!("for callers in {}: {obstacle}", callers.join(", ")))
+    } else if let Some(obstacle) = own.and_then(|it| it.obstacle.clone()) {
+        (Outcome::Stays, obstacle)
+    } else if rows().any(|(_, it)| it.headless) {
+        (Outcome::Stays, "it is headless, so callers choose the pod".to_owned())
+    } else if own.is_some_and(|it| !it.global) {
+        (Outcome::Moves, "except calls to its cluster.local name: it is not global".to_owned())
+    } else {
+        (Outcome::Moves, String::new())
+    };
+    ServiceForecast { service: service.to_owned(), outcome, pods: own_pods, remaining_pods, why }
+}
+
+/// Whether every cluster needs this Service for as long as it runs.
+pub(super) fn is_infrastructure(service: &str) -> bool {
+    let namespace = service.split('/').next().unwrap_or_default();
+    service == "default/kubernetes" || ["kube-system", SYSTEM_NAMESPACE].contains(&namespace)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_service_fails_if_it_runs_nowhere_else_or_other_callers_have_no_alternative() {
+        let stuck = json!({"pods": {"east": 1}, "obstacle": "none"});
+        let both = json!({"pods": {"east": 1, "west": 2}});
+        let answers = json!({
+            "east": {"services": {"a/api": both, "a/cache": stuck, "a/db": stuck, "a/pinned": both, "kube-system/dns": stuck}},
+            "west": {"drained": ["east", "north"], "localPods": {"a/api": 3, "a/cache": 1, "kube-system/dns": 1}},
+            "north": {"services": {"a/api": both, "a/pinned": stuck}},
+            "south": null,
+        });
+        let forecast = Forecast::of("east", &serde_json::from_value(answers).unwrap());
+        let rows = forecast.services.iter().map(|it| format!("{} {:?} {}", it.service, it.outcome, it.remaining_pods));
+        assert_eq!(Vec::from_iter(rows), ["a/db Fails 0", "a/pinned Fails 2", "a/cache Stays 1", "a/api Moves 3"]);
+        assert_eq!(forecast.unanswered, ["south"]);
+        assert_eq!(forecast.drained, ["north"]);
+    }
+}
