@@ -139,7 +139,10 @@ impl Queue {
         self.rate = self.rate(now) + 1.0 / self.rate_memory();
         self.served_at = now;
         self.silent_since = now;
-        self.recent_latency += (latency - self.recent_latency) * RECENT_WEIGHT;
+        // The end of one long poll must not make the next responses look late.
+        let is_long_poll = self.period - ticket.period > 1;
+        let counted = if is_long_poll { latency.min(2.0 * self.tolerated_latency()) } else { latency };
+        self.recent_latency += (counted - self.recent_latency) * RECENT_WEIGHT;
         if latency > self.tolerated_latency() {
             self.exempt.remove(&ticket.caller);
         } else if ticket.is_at_limit {
