@@ -261,11 +261,11 @@ fn an_incident_moves_requests_to_the_near_cluster_until_it_ends() {
     }
 }
 
-/// In their first seconds, long polls look like a queue.
 #[test]
-fn most_requests_stay_local_beside_long_polls() {
-    let conditions = Conditions { long_polls: 0.05, ..CALM };
-    assert!(World::run(10, true, &[(300, conditions)]).percent(60..300).remote < 10.0);
+fn long_polls_do_not_hide_an_overload() {
+    let calm = Conditions { long_polls: 0.05, ..CALM };
+    let world = World::run(10, true, &[(120, calm), (240, Conditions { load: 1.5, ..calm })]);
+    assert!(world.percent(120..240).failed < 1.0);
 }
 
 #[test]
@@ -273,6 +273,7 @@ fn calm_traffic_stays_local() {
     for conditions in [
         CALM,
         Conditions { errors: 0.02, ..CALM },
+        Conditions { long_polls: 0.05, ..CALM },
         Conditions { varies: true, workers: 8, ..CALM },
         Conditions { varies: true, workers: 100, work: 2.0, load: 0.8, ..CALM },
         Conditions { burst: 100, workers: 200, load: 0.01, ..CALM },

@@ -21,6 +21,10 @@ const SAMPLE_INTERVAL: f64 = 10.0;
 const FIRST_SAMPLE_INTERVAL: f64 = 1.0;
 /// A request counts for one or two periods of at least this length. It is then taken for a long poll or a stream.
 const PERIOD_MIN: f64 = 5.0;
+/// The same while later requests are answered in time, which shows that the older ones are no queue.
+const OVERTAKEN_PERIOD_MIN: f64 = 0.5;
+/// A long poll takes at least this many times the tolerated latency. Shorter waits are the tail of ordinary requests.
+const LONG_POLL_FACTOR: f64 = 20.0;
 /// How long a caller is exempt from the limit after its request has overtaken the others.
 const EXEMPTION: f64 = 2.0;
 /// The most callers that are exempt.
@@ -53,6 +57,8 @@ pub(super) struct Queue {
     in_flight: [u32; 2],
     period: u64,
     period_began_at: f64,
+    /// The last period with a request that was answered in time.
+    timely_period: Option<u64>,
     /// Responses a second, as of `served_at`.
     rate: f64,
     served_at: f64,
@@ -139,14 +145,19 @@ impl Queue {
         self.rate = self.rate(now) + 1.0 / self.rate_memory();
         self.served_at = now;
         self.silent_since = now;
-        // The end of one long poll must not make the next responses look late.
-        let is_long_poll = self.period - ticket.period > 1;
-        let counted = if is_long_poll { latency.min(2.0 * self.tolerated_latency()) } else { latency };
-        self.recent_latency += (counted - self.recent_latency) * RECENT_WEIGHT;
+        // Much later requests were answered in time, so this was a long poll. Its latency says nothing about load.
+        if self.timely_period > Some(ticket.period + 1) && latency > LONG_POLL_FACTOR * self.tolerated_latency() {
+            self.exempt.remove(&ticket.caller);
+            return;
+        }
+        self.recent_latency += (latency - self.recent_latency) * RECENT_WEIGHT;
         if latency > self.tolerated_latency() {
             self.exempt.remove(&ticket.caller);
-        } else if ticket.is_at_limit {
-            self.exempt(ticket.caller, now);
+        } else {
+            self.timely_period = self.timely_period.max(Some(ticket.period));
+            if ticket.is_at_limit {
+                self.exempt(ticket.caller, now);
+            }
         }
         if ticket.is_sample {
             self.add_sample(latency, now);
@@ -170,10 +181,11 @@ impl Queue {
     }
 
     fn in_flight(&mut self, now: f64) -> f64 {
-        let length = PERIOD_MIN.max(8.0 * self.usual_latency);
+        let shortest = if self.timely_period == Some(self.period) { OVERTAKEN_PERIOD_MIN } else { PERIOD_MIN };
+        let length = shortest.max(8.0 * self.usual_latency);
         let age = now - self.period_began_at;
         if age >= length {
-            let is_next = age < 2.0 * length;
+            let is_next = age < 2.0 * length.max(PERIOD_MIN);
             self.in_flight = [0, if is_next { self.in_flight[0] } else { 0 }];
             self.period += if is_next { 1 } else { 2 };
             self.period_began_at = now;
