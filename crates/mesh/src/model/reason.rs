@@ -1,6 +1,7 @@
 //! The reasons of a decision: logs record them, `hubctl explain` prints them, tests check them.
 
 use std::fmt;
+use std::sync::Arc;
 
 use serde::Serialize;
 
@@ -52,7 +53,7 @@ pub enum Reason {
     /// A ClusterTrafficPolicy distributes requests between clusters.
     ClusterPolicy {
         /// The ClusterTrafficPolicy that applies.
-        object: ObjectRef,
+        object: Arc<ObjectRef>,
         /// The mode of the policy.
         mode: &'static str,
     },

@@ -323,22 +323,24 @@ pub fn authority_host(authority: &Authority) -> &str {
 
 /// Accepts a host with an optional port: the form of `host`, `:authority` and CONNECT.
 pub fn checked_authority(authority: Authority) -> Result<Authority, HeadRefusal> {
-    if authority.as_str().contains('@') {
+    if memchr::memchr(b'@', authority.as_str().as_bytes()).is_some() {
         return Err(HeadRefusal::UserInfo);
     }
     let host = authority_host(&authority);
-    let named = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
+    let named =
+        |byte: u8| byte.is_ascii_alphanumeric() | (byte == b'-') | (byte == b'.') | (byte == b'_') | (byte == b'~');
     let literal = host.strip_prefix('[').and_then(|host| host.strip_suffix(']'));
     let valid = match literal {
         Some(address) => address.parse::<std::net::Ipv6Addr>().is_ok(),
-        None => !host.is_empty() && host.bytes().all(named),
+        // Without an early exit the compiler checks many bytes at once.
+        None => host.bytes().fold(!host.is_empty(), |all, byte| all & named(byte)),
     };
     let port = &authority.as_str()[host.len()..];
     match port.strip_prefix(':') {
         None if valid && port.is_empty() => Ok(authority),
         // An empty port is none (RFC 3986 §6.2.3). Rules about hosts must not see another spelling.
         Some("") if valid => host.parse().map_err(|_| HeadRefusal::InvalidHost),
-        Some(port) if valid && !port.starts_with('+') && authority.port_u16().is_some() => Ok(authority),
+        Some(port) if valid && !port.starts_with('+') && port.parse::<u16>().is_ok() => Ok(authority),
         _ => Err(HeadRefusal::InvalidHost),
     }
 }

@@ -1,6 +1,7 @@
 //! How requests for a service are divided between clusters: ClusterTrafficPolicy (ours: Istio has no such kind).
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -14,7 +15,7 @@ use crate::model::ClusterName;
 pub struct ClusterTraffic {
     /// The ClusterTrafficPolicy; `None` = the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub origin: Option<ObjectRef>,
+    pub origin: Option<Arc<ObjectRef>>,
     /// How the local cluster ranks among the others.
     pub mode: ClusterMode,
     /// The order of clusters; those that no tier names come last, together.

@@ -104,7 +104,7 @@ pub(super) fn tiers(
     let rules = rules(service);
     let ServiceCandidates { mut local, remote, local_endpoints } = candidates;
     if let Some(origin) = &rules.origin {
-        decision.reasons.push(Reason::ClusterPolicy { object: origin.clone(), mode: rules.mode.as_str() });
+        decision.reasons.push(Reason::ClusterPolicy { object: Arc::clone(origin), mode: rules.mode.as_str() });
     }
     let (fallback, draining_fallback) = split_off_draining(drawn, remote.fallback, decision);
     let (remote, draining) = split_off_draining(drawn, remote.preferred, decision);

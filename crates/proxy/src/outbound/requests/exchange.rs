@@ -147,6 +147,7 @@ impl Engine {
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Option<Exchange>, UpstreamError> {
         let mut request = outgoing.request()?;
+        request.headers_mut().remove(headers::PORT);
         if is_outside(decision) {
             request.headers_mut().remove(headers::XFCC);
         }

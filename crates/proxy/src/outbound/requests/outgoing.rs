@@ -52,6 +52,11 @@ impl OutgoingRequest<'_> {
         }
     }
 
+    /// A copy of the head has no spare room, so adding a mark to it would move all its headers. This keeps a place.
+    pub(crate) fn reserve_port_header(head: &mut request::Parts) {
+        head.headers.insert(headers::PORT, HeaderValue::from_static(""));
+    }
+
     /// Whether to send it again within an attempt that has met the close of a kept connection. A retry does that if it can.
     pub(crate) fn may_resend(&self, decision: &RouteDecision) -> bool {
         let policy = &decision.retry;

@@ -123,6 +123,9 @@ impl Pipeline {
         }
         mirror::send_copies(engine, decision, (head, authority), ingress, &body);
         OutgoingRequest::prepare(head, ingress);
+        if decision.spills_on_load() {
+            OutgoingRequest::reserve_port_header(head);
+        }
         let idempotent = is_idempotent(&head.method);
         let attempt = AtomicU32::new(1);
         let attempted = record.attempted();

@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
-use mesh::model::ServiceName;
+use mesh::model::{Reason, ServiceName};
 use serde::Serialize;
 
 use super::record::{Record, Timestamp};
@@ -95,7 +95,7 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
     line.value(br#","attempts":"#, attempts)?;
     line.value(br#","mutual_tls":"#, mutual_tls)?;
     line.value(br#","revision":"#, revision)?;
-    line.value(br#","reasons":"#, reasons)?;
+    line.reasons(br#","reasons":"#, reasons)?;
     line.value_if_any(br#","audit":"#, audit.then_some(&true))?;
     line.value(br#","closed_by":"#, closed_by)?;
     line.value(br#","retriable":"#, retriable)?;
@@ -156,6 +156,28 @@ impl Line<'_> {
         if written.is_ok() { self } else { self.raw(address.to_string().as_bytes()) }
     }
 
+    /// A busy proxy repeats a few decisions, and comparing reasons is much cheaper than serializing them.
+    fn reasons(&mut self, key: &[u8], reasons: &[Reason]) -> serde_json::Result<()> {
+        /// Reasons that keep changing are copied only for one line in this many.
+        const MISSES_PER_COPY: u8 = 16;
+        thread_local! {
+            static LAST: RefCell<Option<(Vec<Reason>, Vec<u8>)>> = const { RefCell::new(None) };
+            static MISSES: Cell<u8> = const { Cell::new(0) };
+        }
+        let start = self.raw(key).0.len();
+        let is_written = LAST.try_with(|last| {
+            last.borrow().as_ref().filter(|(known, _)| known == reasons).map(|(_, text)| self.raw(text)).is_some()
+        });
+        if is_written == Ok(true) {
+            return Ok(());
+        }
+        serde_json::to_writer(&mut *self.0, reasons)?;
+        if is_written.is_ok() && MISSES.replace((MISSES.get() + 1) % MISSES_PER_COPY) == 0 {
+            LAST.set(Some((reasons.to_vec(), self.0[start..].to_vec())));
+        }
+        Ok(())
+    }
+
     fn value(&mut self, key: &[u8], value: &(impl Serialize + ?Sized)) -> serde_json::Result<()> {
         serde_json::to_writer(&mut *self.raw(key).0, value)
     }
@@ -184,7 +206,7 @@ fn needs_escapes(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use mesh::model::{Labels, Reason};
+    use mesh::model::Labels;
     use proptest::prelude::*;
 
     use super::super::record::{GatewayPath, Reporter};
@@ -216,9 +238,12 @@ mod tests {
             (record.audit, record.mutual_tls, record.retriable) = (is_set[8], is_set[1], is_set[2]);
             [record.duration_ms, record.bytes_sent, record.bytes_received, record.revision, _] = numbers.map(u64::from);
             record.attempts = numbers[4];
-            let mut line = Vec::new();
-            write(&record, &mut line).unwrap();
-            prop_assert_eq!(String::from_utf8(line).unwrap(), serde_json::to_string(&record).unwrap());
+            // The second line can have parts of the first.
+            for _ in 0..2 {
+                let mut line = Vec::new();
+                write(&record, &mut line).unwrap();
+                prop_assert_eq!(String::from_utf8(line).unwrap(), serde_json::to_string(&record).unwrap());
+            }
         }
     }
 }

@@ -154,7 +154,7 @@ fn rules(
     let max_requests = cap.and_then(|it| it.max_requests).map(u32::try_from).transpose();
     let import_from = spec.import_from.as_ref().map(|names| names.iter().map(|name| cluster(name)).collect());
     Ok(ClusterTraffic {
-        origin: Some(origin.clone()),
+        origin: Some(origin.clone().into()),
         mode: match spec.mode.as_deref() {
             Some("weighted") => ClusterMode::Weighted,
             Some("local-only") => ClusterMode::LocalOnly,
