@@ -2,6 +2,7 @@
 
 mod dependence;
 mod facts;
+mod restrictions;
 
 use std::collections::BTreeMap;
 use std::future::ready;
@@ -60,6 +61,7 @@ pub(crate) fn admin(
     federation: Federation,
 ) -> Admin {
     let [served, evacuated, analyzed] = [(); 3].map(|()| state.snapshots.clone());
+    let compiled = state.compiled.clone();
     let turn = Arc::new(tokio::sync::Mutex::new(()));
     let (source, exports, imports, clients, addresses, snapshot) =
         (state.clone(), state.clone(), state.clone(), state.clone(), state.clone(), state.clone());
@@ -70,13 +72,14 @@ pub(crate) fn admin(
         })
         .document(move |GetDependence { cluster }| {
             let snapshot = analyzed.borrow().clone();
+            let compiled = compiled.borrow().clone();
             let turn = Arc::clone(&turn).lock_owned();
             async move {
                 // One at a time, because each decodes all services.
                 let turn = turn.await;
                 let describe = move || {
                     let _turn = turn;
-                    dependence::describe(&*snapshot?, &cluster)
+                    dependence::describe(&*snapshot?, &compiled?.inventory, &cluster)
                 };
                 tokio::task::spawn_blocking(describe).await.ok()?
             }

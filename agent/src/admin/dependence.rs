@@ -3,22 +3,28 @@
 use std::sync::Arc;
 
 use admin_api::agent::{Dependence, ServiceDependence};
-use config::GATEWAY_ROLE_LABEL;
+use config::{GATEWAY_ROLE_LABEL, SharedInventory};
 use discovery::Kind;
 use discovery::server::Snapshot;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Labels, Service, View};
 
-pub(super) fn describe(snapshot: &Snapshot, cluster: &str) -> Option<Dependence> {
+use super::restrictions::Policies;
+
+pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster: &str) -> Option<Dependence> {
     let mut view = snapshot.view(&[Kind::Mesh, Kind::Cluster, Kind::LocalGateway, Kind::Service]);
     let own = Arc::make_mut(view.mesh.as_mut()?);
     let cluster: ClusterName = if cluster.is_empty() { own.cluster.clone() } else { cluster.parse().ok()? };
     own.evacuation = (own.cluster == cluster).then_some(0);
     let drained = view.clusters.values().filter(|it| it.share_percent < 100).map(|it| it.name.to_string()).collect();
     let mut document = Dependence { drained, ..Dependence::default() };
+    let policies = Policies::of(inventory);
     for (name, service) in view.services.iter().filter(|(_, it)| !is_gateway(it)) {
         let ready = service.endpoints.iter().filter(|it| it.ready).count();
         document.local_pods.extend((ready > 0).then(|| (name.to_string(), ready)));
+        if service.export.is_some() || !service.imports.is_empty() {
+            document.restrictions.insert(name.to_string(), policies.on(service, snapshot));
+        }
         if let Some(found) = mesh::request::dependence(&view, service, &cluster) {
             let pods = found.pods.iter().map(|(cluster, pods)| (cluster.to_string(), *pods)).collect_tree();
             let row = ServiceDependence {

@@ -40,11 +40,7 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
         context.installation().await?;
     }
     if options.all {
-        let asking = async { forecast(context, &context.partial_installation().await?, &cluster).await };
-        match tokio::time::timeout(PATIENCE, Box::pin(asking)).await {
-            Ok(Ok(forecast)) => forecast.warnings().iter().for_each(|line| note(line)),
-            _ => note(&format!("warning: cannot tell which services depend on {cluster}; try --dry-run")),
-        }
+        Box::pin(check_evacuation(context, &cluster, options.force)).await?;
     }
     let revision = request(&client, &cluster, &options).await?;
     announce(&cluster, &options);
@@ -67,6 +63,21 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
         output::document(context.output, &document)?;
     }
     Ok(u8::from(!is_done))
+}
+
+/// A cluster that does not answer may be the reason for the evacuation, so it does not prevent one.
+async fn check_evacuation(context: &Context, cluster: &ClusterName, is_forced: bool) -> Result<()> {
+    let asking = async { forecast(context, &context.partial_installation().await?, cluster, PATIENCE).await };
+    let Ok(Ok(forecast)) = tokio::time::timeout(2 * PATIENCE, Box::pin(asking)).await else {
+        note(&format!("warning: cannot tell which services and policies depend on {cluster}; try --dry-run"));
+        return Ok(());
+    };
+    forecast.warnings().iter().for_each(|line| note(line));
+    if forecast.unprotected.is_empty() || is_forced {
+        return Ok(());
+    }
+    let hint = "apply these policies in the other clusters, or pass --force";
+    Err(Hint::error(format!("other clusters would serve requests that {cluster} denies"), hint))
 }
 
 /// Returns the hub's revision.
@@ -110,7 +121,7 @@ fn announce(cluster: &ClusterName, Drain { over, all, drill, .. }: &Drain) {
 
 /// Exit code 1 if the answer is incomplete.
 async fn dry_run(context: &Context, cluster: &ClusterName) -> Result<u8> {
-    let forecast = forecast(context, &context.partial_installation().await?, cluster).await?;
+    let forecast = forecast(context, &context.partial_installation().await?, cluster, AGENT_TIMEOUT).await?;
     output::print(context.output, &forecast.table(), &forecast)?;
     forecast.warnings().iter().for_each(|line| note(line));
     if forecast.failing.is_empty() && forecast.unanswered.is_empty() {
@@ -119,11 +130,16 @@ async fn dry_run(context: &Context, cluster: &ClusterName) -> Result<u8> {
     Ok(u8::from(!forecast.unanswered.is_empty()))
 }
 
-async fn forecast(context: &Context, installation: &Installation, cluster: &ClusterName) -> Result<Forecast> {
+async fn forecast(
+    context: &Context,
+    installation: &Installation,
+    cluster: &ClusterName,
+    timeout: Duration,
+) -> Result<Forecast> {
     let route = GetDependence { cluster: cluster.to_string() };
     let members = tokio::time::timeout(PATIENCE, async { super::mesh::members(&context.hub()?).await });
     let (answers, members) =
-        tokio::join!(join_all(installation.clusters.iter().map(|it| ask(it, &route))), Box::pin(members));
+        tokio::join!(join_all(installation.clusters.iter().map(|it| ask(it, &route, timeout))), Box::pin(members));
     // Members that the command cannot reach may have callers too.
     let mut members = members.ok().and_then(Result::ok).unwrap_or_default();
     members.extend(installation.unreadable.iter().map(|it| it.cluster.clone()));
@@ -137,11 +153,11 @@ async fn forecast(context: &Context, installation: &Installation, cluster: &Clus
 }
 
 /// The answer of whichever agent has one first.
-async fn ask(cluster: &Cluster, route: &GetDependence) -> Option<Dependence> {
+async fn ask(cluster: &Cluster, route: &GetDependence, timeout: Duration) -> Option<Dependence> {
     cluster.agents.first()?;
     let asked = cluster
         .agents
         .iter()
-        .map(|agent| Box::pin(async { agent.admin.get_document(route, AGENT_TIMEOUT).await.ok().flatten().ok_or(()) }));
+        .map(|agent| Box::pin(async { agent.admin.get_document(route, timeout).await.ok().flatten().ok_or(()) }));
     Some(select_ok(asked).await.ok()?.0)
 }

@@ -204,3 +204,26 @@ async fn a_drill_ends_on_time_without_the_hub_although_the_agent_restarts() {
     })
     .await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_evacuation_that_would_lift_a_policy_needs_force() {
+    let _machine = crate::MACHINE.lock().await;
+    let scenario = Scenario::up(FLEET).await;
+    let deny = |path: &str| {
+        format!(
+            "{{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {{name: closed, namespace: default}}, \
+             spec: {{action: DENY, rules: [{{to: [{{operation: {{paths: [{path}], ports: ['9080']}}}}]}}]}}}}"
+        )
+    };
+    scenario.apply("east", &deny("/")).await;
+    scenario.apply("west", &deny("/other")).await;
+    let call = scenario.call_from("east/web", API);
+    let refusal = scenario.fails(&["drain", "east", "--all", "--over", "1s"]).await;
+    assert!(refusal.contains("default/closed for default/api in west"), "{refusal}");
+    assert_eq!(call_once(&call).await.status, 403);
+
+    scenario.ok(&["drain", "east", "--all", "--over", "1s", "--force"]).await;
+    until_served_by(&call, "west").await;
+    scenario.apply("west", &deny("/")).await;
+    scenario.ok(&["drain", "east", "--all", "--over", "1s"]).await;
+}

@@ -37,6 +37,20 @@ pub struct Dependence {
     pub local_pods: BTreeMap<String, usize>,
     /// The other clusters that are being drained.
     pub drained: Vec<String>,
+    /// The AuthorizationPolicies on the pods of each exported or imported Service in the agent's own cluster.
+    pub restrictions: BTreeMap<String, Vec<Restriction>>,
+}
+
+/// An AuthorizationPolicy that keeps some requests from a service.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Restriction {
+    /// `<namespace>/<name>`.
+    pub policy: String,
+    /// Equal for policies that have the same action and rules, and for all ALLOW policies.
+    pub digest: String,
+    /// Whether every pod of the service has such a policy.
+    pub is_on_all_pods: bool,
 }
 
 /// One service.

@@ -22,6 +22,8 @@ pub(super) struct Forecast {
     pub(super) unanswered: Vec<String>,
     /// Other clusters that may be about to be switched off too.
     drained: Vec<String>,
+    /// The policies that the cluster's own callers would escape.
+    pub(super) unprotected: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -58,6 +60,7 @@ impl Forecast {
         Self {
             drained: drained.into_iter().cloned().collect(),
             cluster: cluster.to_owned(),
+            unprotected: missing_policies(cluster, &known),
             failing: services.iter().filter(|it| it.outcome == Outcome::Fails).map(|it| it.service.clone()).collect(),
             services,
             unanswered: answers.iter().filter(|(_, it)| it.is_none()).map(|(name, _)| name.clone()).collect(),
@@ -79,6 +82,7 @@ impl Forecast {
         let lists = [
             (format!("these services fail if {cluster} is switched off"), &self.failing),
             (format!("calls to these services stay in {cluster}"), &staying.collect()),
+            (format!("other clusters lack AuthorizationPolicies of {cluster}"), &self.unprotected),
             ("the remaining pods include those of clusters that are drained too".to_owned(), &self.drained),
             (
                 "the agents of these clusters are unreachable or older than 0.5.0, so the result is incomplete"
@@ -93,6 +97,20 @@ impl Forecast {
         };
         lists.into_iter().filter_map(line).collect()
     }
+}
+
+fn missing_policies(cluster: &str, answers: &[(&str, &Dependence)]) -> Vec<String> {
+    let Some((_, own)) = answers.iter().find(|(name, _)| *name == cluster) else { return Vec::new() };
+    let mut missing = Vec::new();
+    for (service, restrictions) in &own.restrictions {
+        let serves = |other: &str| own.services.get(service).is_some_and(|it| it.pods.contains_key(other));
+        for (other, answer) in answers.iter().filter(|(name, _)| *name != cluster && serves(name)) {
+            let there = answer.restrictions.get(service).into_iter().flatten().filter(|it| it.is_on_all_pods);
+            let lacking = restrictions.iter().filter(|own| there.clone().all(|it| it.digest != own.digest));
+            missing.extend(lacking.map(|it| format!("{} for {service} in {other}", it.policy)));
+        }
+    }
+    missing
 }
 
 fn judge(service: &str, cluster: &str, answers: &[(&str, &Dependence)]) -> ServiceForecast {
