@@ -75,7 +75,13 @@ impl Compiler {
         let whole = &sources.content.local;
         let (services, cluster_domain) = (whole.services.clone(), whole.cluster_domain.clone());
         let mut compiler = Self {
-            local: LocalCluster { services, cluster_domain, unread: whole.unread.clone(), ..LocalCluster::default() },
+            local: LocalCluster {
+                services,
+                cluster_domain,
+                gateways_grant_as_istio: whole.gateways_grant_as_istio,
+                unread: whole.unread.clone(),
+                ..LocalCluster::default()
+            },
             imported: Arc::new(imported(&sources)),
             sources,
             configured: Compiled::default(),

@@ -35,6 +35,8 @@ pub struct Inventory {
     pub lost: Vec<LostObject>,
     /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
     pub cluster_domain: Option<String>,
+    /// Whether the installation makes `istio` the default of `isthmus.gatewayPolicies`.
+    pub gateways_grant_as_istio: bool,
     /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.
     pub unread: BTreeMap<ManifestKey, Unread>,
 }

@@ -29,6 +29,9 @@ pub use settings::{MeshConfig, ROOT_NAMESPACE};
 pub use telemetry_settings::MeshTelemetry;
 pub(crate) use telemetry_settings::{DEFAULT_LOG_PROVIDER, LogFile, Provider, custom_tag, unsupported_operators};
 
+/// The agent's default for `isthmus.gatewayPolicies`. It is no key of its file, which an older agent would reject.
+pub const GATEWAY_POLICIES_VARIABLE: &str = "ISTHMUS_GATEWAY_POLICIES";
+
 /// The name of the ConfigMap, and the key in it.
 const CONFIG_MAP: (&str, &str) = ("istio", "mesh");
 

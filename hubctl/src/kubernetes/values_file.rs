@@ -26,6 +26,7 @@ impl Settings for MemberSettings {
     const KEPT: &[Feature] = &[
         Feature { keys: &["managedGateways", "managedGatewaysIn"], off: "false" },
         Feature { keys: &["hubProxy", "hubProxySecret"], off: "null" },
+        Feature { keys: &["gatewayPolicies"], off: "null" },
         Feature { keys: &["relays"], off: "[]" },
         Feature { keys: &["relayFor"], off: "[]" },
         Feature { keys: &["config.agent"], off: "{}" },

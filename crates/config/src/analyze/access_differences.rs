@@ -107,11 +107,11 @@ fn service_port(rule: &PolicyRule, gateway: &GatewayConfig) -> Option<Note> {
     let of_service = |port: u16| gateway.listeners.iter().find(|it| it.port == port && it.target_port != port);
     let listener = ports.filter_map(|port| port.parse().ok()).find_map(of_service)?;
     let message =
-        format!("port {} matches at the gateway, where Istio matches only {}", listener.port, listener.target_port);
+        format!("port {} can match at the gateway, where Istio matches only {}", listener.port, listener.target_port);
     Some((
         codes::DIFFERS_FROM_ISTIO,
         message,
-        "use the port of the gateway's pod; with isthmus.gatewayPolicies: istio in MeshConfig, no other grants access",
+        "use the port of the gateway's pod; another grants access only with isthmus.gatewayPolicies: isthmus",
     ))
 }
 
@@ -128,6 +128,6 @@ fn identity_without_mesh_tls(rule: &PolicyRule, gateway: &GatewayConfig) -> Opti
     })?;
     let message = format!("identities match differently than in Istio on port {} of the gateway", listener.port);
     let hint = "use a server with tls.mode ISTIO_MUTUAL for mesh callers, and name the trust domain of other clients; \
-        with isthmus.gatewayPolicies: istio in MeshConfig, identities grant no more than in Istio";
+        identities grant more than in Istio only with isthmus.gatewayPolicies: isthmus";
     Some((codes::DIFFERS_FROM_ISTIO, message, hint))
 }

@@ -25,6 +25,8 @@ pub struct SharedInventory {
     pub lost: Vec<LostObject>,
     /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
     pub cluster_domain: Option<String>,
+    /// Whether the installation makes `istio` the default of `isthmus.gatewayPolicies`.
+    pub gateways_grant_as_istio: bool,
     /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.
     pub unread: BTreeMap<ManifestKey, Unread>,
 }
@@ -33,11 +35,11 @@ impl SharedInventory {
     /// The next version, for a source that reads all objects again. It shares the objects that are unchanged.
     #[must_use]
     pub fn followed_by(&self, inventory: Inventory) -> Self {
-        let Inventory { manifests, pods, problems, lost, cluster_domain, unread } = inventory;
+        let Inventory { manifests, pods, problems, lost, cluster_domain, gateways_grant_as_istio, unread } = inventory;
         let (slices, others): (Vec<_>, Vec<_>) =
             manifests.into_iter().partition(|manifest| matches!(manifest, Manifest::EndpointSlice(_)));
         let (manifests, slices) = (self.manifests.followed_by(others), self.slices.followed_by(slices));
-        Self { manifests, slices, pods, problems, lost, cluster_domain, unread }
+        Self { manifests, slices, pods, problems, lost, cluster_domain, gateways_grant_as_istio, unread }
     }
 
     /// Whether the objects of both differ in pods and EndpointSlices at most.
@@ -64,6 +66,7 @@ impl SharedInventory {
             unread: self.unread.clone(),
             lost: self.lost.clone(),
             cluster_domain: self.cluster_domain.clone(),
+            gateways_grant_as_istio: self.gateways_grant_as_istio,
         }
     }
 }

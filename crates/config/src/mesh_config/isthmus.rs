@@ -42,7 +42,7 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             "mirrorHost" => (&mut config.mirrors_keep_host, "unchanged", "shadow"),
             "gatewayPolicies" => {
                 // A typo must not grant more than the operator has meant.
-                config.gateways_grant_as_istio = value != "isthmus";
+                config.gateways_grant_as_istio = Some(value != "isthmus");
                 if value != "isthmus" && value != "istio" {
                     reader.invalid(&path, &format!("unknown value {value}, so istio applies"), "use istio or isthmus");
                 }

@@ -44,8 +44,8 @@ pub struct MeshConfig {
     pub paths: PathNormalization,
     /// `defaultHttpRetryPolicy`.
     pub default_retry: Option<HttpRetry>,
-    /// `isthmus.gatewayPolicies` is `istio`.
-    pub gateways_grant_as_istio: bool,
+    /// Whether `isthmus.gatewayPolicies` is `istio`; `None` leaves that to the installation.
+    pub gateways_grant_as_istio: Option<bool>,
     /// `isthmus.mirrorHost` is `unchanged`.
     pub mirrors_keep_host: bool,
     /// `isthmus.trustedProxyNamespaces`: sidecars believe what their workloads report about clients.
@@ -99,7 +99,7 @@ impl Default for MeshConfig {
             unmeshed_clients: false,
             unmeshed_servers: false,
             exported_only: false,
-            gateways_grant_as_istio: false,
+            gateways_grant_as_istio: None,
             network: None,
             cluster_domain: None,
             istio_access_log: false,

@@ -158,6 +158,7 @@ fn deployment(name: &str, image: &str, config: &str, options: &PodOptions, setti
     let mut template = pod.template();
     template.metadata.get_or_insert_default().labels.get_or_insert_default().extend(name_label(name));
     set_http_proxy(&mut template, settings);
+    add_variable(&mut template, gateway_policies(settings).as_ref());
     let spec = DeploymentSpec {
         // Without an agent no pod with a sidecar can be created.
         replicas: Some(options.replicas.unwrap_or(2).into()),
@@ -171,9 +172,18 @@ fn deployment(name: &str, image: &str, config: &str, options: &PodOptions, setti
 
 /// Tells a pod of the HTTP proxy, if there is one.
 pub(super) fn set_http_proxy(template: &mut PodTemplateSpec, settings: &MemberSettings) {
+    add_variable(template, hub_proxy(settings).as_ref());
+}
+
+fn add_variable(template: &mut PodTemplateSpec, variable: Option<&EnvVar>) {
     for container in template.spec.iter_mut().flat_map(|pod| &mut pod.containers) {
-        container.env.get_or_insert_default().extend(hub_proxy(settings));
+        container.env.get_or_insert_default().extend(variable.cloned());
     }
+}
+
+fn gateway_policies(settings: &MemberSettings) -> Option<EnvVar> {
+    let value = Some(settings.gateway_policies.clone()?);
+    Some(EnvVar { name: config::mesh_config::GATEWAY_POLICIES_VARIABLE.to_owned(), value, value_from: None })
 }
 
 /// The agent's client of the API server does not read this variable, so only the hub is reached through the proxy.

@@ -53,7 +53,9 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
         service_targets.remove_widening(&mut inbound.authorization, is_gateway, &mut compiled.findings);
         if is_gateway {
             inbound.partner_domains = names.partners(&inbound);
-            inbound.grants_as_istio = resolved.mesh_config.gateways_grant_as_istio && !inbound.authorization.is_empty();
+            let as_istio =
+                resolved.mesh_config.gateways_grant_as_istio.unwrap_or(resolved.local.gateways_grant_as_istio);
+            inbound.grants_as_istio = as_istio && !inbound.authorization.is_empty();
         } else if !inbound.authorization.is_empty() || !inbound.rate_limits.is_empty() {
             let root = &resolved.mesh_config.root_namespace;
             inbound.root_namespace = (root != ROOT_NAMESPACE).then(|| root.clone());

@@ -97,6 +97,16 @@ fn a_setting_lets_ports_and_identities_grant_only_what_they_grant_in_istio() {
 }
 
 #[test]
+fn in_a_new_installation_a_service_port_grants_only_if_mesh_config_says_so() {
+    for (mesh, expected) in [("{}", "403"), ("isthmus: {gatewayPolicies: isthmus}", SHOP)] {
+        let setting = format!("ConfigMap istio-system/istio mesh: '{mesh}'");
+        let allow = policy("ALLOW", "{to: [{operation: {ports: ['80']}}]}");
+        let cluster = Cluster::with(&[setting, public(FROM_ALL), shop_route(), allow]).newly_installed();
+        assert_eq!(cluster.get("http://shop.site.test:8080/"), expected);
+    }
+}
+
+#[test]
 fn allowing_a_service_port_does_not_open_the_pod_port_with_its_number() {
     let cluster = Cluster::with(&[
         public(FROM_ALL),
