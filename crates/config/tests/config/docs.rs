@@ -41,7 +41,15 @@ fn every_example_is_valid_and_compiles() {
     let cluster = ClusterName::new("east").unwrap();
     let mesh_id = MeshId::new("demo").unwrap();
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
-    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None };
+    let mesh = MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: None,
+    };
     let mut count = 0;
     for page in pages(&docs()) {
         let text = std::fs::read_to_string(&page).unwrap();
@@ -112,9 +120,8 @@ fn the_table_of_codes_is_that_of_the_code() {
          or a finding is an error, and with status 0 otherwise.\n`hubctl fleet apply` prints the findings and \
          still applies the objects; with `--strict`, it rejects them instead.\n\n## Codes\n\nCodes are stable. \
          Codes that start with `IST` are Istio's and keep Istio's names. Codes that start with `ISM` \
-         are\nspecific to Isthmus.\n\nSome Istio codes do not apply to Isthmus: IST0134 (a ServiceEntry without \
-         addresses is assigned one automatically), and\nIST0102, IST0103 and the other codes about \
-         injection.\n\n<!-- Generated from crates/config/src/finding/codes.rs. To \
+         are\nspecific to Isthmus.\n\nIstio's codes about injection, such as IST0102 and IST0103, do not apply to \
+         Isthmus.\n\n<!-- Generated from crates/config/src/finding/codes.rs. To \
          regenerate:\nISTHMUS_WRITE_DOCS=1 cargo test --workspace --test config -->\n\n| Code | Name | Severity \
          | Description |\n|---|---|---|---|\n",
     );
