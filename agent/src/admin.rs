@@ -12,7 +12,8 @@ use std::time::SystemTime;
 
 use admin_api::agent::{
     Addresses, Client, Clients, GetAddresses, GetClients, GetDependence, GetEvacuation, GetExports, GetFederation,
-    GetImports, GetMesh, GetRevocations, GetSnapshot, GetSource, LocalService, LostObject, Progress, Source,
+    GetImports, GetMembership, GetMesh, GetRevocations, GetSnapshot, GetSource, LocalService, LostObject, Membership,
+    Progress, Source,
 };
 use admin_api::view::MeshIdentity;
 use config::{Finding, LocalCluster, Severity};
@@ -25,7 +26,8 @@ use telemetry::{Admin, Readiness, Registry};
 use tokio::sync::watch;
 
 use crate::exports::signed_exports::SignedExports;
-use crate::facts::RemoteFacts;
+use crate::facts::{HubMirror, RemoteFacts};
+use crate::instance::OwnInstance;
 use crate::kubernetes::status::InForce;
 use crate::kubernetes::watch::Objects;
 use crate::leadership::Leadership;
@@ -46,6 +48,8 @@ pub(crate) struct DebugState {
     pub(crate) signed_exports: watch::Receiver<Arc<SignedExports>>,
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
     pub(crate) snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
+    pub(crate) own: watch::Receiver<OwnInstance>,
+    pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     pub(crate) clients: ConnectedClients,
     /// The objects of a Kubernetes cluster; `None` if a directory is the source.
     pub(crate) objects: Option<watch::Receiver<Arc<Objects>>>,
@@ -62,11 +66,13 @@ pub(crate) fn admin(
 ) -> Admin {
     let [served, evacuated, analyzed] = [(); 3].map(|()| state.snapshots.clone());
     let compiled = state.compiled.clone();
+    let member = state.clone();
     let turn = Arc::new(tokio::sync::Mutex::new(()));
     let (source, exports, imports, clients, addresses, snapshot) =
         (state.clone(), state.clone(), state.clone(), state.clone(), state.clone(), state.clone());
     Admin::new(registry, readiness)
         .document(move |GetMesh| ready(state.mesh()))
+        .document(move |GetMembership| ready(member.membership()))
         .document(move |GetEvacuation| {
             ready(evacuated.borrow().as_ref().and_then(|it| it.view(&[Kind::Mesh]).evacuation()))
         })
@@ -101,6 +107,20 @@ impl DebugState {
         let (_, entry) = snapshot.of_kind(Kind::Mesh).next()?;
         let mesh = api::discovery::Mesh::decode(entry.bytes.as_slice()).ok()?;
         Some(MeshIdentity { mesh_id: mesh.mesh_id, cluster: mesh.cluster, trust_domain: mesh.trust_domain })
+    }
+
+    fn membership(&self) -> Membership {
+        let own = self.own.borrow().clone();
+        let cluster = self.signed_exports.borrow().cluster().clone();
+        let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&cluster)).unwrap_or_default();
+        Membership {
+            instance: own.instance.id,
+            standing: own.standing,
+            holder: record.holder.as_ref().map(ToString::to_string),
+            copies: record.copies().map(ToString::to_string).collect(),
+            scope: record.restriction(),
+            hub_error: own.hub_error,
+        }
     }
 
     fn source(&self) -> Source {

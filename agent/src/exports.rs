@@ -11,6 +11,7 @@ pub(crate) mod reconcile;
 mod refused;
 mod relay_request;
 mod saver;
+pub(crate) mod shortfall;
 pub(crate) mod signed_exports;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -12,6 +12,7 @@ mod versions;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use api::hub::{Key, Kind, Lease, Resource};
 use mesh::CollectTree as _;
@@ -19,7 +20,7 @@ use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
-use crate::imports::{AcceptancePolicy, AcceptedFacts, FactRefusal, accept, store, withdraw};
+use crate::imports::{AcceptancePolicy, AcceptedFacts, FactKind, FactRefusal, accept, scope, store, withdraw};
 use crate::state::{self, StateError};
 use addresses::UnusedAddresses;
 pub(crate) use draining::now_ms;
@@ -91,12 +92,31 @@ pub(crate) fn import(
             withdraw(&mut facts.accepted, &key);
         }
     }
+    follow_scopes(&mut facts, &previous.accepted, policy, mirror);
     facts.unused_addresses.expire(&mut facts.hub_facts.addresses, &facts.accepted, mirror, now_ms);
     addresses::add_new(&mut facts.hub_facts.addresses, mirror);
     facts.hub_facts.pods = pods::assign_numbers(&facts.hub_facts.pods, &facts.accepted);
     facts.hub_facts.stale = mirror.of_kind(Kind::Lease).filter_map(|(_, resource)| stale(resource)).collect_tree();
     facts.hub_facts.draining = drains(&previous.hub_facts, mirror, now_ms);
     facts
+}
+
+fn follow_scopes(facts: &mut RemoteFacts, previous: &AcceptedFacts, policy: &AcceptancePolicy, mirror: &HubMirror) {
+    for (cluster, member) in &mut facts.accepted.members {
+        let known = previous.members.get(cluster).and_then(|it| it.scope.as_ref());
+        let offered = mirror.member(cluster).map_or_else(|| known.cloned(), |record| record.scope_record());
+        let (scope, reason) = scope::follow(policy, cluster, known, offered);
+        if member.scope != scope {
+            Arc::make_mut(member).scope = scope;
+        }
+        if let Some((reason, record)) =
+            reason.and_then(|reason| Some((reason, mirror.get(Kind::Cluster, cluster, "")?)))
+        {
+            let refusal =
+                FactRefusal { kind: FactKind::Scope, cluster: cluster.to_string(), name: String::new(), reason };
+            facts.refused.push(RefusedFact { refusal, revision: record.revision });
+        }
+    }
 }
 
 fn drains(previous: &HubFacts, mirror: &HubMirror, now_ms: u64) -> BTreeMap<ClusterName, DrainProgress> {
@@ -170,8 +190,6 @@ pub(crate) fn load(data_dir: &Path) -> Result<RemoteFacts, StateError> {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use std::sync::Arc;
-
     use api::hub::{Address, WatchResponse};
 
     use super::*;
@@ -248,6 +266,20 @@ pub(crate) mod tests {
         let reasons: Vec<_> =
             import(&restarted, &policy(), &replay, 0).refused.iter().map(|it| it.refusal.reason.as_str()).collect();
         assert_eq!(reasons, ["replayed", "replayed"]);
+    }
+
+    #[test]
+    fn an_export_outside_a_scope_is_not_imported_whatever_the_hub_relays() {
+        let west = Signer::new("west");
+        let scope =
+            mesh::model::Scope { may_export: "shop".parse().expect("valid"), ..mesh::model::Scope::unrestricted() };
+        let record = api::hub::Cluster { scope: Some((&scope).into()), scope_set_at_ms: 1, ..Default::default() };
+        let hub = mirror(1, vec![resource(Kind::Cluster, "west", "", &record), west.bundle(1), west.export(1)]);
+        let facts = import(&RemoteFacts::default(), &policy(), &hub, 0);
+        let without_record = import(&facts, &policy(), &mirror(2, vec![west.bundle(1), west.export(2)]), 0);
+        for member in [facts, without_record].iter().map(|it| it.accepted.members.values().next().expect("west")) {
+            assert_eq!((member.exports.len(), member.offered_to(&policy().own).count()), (1, 0));
+        }
     }
 
     #[test]

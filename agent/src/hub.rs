@@ -1,6 +1,8 @@
 //! The connection to the hub: find it, watch it, renew the lease. The agent works without it for any length of time.
 
+mod lease;
 mod membership;
+mod retry;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,14 +17,13 @@ use tokio_util::sync::CancellationToken;
 use crate::facts::HubMirror;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
+pub(crate) use lease::LeaseKeeper;
 use membership::Membership;
+use retry::reset_backoff_if_unreachable;
+pub(crate) use retry::{BACKOFF, wait_for_retry};
 
 /// How often `hub.json` is polled before the cluster has joined.
 const JOIN_POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Delays after failed calls.
-pub(crate) const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(5));
-/// Without an answer yet, the hub's default lease is assumed.
-const DEFAULT_LEASE_TTL: Duration = Duration::from_secs(10);
 
 /// The task that maintains the connection.
 pub(crate) struct HubConnector {
@@ -30,10 +31,8 @@ pub(crate) struct HubConnector {
     /// Tried before the stored addresses, which are of no use after the hub has moved.
     pub(crate) configured_addresses: Vec<String>,
     pub(crate) svid: watch::Receiver<Option<Arc<Svid>>>,
-    pub(crate) client: watch::Sender<Option<HubClient>>,
+    pub(crate) lease: LeaseKeeper,
     pub(crate) mirror: watch::Sender<Option<Arc<HubMirror>>>,
-    /// Whether the last renewal of the cluster's lease succeeded.
-    pub(crate) answers: watch::Sender<bool>,
     pub(crate) metrics: Metrics,
     pub(crate) leadership: Leadership,
     pub(crate) shutdown: CancellationToken,
@@ -51,9 +50,7 @@ impl HubConnector {
     async fn maintain(self) {
         let membership = self.wait_until_joined().await;
         let client = membership.client.clone();
-        self.client.send_replace(Some(client.clone()));
-        let lease = keep_lease(client.clone(), &self.answers, self.metrics.clone());
-        tokio::join!(lease, membership.maintain(), self.watch(client));
+        tokio::join!(self.lease.run(&client), membership.maintain(), self.watch(client.clone()));
     }
 
     /// Waits until the cluster has joined and the client can be built.
@@ -83,7 +80,7 @@ impl HubConnector {
         Ok(Membership {
             path: MemberFile::path(&self.data_dir),
             stored_addresses: member.hub_addresses,
-            client: client.map_err(|error| error.to_string())?,
+            client: client.map_err(|error| error.to_string())?.with_instance(&self.lease.own.borrow().instance.id),
             bundles,
             svid: self.svid.clone(),
             leadership: self.leadership.clone(),
@@ -126,40 +123,4 @@ impl HubConnector {
             self.mirror.send_replace(Some(Arc::new(mirror.clone())));
         }
     }
-}
-
-/// Renews the lease three times per TTL. Every agent of a cluster does: it serves also while none of them leads.
-async fn keep_lease(client: HubClient, answers: &watch::Sender<bool>, metrics: Metrics) {
-    let mut backoff = BACKOFF;
-    loop {
-        let renewed = client.renew_lease().await;
-        answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
-        match renewed {
-            Ok(response) => {
-                metrics.renewed();
-                backoff.reset();
-                let ttl = if response.ttl_ms > 0 { Duration::from_millis(response.ttl_ms) } else { DEFAULT_LEASE_TTL };
-                tokio::time::sleep(ttl / 3).await;
-            }
-            Err(error) => {
-                tracing::warn!(error = &error as &dyn std::error::Error, "failed to renew the lease");
-                reset_backoff_if_unreachable(&error, &mut backoff);
-                wait_for_retry(&mut backoff).await;
-            }
-        }
-    }
-}
-
-/// A call that reached no node has backed off between its attempts: the next follows soon, so that a hub that is back
-/// is found at once.
-fn reset_backoff_if_unreachable(error: &HubError, backoff: &mut Backoff) {
-    if matches!(error, HubError::Unreachable { .. } | HubError::NotAccepted { .. }) {
-        backoff.reset();
-    }
-}
-
-/// Sleeps until the next attempt after a failed one.
-pub(crate) async fn wait_for_retry(backoff: &mut Backoff) {
-    let delay = backoff.next_delay(&mut rand::rng());
-    tokio::time::sleep(delay).await;
 }

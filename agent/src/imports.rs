@@ -6,6 +6,7 @@
 //! also when it was withdrawn since, so that a restart forgets no serial.
 
 mod accept;
+pub(crate) mod scope;
 pub(crate) mod store;
 mod succession;
 
@@ -14,7 +15,7 @@ use std::sync::Arc;
 
 use api::trust::{Bundle, Export, GatewaySet, Signed};
 use identity::TrustBundle;
-use mesh::model::{ClusterName, ServiceName, TrustDomain};
+use mesh::model::{ClusterName, ScopeRecord, ServiceName, TrustDomain};
 
 pub use accept::{accept, withdraw};
 pub(crate) use accept::{check_export, signed_parts};
@@ -41,6 +42,8 @@ pub struct AcceptedMember {
     pub gateways: Option<AcceptedFact<GatewaySet>>,
     /// Its exports that this cluster may see.
     pub exports: BTreeMap<ServiceName, AcceptedFact<Export>>,
+    /// Its rights, if they were ever limited. They are kept with the bundle, so that it is never used without them.
+    pub scope: Option<ScopeRecord>,
 }
 
 /// All accepted facts.
@@ -73,6 +76,8 @@ pub struct AcceptancePolicy {
     pub manual: bool,
     /// The root (`sha256:<hex>`) that an operator accepted for each cluster. It replaces what is known under that name.
     pub fingerprints: BTreeMap<ClusterName, String>,
+    /// The digest of the wider scope that an operator accepted for each cluster.
+    pub scope_digests: BTreeMap<ClusterName, String>,
 }
 
 /// What a fact is about.
@@ -84,6 +89,8 @@ pub enum FactKind {
     Gateways,
     /// An exported service.
     Export,
+    /// The rights of a cluster. Unlike the others, the hub states it.
+    Scope,
 }
 
 impl FactKind {
@@ -93,6 +100,7 @@ impl FactKind {
             Self::Bundle => "bundle",
             Self::Gateways => "gateways",
             Self::Export => "export",
+            Self::Scope => "scope",
         }
     }
 }
@@ -149,6 +157,21 @@ pub enum Reason {
     /// Another fact with the same serial was accepted before.
     #[error("its content differs from an earlier signed fact with the same serial {0}")]
     Equivocated(u64),
+    /// The scope is wider than the one in effect, and acceptance is manual.
+    #[error(
+        "it widens the scope to {scope}; hint: if that is intended, run `hubctl trust accept` with `--scope {digest}`"
+    )]
+    WiderScope {
+        /// The scope at the hub.
+        scope: String,
+        /// What names this change.
+        digest: String,
+    },
+    /// The hub has an older scope than the one in effect, which is given.
+    #[error(
+        "the hub has an older and wider one than {0}, as after a restore; hint: set it again with `hubctl cluster scope`"
+    )]
+    OlderScope(String),
 }
 
 impl Reason {
@@ -160,9 +183,9 @@ impl Reason {
             Self::TrustDomain(_) => "trust-domain",
             Self::TrustDomainChanged => "moved",
             Self::UnknownCluster => "unknown-cluster",
-            Self::NotAccepted(_) => "not-accepted",
+            Self::NotAccepted(_) | Self::WiderScope { .. } => "not-accepted",
             Self::Signature(_) => "signature",
-            Self::Replayed { .. } => "replayed",
+            Self::Replayed { .. } | Self::OlderScope(_) => "replayed",
             Self::Equivocated(_) => "equivocated",
         }
     }
@@ -176,7 +199,12 @@ impl AcceptedMember {
             export.to_clusters.is_empty() || export.to_clusters.iter().any(|cluster| cluster == own.as_str())
         };
         let accepted = self.exports.iter().filter(|_| self.bundle.present).filter(|(_, fact)| fact.present);
-        accepted.map(|(name, fact)| (name, &fact.value)).filter(move |(_, export)| offered(export))
+        let is_in_scope = move |name: &ServiceName| {
+            self.scope.as_ref().is_none_or(|it| it.scope.allows_export(name) && it.scope.allows_peer(own))
+        };
+        accepted
+            .map(|(name, fact)| (name, &fact.value))
+            .filter(move |(name, export)| offered(export) && is_in_scope(name))
     }
 }
 

@@ -4,6 +4,7 @@ pub(crate) mod accepted;
 mod cluster_domain;
 mod gateway_api;
 pub(crate) mod imports;
+mod instance;
 pub(crate) mod join;
 pub(crate) mod lease;
 pub(crate) mod probes;

@@ -24,6 +24,7 @@ pub mod trust;
 mod admin;
 mod facts;
 mod hub;
+mod instance;
 mod kubernetes;
 mod leadership;
 mod metrics;

@@ -13,7 +13,7 @@ use crate::imports::FactRefusal;
 /// Labels of rejected facts.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct RefusalLabels {
-    /// `bundle`: its root certificates; `gateways`; `export`: a service.
+    /// `bundle`: its root certificates; `gateways`; `export`: a service; `scope`.
     kind: &'static str,
     /// The cluster that it claims to come from.
     cluster: String,
@@ -33,6 +33,7 @@ pub(crate) struct Metrics {
     certificate_expiry: Gauge<u64, AtomicU64>,
     hub_failures: Counter,
     lease_renewals: Counter,
+    copies: Gauge<u64, AtomicU64>,
     published: Counter,
     refused_exports: Gauge<u64, AtomicU64>,
     lost_objects: Gauge<u64, AtomicU64>,
@@ -55,6 +56,10 @@ impl Metrics {
             ),
             hub_failures: registry.make("isthmus_agent_hub_failures", "Failed calls to the hub"),
             lease_renewals: registry.make("isthmus_agent_lease_renewals", "Renewals of the cluster's lease at the hub"),
+            copies: registry.make(
+                "isthmus_agent_fenced_instances",
+                "Running instances of this cluster that are fenced, because another has its name",
+            ),
             published: registry.make("isthmus_agent_published_facts", "Signed facts written to the hub"),
             refused_exports: registry
                 .make("isthmus_agent_refused_exports", "Exports of this cluster whose latest version was rejected"),
@@ -98,7 +103,8 @@ impl Metrics {
         self.hub_failures.inc();
     }
 
-    pub(crate) fn renewed(&self) {
+    pub(crate) fn renewed(&self, copies: usize) {
+        self.copies.set(copies as u64);
         self.lease_renewals.inc();
     }
 

@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 use crate::compile::{Compiler, LeavingPods, Recompiled, Sources, WorkloadRegistration};
 use crate::exports::ExportedConfigs;
 use crate::facts::{RemoteFacts, now_ms};
+use crate::instance::{Fence, OwnInstance};
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
@@ -45,6 +46,7 @@ pub(crate) struct Publisher {
     pub(crate) content: watch::Receiver<Arc<Content>>,
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
     pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
+    pub(crate) own: watch::Receiver<OwnInstance>,
     pub(crate) snapshots: watch::Sender<Option<Arc<Snapshot>>>,
     /// What is wrong with the configuration.
     pub(crate) findings: watch::Sender<Arc<Vec<Finding>>>,
@@ -72,6 +74,7 @@ pub(crate) struct CompiledInputs {
     trust: Arc<PeerTrust>,
     registrations: BTreeMap<String, WorkloadRegistration>,
     shares: BTreeMap<ClusterName, u32>,
+    fence: Fence,
 }
 
 impl CompiledInputs {
@@ -115,6 +118,7 @@ impl Publisher {
                 () = shutdown.cancelled() => return,
                 _ = timer.tick() => true,
                 changed = self.content.changed() => if changed.is_err() { return } else { false },
+                Ok(()) = self.own.changed() => false,
                 Ok(()) = self.trust.changed() => false,
                 changed = self.facts.changed() => if changed.is_err() { return } else { false },
             };
@@ -134,8 +138,12 @@ impl Publisher {
         let facts = Arc::clone(&self.facts.borrow_and_update());
         let trust = Arc::clone(&self.trust.borrow_and_update());
         let shares = self.shares(&facts);
+        let fence = self.fence();
         let same = self.last.as_ref().is_some_and(|(last, _)| {
-            last.matches(&content, &facts, registrations) && last.trust == trust && last.shares == shares
+            last.matches(&content, &facts, registrations)
+                && last.trust == trust
+                && last.shares == shares
+                && last.fence == fence
         });
         let is_rotated = self.authority.borrow().has_changed();
         let is_due = self.leaving.is_due(Instant::now()) || lock(&self.listeners).is_outdated();
@@ -145,6 +153,7 @@ impl Publisher {
             trust,
             registrations: registrations.clone(),
             shares,
+            fence,
         })
     }
 
@@ -154,7 +163,14 @@ impl Publisher {
         drains.filter_map(|(name, it)| Some((name.clone(), it.share(*name == self.cluster, now_ms())?))).collect_tree()
     }
 
-    fn sources(&self, CompiledInputs { content, facts, trust, registrations, shares }: &CompiledInputs) -> Sources {
+    fn fence(&self) -> Fence {
+        self.own.borrow().fence(tokio::time::Instant::now())
+    }
+
+    fn sources(
+        &self,
+        CompiledInputs { content, facts, trust, registrations, shares, fence }: &CompiledInputs,
+    ) -> Sources {
         let (hub, authority) = (&facts.hub_facts, self.authority.borrow());
         Sources {
             mesh: MeshInfo {
@@ -164,6 +180,7 @@ impl Publisher {
                 roots: authority.roots(),
                 bundle_serial: authority.serial,
                 evacuation: None,
+                tenure: None,
             },
             content: Arc::clone(content),
             connectivity: self.connectivity.clone(),
@@ -175,6 +192,7 @@ impl Publisher {
             pods: hub.pods.clone(),
             stale: hub.stale.clone(),
             shares: shares.clone(),
+            fence: *fence,
         }
     }
 
@@ -183,6 +201,7 @@ impl Publisher {
         let facts = Arc::clone(&self.facts.borrow());
         self.sources(&CompiledInputs {
             shares: self.shares(&facts),
+            fence: self.fence(),
             content: Arc::clone(&self.content.borrow()),
             facts,
             trust: Arc::clone(&self.trust.borrow()),
@@ -344,6 +363,7 @@ mod tests {
         let one = BTreeMap::from([("default/web-1".to_owned(), registration())]);
         let last = CompiledInputs {
             shares: BTreeMap::new(),
+            fence: Fence::default(),
             content: content.clone(),
             facts: facts.clone(),
             trust: Arc::default(),

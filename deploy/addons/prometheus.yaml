@@ -203,6 +203,13 @@ data:
             annotations:
               summary: An agent cannot store its state.
               runbook: docs/troubleshooting/alerts.md#isthmusagentcannotstore
+          - alert: IsthmusMemberHasCopy
+            expr: max by (mesh_cluster) (isthmus_agent_fenced_instances) > 0
+            for: 5m
+            labels: {severity: warning}
+            annotations:
+              summary: A second instance runs under the name of a member.
+              runbook: docs/troubleshooting/alerts.md#isthmusmemberhascopy
           - alert: IsthmusExportRejected
             expr: max by (mesh_cluster) (isthmus_agent_refused_exports) > 0
             for: 5m

@@ -16,6 +16,7 @@ fuzz_target!(|text: &str| {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
+        tenure: None,
     };
     let imported = BTreeMap::new();
     let _compiled =

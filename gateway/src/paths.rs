@@ -12,6 +12,7 @@ mod connection_slot;
 mod context;
 pub(crate) mod dial;
 mod drain;
+mod holders;
 mod outcomes;
 mod peer;
 mod peers;
@@ -81,6 +82,9 @@ impl Paths {
         loop {
             let requirements = Target::all(&view.borrow_and_update(), RemoteCluster::needs_paths);
             self.reconcile(requirements);
+            let current = Arc::clone(&view.borrow());
+            let members: BTreeSet<_> = current.clusters.values().map(|cluster| &cluster.trust_domain).collect();
+            self.context.holders.retain(|cluster| members.contains(cluster));
             tokio::select! {
                 () = ended.cancelled() => break,
                 changed = view.changed() => if changed.is_err() { break },

@@ -4,13 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use grpc_listener::ClientIdentity;
-use hub_state::{AccessDenied, Operator, Permission, Role, Viewer};
+use hub_state::{AccessDenied, Action, FeatureLevel, Operator, Outcome, Permission, Role, Viewer};
 use identity::PeerIdentity;
 use mesh::model::{ClusterName, SpiffeId};
 use tonic::{Request, Status};
 
 use crate::environment::now_ms;
 use crate::node::Node;
+use crate::wire::members::instance_id;
 
 /// Together these two bound how long a revoked credential keeps a stream. The limit is 5 s.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -24,6 +25,8 @@ pub(crate) struct Caller {
     /// `None` for agents and nodes.
     pub(crate) operator: Option<Operator>,
     pub(crate) peer: Arc<PeerIdentity>,
+    /// The instance of an agent that reports one.
+    pub(crate) instance: Option<String>,
     permission: Permission,
 }
 
@@ -64,9 +67,27 @@ impl Node {
     ) -> Result<Caller, Status> {
         let peer = Arc::clone(peer_of(request)?);
         let operator = Operator::of(&peer.id, &self.inner.mesh);
-        let caller = Caller { id: peer.id.clone(), role: self.role_of(request)?, operator, peer, permission };
+        let instance = request.metadata().get(hub_client::INSTANCE_HEADER);
+        let instance = instance.map(|id| instance_id(id.to_str().unwrap_or_default())).transpose()?;
+        let caller = Caller { id: peer.id.clone(), role: self.role_of(request)?, operator, peer, instance, permission };
         self.check(&caller).await?;
         Ok(caller)
+    }
+
+    /// Whether the hub's feature level has instances.
+    pub(crate) fn tracks_instances(&self) -> bool {
+        self.replica().read(|state| state.feature_level() >= FeatureLevel::MEMBER_CONTROLS)
+    }
+
+    /// Proposes a caller's action. The log decides whether an agent's instance may still act, so no write follows a handover.
+    pub(crate) async fn propose_for(&self, caller: &Caller, action: Action) -> Result<Outcome, Status> {
+        let action = match (&caller.role, &caller.instance) {
+            (Role::Agent(cluster), Some(instance)) if self.tracks_instances() => {
+                Action::OfInstance { cluster: cluster.clone(), instance: instance.clone(), action: Box::new(action) }
+            }
+            _ => action,
+        };
+        self.propose(caller.id.to_string(), action).await
     }
 
     /// Waits until this node is current, and checks the caller again. The shared credential is otherwise checked only

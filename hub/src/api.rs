@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
 use crate::node::Node;
-use crate::peer::NodeRequest;
+use crate::peer::{NodeRequest, NodeResponse};
 use crate::signed_facts;
 use crate::trust::NodeTrust;
 use crate::watch::{self, Feed, WatchStream};
@@ -58,8 +58,9 @@ impl Hub for HubService {
         let bundle_of = |cluster: &ClusterName| self.trust.member_bundle(cluster);
         let operations =
             signed_facts::operations(request.operations, &caller.role, bundle_of, self.node.barrier()).await?;
-        let action = Action::Transact { request_id: request.request_id, role: caller.role, compares, operations };
-        let outcome = self.node.propose(caller.id.to_string(), action).await?;
+        let action =
+            Action::Transact { request_id: request.request_id, role: caller.role.clone(), compares, operations };
+        let outcome = self.node.propose_for(&caller, action).await?;
         Ok(Response::new(pb::TransactResponse { revision: outcome.revision }))
     }
 
@@ -86,8 +87,17 @@ impl Hub for HubService {
         let cluster = self.node.authorize(&request, Permission::ActAsAgent).await?.cluster()?;
         let request = request.into_inner();
         let version = negotiate(request.min_version, request.max_version)?;
-        self.node.consensus().execute(NodeRequest::RenewLease { cluster: cluster.clone() }).await?;
+        let renewal = match request.claim.filter(|_| self.node.tracks_instances()) {
+            Some(claim) => NodeRequest::Claim { cluster: cluster.clone(), claim: wire::members::claim(claim)? },
+            None => NodeRequest::RenewLease { cluster: cluster.clone() },
+        };
+        let (standing, held_since_ms) = match self.node.consensus().execute(renewal).await? {
+            NodeResponse::Claimed { standing, held_since_ms } => (wire::members::to_standing(standing), held_since_ms),
+            _ => (pb::Standing::Unspecified, 0),
+        };
         Ok(Response::new(pb::RenewLeaseResponse {
+            standing: standing.into(),
+            held_since_ms,
             ttl_ms: u64::try_from(self.node.consensus().settings.lease_ttl.as_millis()).unwrap_or(u64::MAX),
             hub_addresses: self.node.api_addresses(),
             version,
@@ -114,6 +124,14 @@ impl Hub for HubService {
         request: Request<pb::LeaveClusterRequest>,
     ) -> Result<Response<pb::MembershipChange>, Status> {
         self.leave(request).await
+    }
+
+    async fn set_scope(&self, request: Request<pb::SetScopeRequest>) -> Result<Response<pb::MembershipChange>, Status> {
+        self.change_scope(request).await
+    }
+
+    async fn hand_over(&self, request: Request<pb::HandOverRequest>) -> Result<Response<pb::MembershipChange>, Status> {
+        self.change_holder(request).await
     }
 
     async fn create_token(

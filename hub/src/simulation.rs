@@ -8,6 +8,7 @@
 mod clients;
 mod dice;
 mod disk;
+mod duplicates;
 mod files;
 mod invariants;
 mod nemesis;

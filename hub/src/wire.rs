@@ -1,5 +1,7 @@
 //! Conversions between the API's messages and the state's types; nothing else.
 
+pub(crate) mod members;
+
 use api::hub as pb;
 use hub_client::{Advertised, is_host_port};
 use hub_state::{Compare, Key, Kind, Refusal, Resource, Value};
@@ -70,10 +72,11 @@ pub(crate) fn to_resource(key: &Key, resource: &Resource) -> pb::Resource {
     let cluster = || key.cluster().map(ToString::to_string).unwrap_or_default();
     let value = match &resource.value {
         Value::Signed(fact) => fact.bytes.clone(),
-        Value::Cluster(record) => pb::Cluster {
+        Value::Cluster(record) | Value::ClusterWithDetails(record, _) => pb::Cluster {
             name: cluster(),
             trust_domain: record.trust_domain.to_string(),
             joined_at_ms: record.joined_at_ms,
+            ..resource.value.details().map(members::to_details).unwrap_or_default()
         }
         .encode_to_vec(),
         Value::Address(address) => {
@@ -98,6 +101,9 @@ pub(crate) fn refusal_status(refusal: &Refusal) -> Status {
         Refusal::Conflict { .. } => Code::Aborted,
         Refusal::Forbidden { .. }
         | Refusal::CredentialRevoked
+        | Refusal::OutsideScope { .. }
+        | Refusal::AboveCeiling { .. }
+        | Refusal::Fenced { .. }
         | Refusal::TokenUnknown
         | Refusal::TokenUsed
         | Refusal::TokenExpired

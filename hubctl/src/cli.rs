@@ -15,6 +15,7 @@ mod inject;
 mod kubernetes;
 pub(crate) mod live;
 mod machine;
+mod members;
 mod peer_trust;
 mod quota;
 mod register;
@@ -40,6 +41,7 @@ pub(crate) use hub_nodes::*;
 pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
 pub(crate) use machine::*;
+pub(crate) use members::{Handover, ScopeArgs, SetScope};
 pub(crate) use peer_trust::{DataDirectories, PeerTrustCommand, RevocationTarget, Revoke};
 pub(crate) use quota::{QuotaCommand, QuotaLimits};
 pub(crate) use register::Register;
@@ -182,6 +184,15 @@ pub(crate) enum Command {
 pub(crate) enum ClusterCommand {
     /// Remove a cluster from the mesh, withdrawing its exports first; the cluster's name stays reserved for its CA
     Leave(Leave),
+    /// Show or change what a member may export and call
+    Scope(SetScope),
+    /// List the installations that have used a member's name
+    Instances {
+        /// Cluster name
+        name: mesh::model::ClusterName,
+    },
+    /// Give a member's name to a copy that runs beside it, and fence the instance that has it
+    Handover(Handover),
 }
 
 #[derive(Debug, Args)]
@@ -299,24 +310,7 @@ pub(crate) enum DemoNetworkMode {
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
     /// Create a single-use join token and print the `join-cluster` command that uses it
-    Create {
-        /// Name of the cluster that will join
-        #[arg(long)]
-        cluster: String,
-        /// Trust domain of the cluster [default: `<cluster>.<mesh>`]
-        #[arg(long)]
-        trust_domain: Option<String>,
-        /// How long the token is valid, such as 15m
-        #[arg(long, default_value = "15m", value_parser = parse_duration)]
-        ttl: u64,
-        /// Allow a new CA to take over the name or trust domain of a cluster that left, including access to everything
-        /// exported to that cluster
-        #[arg(long)]
-        reuse_name: bool,
-        /// Print the command for a single Linux machine instead
-        #[arg(long)]
-        machine: bool,
-    },
+    Create(CreateToken),
     /// List all tokens, without their secrets
     List,
     /// Revoke a token
@@ -324,6 +318,28 @@ pub(crate) enum TokenCommand {
         /// Token ID, as shown by `token list`
         id: String,
     },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CreateToken {
+    /// Name of the cluster that will join
+    #[arg(long)]
+    pub(crate) cluster: String,
+    /// Trust domain of the cluster [default: `<cluster>.<mesh>`]
+    #[arg(long)]
+    pub(crate) trust_domain: Option<String>,
+    /// How long the token is valid, such as 15m
+    #[arg(long, default_value = "15m", value_parser = parse_duration)]
+    pub(crate) ttl: u64,
+    /// Allow a new CA to take over the name or trust domain of a cluster that left, including access to everything
+    /// exported to that cluster
+    #[arg(long)]
+    pub(crate) reuse_name: bool,
+    /// Print the command for a single Linux machine instead
+    #[arg(long)]
+    pub(crate) machine: bool,
+    #[command(flatten)]
+    pub(crate) scope: ScopeArgs,
 }
 
 #[derive(Debug, Args)]
@@ -347,7 +363,7 @@ pub(crate) struct JoinCluster {
     #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "keep_on_failure", "PlatformOptions", "skip_preflight", "image", "dry_run", "helm_values", "timeout"])]
     pub(crate) data: Option<PathBuf>,
     /// Kubeconfig context of the cluster on which to install the agent, gateways and DNS shim
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", overrides_with = "context")]
     pub(crate) context: Option<String>,
     #[command(flatten)]
     pub(crate) gateways: GatewayOptions,

@@ -17,6 +17,7 @@ mod hub;
 mod inject;
 mod install;
 mod install_profile;
+mod instances;
 mod join;
 mod live;
 #[cfg(fleets)]
@@ -33,6 +34,7 @@ mod register;
 mod revision;
 mod revocation;
 mod sample;
+mod scope;
 mod token;
 mod trust;
 mod uninstall;
@@ -90,6 +92,9 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         #[cfg(fleets)]
         Command::Register(options) => register::run(options),
         Command::Clusters => mesh::clusters(context).await,
+        Command::Cluster(ClusterCommand::Scope(options)) => Box::pin(scope::run(context, options)).await,
+        Command::Cluster(ClusterCommand::Instances { name }) => instances::list(context, &name).await,
+        Command::Cluster(ClusterCommand::Handover(options)) => instances::hand_over(context, options).await,
         Command::Cluster(ClusterCommand::Leave(options)) => cluster::leave(context, options).await,
         Command::Trust(command) => trust::run(context, command).await,
         Command::Drain(options) => Box::pin(drain::run(context, options)).await,

@@ -50,6 +50,7 @@ mod registry;
 mod released;
 mod rollout;
 pub mod routine;
+pub mod scopes;
 mod tools;
 pub use association::Association;
 pub use baseline::BaselineLoad;

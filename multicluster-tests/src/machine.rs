@@ -24,6 +24,29 @@ impl Machine {
         machine
     }
 
+    /// A copy of its disk that is not running. `edit` changes the text of its settings.
+    #[must_use]
+    pub fn copy(&self, name: &str, edit: impl FnOnce(String) -> String) -> Self {
+        let directory = self.directory.with_file_name(name);
+        assert!(Command::new("cp").arg("-a").args([&self.directory, &directory]).status().expect("cp runs").success());
+        let path = directory.join("machine.json");
+        // Both run on this computer, so the copy needs other loopback addresses.
+        let text = std::fs::read_to_string(&path).expect("its settings");
+        let text = (240..255).fold(text, |text, block| text.replace(&format!("\"127.{block}."), "\"127.239."));
+        std::fs::write(path, edit(text)).expect("written");
+        Self { directory, supervisor: None }
+    }
+
+    /// Waits until `status` prints a text, and returns whether it succeeded.
+    pub async fn until_status_shows(&self, text: &str) -> bool {
+        eventually(text, 2 * PATIENCE, async || {
+            let output = tokio::process::Command::from(self.command(&["status"])).output().await.expect("hubctl runs");
+            let (stdout, stderr) = texts(&output);
+            stdout.contains(text).then_some(output.status.success()).ok_or(stdout + &stderr)
+        })
+        .await
+    }
+
     /// Starts the supervisor with these arguments of `hubctl machine`.
     pub fn start(&mut self, arguments: &[&str]) {
         let log = File::create(self.directory.with_extension("log")).expect("a log");

@@ -8,6 +8,7 @@ use config::Compiled;
 use mesh::model::{ClusterName, Connectivity, MeshInfo, Namespace, Revocations, ServiceName};
 
 use crate::imports::AcceptedFacts;
+use crate::instance::Fence;
 use crate::listeners::ServicePortKey;
 use crate::source::Content;
 use crate::trust::peer_trust::PeerTrust;
@@ -33,6 +34,8 @@ pub struct Sources {
     pub stale: BTreeMap<ClusterName, u64>,
     /// The remaining share of clusters that drain, in percent.
     pub shares: BTreeMap<ClusterName, u32>,
+    /// Whether this instance has the cluster's name.
+    pub fence: Fence,
     /// What the operators of this cluster revoked and federated.
     pub trust: Arc<PeerTrust>,
     /// The peers that proxies reject, also at the word of other clusters.
@@ -54,6 +57,7 @@ impl Sources {
             pods,
             stale,
             shares,
+            fence: Fence::default(),
             trust,
             revocations,
         }

@@ -80,6 +80,7 @@ impl ClusterFixture {
                 roots: vec![vec![1]],
                 bundle_serial: 1,
                 evacuation: None,
+                tenure: None,
             },
             accepted: AcceptedFacts::default(),
             addresses: BTreeMap::new(),
@@ -112,6 +113,7 @@ impl ClusterFixture {
             (name, AcceptedFact { signed: Signed::default(), value: export, present: true })
         });
         let member = AcceptedMember {
+            scope: None,
             bundle: AcceptedFact { signed: Signed::default(), value: bundle, present: true },
             trust: TrustBundle::new(trust_domain, 3, vec![root]).unwrap(),
             gateways: Some(AcceptedFact { signed: Signed::default(), value: set, present: true }),
@@ -129,6 +131,7 @@ impl ClusterFixture {
         };
         Sources {
             mesh: self.mesh.clone(),
+            fence: Default::default(),
             content: Arc::new(content),
             registrations: self.registrations.clone(),
             accepted: self.accepted.clone(),

@@ -7,7 +7,7 @@ use discovery::Kind;
 use discovery::server::Snapshot;
 use discovery::types::MESH_NAME;
 use mesh::CollectTree as _;
-use mesh::model::{Connectivity, LocalGateway, Peering, Reach, RemoteCluster, RemoteGateway, SpiffeId};
+use mesh::model::{Connectivity, LocalGateway, Peering, Reach, RemoteCluster, RemoteGateway, Scope, SpiffeId};
 
 use super::imports::is_imported;
 use super::sources::Inputs;
@@ -16,12 +16,12 @@ use crate::imports::AcceptedMember;
 /// Replaces all of them: they are few.
 pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     snapshot.resources.retain(|kind, _| !matches!(kind, Kind::LocalGateway | Kind::Cluster));
-    // It is not in the sources' own `mesh`, because a change of that compiles everything.
+    // They are not in the sources' own `mesh`, because a change of that compiles everything.
     let evacuation = inputs.sources.shares.get(&inputs.sources.mesh.cluster).copied();
     snapshot.insert(
         Kind::Mesh,
         MESH_NAME.to_owned(),
-        &api::discovery::Mesh { evacuation, ..(&inputs.sources.mesh).into() },
+        &api::discovery::Mesh { evacuation, tenure: inputs.sources.fence.tenure, ..(&inputs.sources.mesh).into() },
     );
     add_gateways(snapshot, inputs);
     add_clusters(snapshot, inputs);
@@ -45,7 +45,8 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
         members.clone().map(|(name, member)| (name.clone(), connectivity(&**member))).collect_tree();
     let own = (&inputs.sources.mesh.cluster, &inputs.sources.connectivity);
     for ((name, member), other) in members.zip(&announced) {
-        let peering = Peering::between(own, other, &announced);
+        let mut peering = Peering::between(own, other, &announced);
+        peering.awaits_reverse &= !inputs.sources.fence.is_closed;
         // Without gateways, proxies of all versions fail a call at once.
         let reachable = gateway_set(member).filter(|_| peering.reach != Reach::NoRelay);
         let gateways = reachable.map(GatewaySet::all_gateways).unwrap_or_default();
@@ -56,6 +57,7 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
             bundle_serial: member.bundle.value.serial,
             gateways: gateways.iter().map(RemoteGateway::from).collect(),
             peering,
+            scope: rights(inputs, member),
             imported: member
                 .offered_to(&inputs.sources.mesh.cluster)
                 .any(|(service, _)| is_imported(inputs, service, name)),
@@ -64,6 +66,15 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
         };
         snapshot.insert(Kind::Cluster, name.to_string(), &api::discovery::Cluster::from(&cluster));
     }
+}
+
+/// A fenced instance lets no member call it.
+fn rights(inputs: &Inputs<'_>, member: &AcceptedMember) -> Option<Scope> {
+    let mut scope = member.scope.as_ref().map_or_else(Scope::unrestricted, |record| record.scope.clone());
+    if inputs.sources.fence.is_closed || !scope.allows_peer(&inputs.sources.mesh.cluster) {
+        scope.may_import = Default::default();
+    }
+    scope.restricts().then_some(scope)
 }
 
 fn gateway_set(member: &AcceptedMember) -> Option<&GatewaySet> {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use admin_api::agent::Standing;
 use api::hub::{ClusterQuota, TransactRequest};
 use hub_client::{HubClient, HubError};
 use mesh::CollectTree as _;
@@ -22,6 +23,7 @@ use super::signed_exports::{SignedExports, SignedExportsError};
 use super::{ExportChange, ExportedConfigs, name_of, plan_exports, relay_request};
 use crate::facts::{HubMirror, now_ms};
 use crate::hub::{BACKOFF, wait_for_retry};
+use crate::instance::OwnInstance;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::source::Content;
@@ -48,6 +50,7 @@ pub(crate) struct Exporter {
     pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
     pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     pub(crate) client: watch::Receiver<Option<HubClient>>,
+    pub(crate) own: watch::Receiver<OwnInstance>,
     pub(crate) signed_exports: watch::Sender<Arc<SignedExports>>,
     pub(crate) metrics: Metrics,
     pub(crate) leadership: Leadership,
@@ -63,6 +66,7 @@ impl Exporter {
         let mut saver = Saver::default();
         // The timer runs only while something is left to do: a round costs as much as there are exports.
         let mut is_settled = false;
+        let mut was_copy = false;
         loop {
             tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -71,6 +75,8 @@ impl Exporter {
                 changed = self.local.changed() => if changed.is_err() { return },
                 changed = self.mirror.changed() => if changed.is_err() { return },
                 Ok(()) = self.authority.changed() => {}
+                Ok(()) = self.client.changed() => {}
+                Ok(()) = self.own.changed() => {}
                 Ok(()) = self.configs.changed() => {}
                 Ok(()) = self.trust.changed() => {}
                 () = self.leadership.changed() => {}
@@ -78,13 +84,19 @@ impl Exporter {
             self.content.mark_unchanged();
             self.local.mark_unchanged();
             self.mirror.mark_unchanged();
+            let is_copy = matches!(self.own.borrow().standing, Standing::Waiting | Standing::Fenced);
+            was_copy |= is_copy;
             let round = async {
                 let leads = self.leadership.leads();
                 self.reload().await?;
                 if !leads {
                     return Ok(true);
                 }
-                let unsigned = self.sign(&mut published, quota.as_ref(), &mut saver).await?;
+                let unsigned = self.sign(&mut published, quota.as_ref(), &mut saver, was_copy && !is_copy).await?;
+                was_copy = is_copy;
+                if is_copy {
+                    return Ok(published.is_empty());
+                }
                 // Changes are held back only for exports in `published`.
                 self.write(&mut outbox, &mut quota, unsigned).await.map(|in_sync| in_sync && published.is_empty())
             };
@@ -122,12 +134,14 @@ impl Exporter {
         published: &mut BTreeMap<ServiceName, Instant>,
         quota: Option<&ClusterQuota>,
         saver: &mut Saver,
+        has_taken_over: bool,
     ) -> Result<Reasons, ReconcileError> {
         let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
         let ca = Arc::clone(&self.authority.borrow().ca);
         let mut signed_exports = SignedExports::clone(&self.signed_exports.borrow());
-        if let Some(mirror) = &mirror {
+        // What the hub has may be that of another instance, which a copy must not take for its own.
+        if let Some(mirror) = mirror.as_ref().filter(|_| self.own.borrow().may_publish()) {
             signed_exports.adopt_from_hub(&ca, mirror);
         }
         let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
@@ -147,7 +161,7 @@ impl Exporter {
         signed_exports
             .set_gateways(&ca, &content.gateways, &self.connectivity, revoked, now_ms())
             .map_err(SignedExportsError::Sign)?;
-        signed_exports.sign_anew(&ca, now_ms()).map_err(SignedExportsError::Sign)?;
+        signed_exports.sign_anew(&ca, has_taken_over, now_ms()).map_err(SignedExportsError::Sign)?;
         if !signed_exports.is_unstored && signed_exports == **self.signed_exports.borrow() {
             return Ok(unsigned);
         }

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 
 use api::hub::{Key, Kind, Operation, Put, operation};
 use api::trust::{Export, Signed};
-use hub_client::RELAY_REQUEST;
 use identity::{ClusterCa, IssueError};
+use mesh::model::RELAY_REQUEST;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use prost::Message as _;
 

@@ -7,9 +7,9 @@ use api::hub::{Key, Kind, Operation, Put, operation};
 use api::trust::{Export, Gateway, GatewaySet, Signed};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use hub_client::is_marker;
 use identity::{ClusterCa, IssueError, verify_signed};
 use mesh::CollectTree as _;
+use mesh::model::is_marker;
 use mesh::model::{ClusterName, Connectivity, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
@@ -177,15 +177,16 @@ impl SignedExports {
         Ok(())
     }
 
-    /// Signs what an earlier CA has signed, under new serials.
-    pub(crate) fn sign_anew(&mut self, ca: &ClusterCa, now_ms: u64) -> Result<(), IssueError> {
+    /// Signs what an earlier CA has signed under new serials, and what was signed before this instance got the cluster's name.
+    /// Another instance may have used higher serials until then.
+    pub(crate) fn sign_anew(&mut self, ca: &ClusterCa, has_taken_over: bool, now_ms: u64) -> Result<(), IssueError> {
         let signer = identity::sha256(ca.root_der());
-        if let Some(old) = self.gateways.take_if(|entry| entry.signed.signer != signer) {
+        if let Some(old) = self.gateways.take_if(|entry| has_taken_over || entry.signed.signer != signer) {
             self.advance_serial(now_ms);
             let value = GatewaySet { serial: self.serial, ..old.value };
             self.gateways = Some(SignedFact { signed: sign(ca, FactKind::Gateways, value.encode_to_vec())?, value });
         }
-        let old = self.exports.values().filter(|entry| entry.signed.signer != signer);
+        let old = self.exports.values().filter(|entry| has_taken_over || entry.signed.signer != signer);
         let changes =
             old.map(|entry| ExportChange::Publish { export: entry.value.clone(), only_counts: false }).collect();
         self.apply_changes(ca, changes, now_ms)
@@ -205,12 +206,13 @@ impl SignedExports {
         let is_own = |signed: &Signed| verify_signed(&crate::imports::signed_parts(signed), &bundle).is_ok();
         for signed in found {
             if let (true, Ok(value)) = (signed.kind == "export", Export::decode(signed.payload.as_slice())) {
-                let Some(name) = name_of(&value).filter(|_| value.serial > self.serial && is_own(&signed)) else {
+                let known = |name: &ServiceName| self.exports.get(name).map_or(self.serial, |it| it.value.serial);
+                let Some(name) = name_of(&value).filter(|name| value.serial > known(name) && is_own(&signed)) else {
                     continue;
                 };
                 self.exports.insert(name, SignedFact { signed, value });
             } else if let (true, Ok(value)) = (signed.kind == "gateways", GatewaySet::decode(signed.payload.as_slice()))
-                && value.serial > self.serial
+                && value.serial > self.gateways().map_or(self.serial, |it| it.serial)
                 && is_own(&signed)
             {
                 self.gateways = Some(SignedFact { signed, value });

@@ -191,23 +191,24 @@ impl Importer {
     }
 
     fn policy(&self) -> AcceptancePolicy {
-        let fingerprints = fingerprints(&self.data_dir.join("accepted"));
+        let accepted = self.data_dir.join("accepted");
         let mut reserved = BTreeSet::from([self.own_trust_domain.clone(), self.hub_trust_domain.clone()]);
         reserved.extend(self.trust.borrow().federated.keys().cloned());
         AcceptancePolicy {
             own: self.own.clone(),
             reserved,
             manual: self.acceptance == Acceptance::Manual,
-            fingerprints,
+            fingerprints: digests(&accepted, ""),
+            scope_digests: digests(&accepted, ".scope"),
         }
     }
 }
 
-/// `accepted/<cluster>` holds the fingerprint of its root.
-fn fingerprints(directory: &Path) -> BTreeMap<ClusterName, String> {
+/// `accepted/<cluster>` holds the fingerprint of its root, and `accepted/<cluster>.scope` the digest of a scope.
+fn digests(directory: &Path, suffix: &str) -> BTreeMap<ClusterName, String> {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let read = |entry: std::fs::DirEntry| {
-        let cluster: ClusterName = entry.file_name().to_str()?.parse().ok()?;
+        let cluster: ClusterName = entry.file_name().to_str()?.strip_suffix(suffix)?.parse().ok()?;
         Some((cluster, std::fs::read_to_string(entry.path()).ok()?.trim().to_ascii_lowercase()))
     };
     entries.filter_map(read).collect_tree()

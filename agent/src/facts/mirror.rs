@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use api::hub::{Key, Kind, Resource, WatchResponse};
+use api::hub::{Cluster, Key, Kind, Resource, WatchResponse};
 use mesh::model::ClusterName;
+use prost::Message as _;
 
 /// The hub's state, at a revision.
 #[derive(Debug, Clone, Default)]
@@ -37,6 +38,11 @@ impl HubMirror {
     /// One resource of a cluster.
     pub(crate) fn get(&self, kind: Kind, cluster: &ClusterName, name: &str) -> Option<&Resource> {
         self.resources.get(&(kind.into(), cluster.to_string(), name.to_owned()))
+    }
+
+    /// The hub's record of a member.
+    pub(crate) fn member(&self, cluster: &ClusterName) -> Option<Cluster> {
+        Cluster::decode(self.get(Kind::Cluster, cluster, "")?.value.as_slice()).ok()
     }
 
     /// The resources of one kind.

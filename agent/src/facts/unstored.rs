@@ -54,6 +54,10 @@ fn rebase_member(own: &AcceptedMember, before: Option<&AcceptedMember>, now: &mu
         now.bundle = own.bundle.clone();
         now.trust = own.trust.clone();
     }
+    let set_at = |member: &AcceptedMember| member.scope.as_ref().map(|it| it.set_at_ms);
+    if set_at(own) > set_at(now) {
+        now.scope.clone_from(&own.scope);
+    }
     let gateways = before.and_then(|it| it.gateways.as_ref());
     if own.gateways.as_ref().is_some_and(|own| is_ahead(own, gateways, now.gateways.as_ref(), |it| it.serial)) {
         now.gateways.clone_from(&own.gateways);

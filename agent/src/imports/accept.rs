@@ -6,8 +6,8 @@ use std::sync::Arc;
 use api::hub::{Key, Kind, Resource};
 use api::trust::{Bundle, Export, GatewaySet, Signed};
 use hub_client::SignedBundle;
-use hub_client::is_marker;
 use identity::{SignedPayload, TrustBundle, verify_signed};
+use mesh::model::is_marker;
 use mesh::model::{
     ClusterExport, ClusterName, EVERY_CLUSTER, ExportedRoute, Group, HASHED_PODS_MAX, Namespace, RELAY_CLIENTS_MAX,
     RELAYS_MAX, SPLITS_MAX, ServiceName, TrustDomain,
@@ -47,6 +47,7 @@ pub fn accept(accepted: &mut AcceptedFacts, policy: &AcceptancePolicy, resource:
         return Err(refuse(Reason::KeyMismatch));
     }
     let done = match kind {
+        FactKind::Scope => Ok(()),
         FactKind::Bundle => accept_bundle(accepted, policy, cluster, signed),
         FactKind::Gateways | FactKind::Export => match accepted.members.get_mut(&cluster) {
             None => Err(Reason::UnknownCluster),
@@ -63,6 +64,7 @@ pub fn withdraw(accepted: &mut AcceptedFacts, key: &Key) {
     let member = key.cluster.parse().ok().and_then(|cluster: ClusterName| accepted.members.get_mut(&cluster));
     let Some(member) = member.map(Arc::make_mut) else { return };
     match kind {
+        FactKind::Scope => {}
         FactKind::Bundle => member.bundle.present = false,
         FactKind::Gateways => member.gateways.iter_mut().for_each(|fact| fact.present = false),
         FactKind::Export => {
@@ -129,7 +131,7 @@ fn accept_bundle(
             check_new_member(accepted, policy, &cluster, &trust, &lineage)?;
             verify_signed(&parts, &trust).map_err(Reason::Signature)?;
             let bundle = AcceptedFact { signed, value: bundle, present: true };
-            let member = AcceptedMember { bundle, trust, gateways: None, exports: Default::default() };
+            let member = AcceptedMember { bundle, trust, gateways: None, exports: Default::default(), scope: None };
             accepted.members.insert(cluster.clone(), Arc::new(member));
         }
     }

@@ -9,7 +9,7 @@ use api::trust::{Bundle, Export, GatewaySet, Signed};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, ServiceName};
+use mesh::model::{ClusterName, ScopeRecord, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +31,8 @@ struct StoredMember {
     gateways: Option<StoredFact>,
     #[serde(default)]
     exports: BTreeMap<ServiceName, StoredFact>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    scope: Option<ScopeRecord>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -54,6 +56,7 @@ pub(crate) fn load(path: &Path) -> Result<AcceptedFacts, StateError> {
 /// Saves the accepted facts.
 pub(crate) fn save(path: &Path, accepted: &AcceptedFacts) -> Result<(), StateError> {
     let member = |member: &AcceptedMember| StoredMember {
+        scope: member.scope.clone(),
         bundle: to_stored(&member.bundle),
         gateways: member.gateways.as_ref().map(to_stored),
         exports: member.exports.iter().map(|(name, fact)| (name.clone(), to_stored(fact))).collect_tree(),
@@ -74,7 +77,7 @@ fn restore(stored: StoredMember) -> Result<AcceptedMember, String> {
     for (name, stored) in stored.exports {
         exports.insert(name, fact(stored)?);
     }
-    Ok(AcceptedMember { bundle, trust, gateways, exports })
+    Ok(AcceptedMember { bundle, trust, gateways, exports, scope: stored.scope })
 }
 
 fn fact<T: Message + Default>(stored: StoredFact) -> Result<AcceptedFact<T>, String> {

@@ -96,6 +96,7 @@ fn resource(kind: FactKind, cluster: &str, name: &str, signed: &Signed) -> Resou
         FactKind::Bundle => Kind::Bundle,
         FactKind::Gateways => Kind::Gateways,
         FactKind::Export => Kind::Export,
+        FactKind::Scope => Kind::Cluster,
     };
     let key = Key { kind: kind.into(), cluster: cluster.into(), name: name.into() };
     Resource { key: Some(key), revision: 1, value: signed.encode_to_vec() }
@@ -104,6 +105,7 @@ fn resource(kind: FactKind, cluster: &str, name: &str, signed: &Signed) -> Resou
 pub(crate) fn policy() -> AcceptancePolicy {
     let reserved = ["east.demo", "hub.demo"].map(|name| TrustDomain::new(name).expect("valid"));
     AcceptancePolicy {
+        scope_digests: BTreeMap::new(),
         own: ClusterName::new("east").expect("valid"),
         reserved: reserved.into(),
         manual: false,

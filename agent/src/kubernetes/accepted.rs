@@ -50,8 +50,8 @@ fn replace(directory: &Path, accepted: &BTreeMap<String, ByteString>) -> Result<
         }
     }
     for (name, fingerprint) in accepted {
-        match name.parse::<ClusterName>() {
-            Ok(cluster) => files::write_private(&directory.join(cluster.as_str()), &fingerprint.0)?,
+        match name.trim_end_matches(".scope").parse::<ClusterName>() {
+            Ok(_) => files::write_private(&directory.join(name), &fingerprint.0)?,
             Err(error) => {
                 tracing::warn!(
                     %error,

@@ -90,9 +90,14 @@ impl Joiner {
         if !MemberFile::path(&self.data_dir).exists() {
             self.secrets.fetch_provided_ca().await?;
             let join = PreparedJoin::new(self.config()?).await?;
-            self.secrets.keep_ca().await?;
+            let created = self.secrets.keep_ca().await?;
             self.secrets.keep("join-request").await?;
-            join.redeem().await?;
+            let outcome = join.redeem().await;
+            // Nobody trusts it, and it would be used in place of the operator's own CA.
+            if created && outcome.as_ref().is_err_and(JoinError::has_changed_nothing) {
+                self.secrets.remove_ca().await?;
+            }
+            outcome?;
         }
         self.secrets.keep("hub.json").await?;
         Ok(MemberFile::load(&self.data_dir)?)

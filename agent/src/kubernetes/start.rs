@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use api::hub::Instance;
 use config::{LocalCluster, SharedInventory};
 use discovery::server::{BucketHolder, Snapshot};
 use futures_util::FutureExt as _;
@@ -68,6 +69,7 @@ pub(crate) struct Cluster {
     client: Client,
     /// Name of the agent's pod.
     name: String,
+    instance: Instance,
     /// Ends with the agent, so that whatever is written before is stored.
     _state: Replicated,
     replica: AgentReplica,
@@ -103,6 +105,9 @@ impl Cluster {
             return Err(ClusterError::NoJoin);
         }
         let Some(revoked) = super::revoked::start(client.clone(), stop).await else { return Ok(None) };
+        let Some(instance) = stop.run_until_cancelled(super::instance::identify(&client)).await else {
+            return Ok(None);
+        };
         let name = std::env::var("POD_NAME").unwrap_or_else(|_| format!("agent-{:016x}", rand::random::<u64>()));
         // What a version on trial wrote, the other one might not read.
         let role = if config.revision.is_some() { LeaseRole::Observer } else { LeaseRole::Candidate };
@@ -116,11 +121,17 @@ impl Cluster {
         Ok(joined.map(|()| Self {
             client,
             name,
+            instance,
             _state: state,
             replica,
             revoked,
             objects: watch::Sender::new(Arc::default()),
         }))
+    }
+
+    /// What tells this cluster from a copy.
+    pub(crate) fn instance(&self) -> Instance {
+        self.instance.clone()
     }
 
     /// Whether this agent writes, and what the others wrote.

@@ -117,7 +117,9 @@ impl StateSecrets {
     }
 
     /// Makes the Secret and the directory `ca` the same. The Secret counts; without one, a CA in the directory makes it.
-    pub(crate) async fn keep_ca(&self) -> Result<(), SecretsError> {
+    /// Returns whether it did.
+    pub(crate) async fn keep_ca(&self) -> Result<bool, SecretsError> {
+        let mut is_created = false;
         let directory = self.data_dir.join("ca");
         let mut found = within(self.secrets.get_opt(CA_SECRET), "read").await?;
         if found.is_none() && directory.join(CA_FILES[0]).exists() {
@@ -127,16 +129,26 @@ impl StateSecrets {
             found = match within(self.secrets.create(&PostParams::default(), &secret), "create").await {
                 // Another agent was faster, or an answer was lost.
                 Err(error) if error.is_conflict() => within(self.secrets.get_opt(CA_SECRET), "read").await?,
-                created => Some(created?),
+                created => {
+                    is_created = true;
+                    Some(created?)
+                }
             };
         }
-        let Some(data) = found.and_then(|secret| secret.data) else { return Ok(()) };
+        let Some(data) = found.and_then(|secret| secret.data) else { return Ok(false) };
         files::create_private_dir(&directory)?;
         for name in CA_FILES {
             let missing = || SecretsError::Damaged { secret: CA_SECRET.to_owned(), why: format!("{name} is missing") };
             files::write_private(&directory.join(name), &data.get(name).ok_or_else(missing)?.0)?;
         }
-        Ok(())
+        Ok(is_created)
+    }
+
+    /// Removes a CA that no hub has accepted.
+    pub(crate) async fn remove_ca(&self) -> Result<(), SecretsError> {
+        within(self.secrets.delete_opt(CA_SECRET, &DeleteParams::default()), "delete").await?;
+        let path = self.data_dir.join("ca");
+        Ok(std::fs::remove_dir_all(&path).map_err(|source| FileError { action: "remove", path, source })?)
     }
 
     /// Copies the Secret `cacerts` into the data directory, where a join looks for the operator's CA.

@@ -12,6 +12,7 @@ use super::restored::RestoredState;
 use crate::exports::ExportedConfigs;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::{HubMirror, RemoteFacts};
+use crate::instance::OwnInstance;
 use crate::kubernetes::status::InForce;
 use crate::source::{Content, ContentSenders, Files};
 use crate::trust::peer_trust::PeerTrust;
@@ -30,6 +31,10 @@ pub(super) struct Receivers {
     pub(super) facts: watch::Receiver<Arc<RemoteFacts>>,
     /// The exports that this cluster has signed.
     pub(super) signed_exports: watch::Receiver<Arc<SignedExports>>,
+    /// Whether this instance has the cluster's name.
+    pub(super) own: watch::Receiver<OwnInstance>,
+    /// The hub's state, before verification.
+    pub(super) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     /// The newest configuration for proxies.
     pub(super) snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
     /// The problems that the last compilation found.
@@ -67,7 +72,8 @@ pub(super) struct PublisherSenders {
 
 /// The outputs of the tasks that talk to the hub.
 pub(super) struct HubSenders {
-    /// The client for the hub's API, once there is one.
+    pub(super) own: watch::Sender<OwnInstance>,
+    /// The client for the hub's API, while this instance may write there.
     pub(super) client: watch::Sender<Option<HubClient>>,
     /// The agent's copy of the hub's state, before verification.
     pub(super) mirror: watch::Sender<Option<Arc<HubMirror>>>,
@@ -78,7 +84,7 @@ pub(super) struct HubSenders {
 }
 
 /// Creates the channels, with the restored state as their first values.
-pub(super) fn open(restored: RestoredState) -> (Senders, Receivers) {
+pub(super) fn open(restored: RestoredState, own: OwnInstance) -> (Senders, Receivers) {
     let senders = Senders {
         files: watch::Sender::new(Arc::new(restored.files)),
         content: ContentSenders {
@@ -94,6 +100,7 @@ pub(super) fn open(restored: RestoredState) -> (Senders, Receivers) {
             in_force: watch::Sender::new(Arc::default()),
         },
         hub: HubSenders {
+            own: watch::Sender::new(own),
             client: watch::Sender::new(None),
             mirror: watch::Sender::new(None),
             facts: watch::Sender::new(Arc::new(restored.facts)),
@@ -105,6 +112,8 @@ pub(super) fn open(restored: RestoredState) -> (Senders, Receivers) {
         content: senders.content.content.subscribe(),
         local: senders.content.local.subscribe(),
         trust: senders.trust.subscribe(),
+        own: senders.hub.own.subscribe(),
+        mirror: senders.hub.mirror.subscribe(),
         facts: senders.hub.facts.subscribe(),
         signed_exports: senders.hub.signed_exports.subscribe(),
         snapshots: senders.publisher.snapshots.subscribe(),

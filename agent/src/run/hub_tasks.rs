@@ -1,13 +1,17 @@
 //! Starts the tasks that connect to the hub, import from it and export to it.
 
+use std::sync::Arc;
+
 use mesh::model::TrustDomain;
 use tokio::sync::watch;
 
 use super::channels::HubSenders;
 use super::wiring::Wiring;
 use crate::exports::reconcile::Exporter;
+use crate::exports::shortfall::shortfall;
 use crate::facts::Importer;
-use crate::hub::HubConnector;
+use crate::hub::{HubConnector, LeaseKeeper};
+use crate::instance::Verdict;
 
 /// Starts the importer, the exporter and the connector. The returned channel says whether the hub responds.
 pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver<bool> {
@@ -38,18 +42,33 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
         local: receivers.local.clone(),
         mirror,
         client,
+        own: receivers.own.clone(),
         signed_exports: senders.signed_exports,
         metrics: metrics.clone(),
         leadership: leadership.clone(),
     };
     telemetry::spawn(exporter.run(stop.clone()));
+    let signed_exports = receivers.signed_exports.clone();
+    let lease = LeaseKeeper {
+        cluster: config.cluster.clone(),
+        verdict_path: Verdict::path(&config.data_dir),
+        own: senders.own,
+        writer: senders.client,
+        answers: answers_tx,
+        mirror: receivers.mirror.clone(),
+        shortfall: Box::new(move |hub| {
+            let own = Arc::clone(&signed_exports.borrow());
+            shortfall(&own, hub)
+        }),
+        leadership: leadership.clone(),
+        metrics: metrics.clone(),
+    };
     let connector = HubConnector {
         data_dir: config.data_dir.clone(),
         configured_addresses: config.hub_addresses.clone(),
         svid: wiring.svid.clone(),
-        client: senders.client,
+        lease,
         mirror: senders.mirror,
-        answers: answers_tx,
         metrics: metrics.clone(),
         leadership: leadership.clone(),
         shutdown: stop.clone(),

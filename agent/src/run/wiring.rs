@@ -11,6 +11,7 @@ use super::channels::{self, Receivers, Senders};
 use super::error::RunError;
 use super::restored::{Allocators, RestoredState, load_ca, mesh_id};
 use crate::config::Config;
+use crate::instance::{OwnInstance, Verdict};
 use crate::kubernetes::start::Cluster;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
@@ -62,7 +63,9 @@ impl<'a> Wiring<'a> {
         let allocators = Allocators::load(config)?;
         let credentials = own_svid::credentials(&authority, config.svid_ttl, &stop).map_err(RunError::Own)?;
         let svid = credentials.watch_svid();
-        let (senders, receivers) = channels::open(restored);
+        let instance = cluster.map_or_else(|| hub_client::instance_in_directory(&config.data_dir), Cluster::instance);
+        let own = OwnInstance::new(instance, crate::state::read(&Verdict::path(&config.data_dir))?);
+        let (senders, receivers) = channels::open(restored, own);
         let trust_domain = ca.trust_domain().clone();
         let wiring =
             Self { config, cluster, mesh_id, trust_domain, authority, svid, receivers, leadership, metrics, stop };

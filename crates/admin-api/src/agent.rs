@@ -4,6 +4,7 @@ mod dependence;
 mod discovery;
 mod exports;
 mod imports;
+mod membership;
 mod source;
 mod trust;
 
@@ -17,12 +18,17 @@ pub use exports::{
 pub use imports::{
     AwaitedCluster, ImportedBundle, ImportedCluster, ImportedExport, ImportedGateways, Imports, RefusedFact,
 };
+pub use membership::{Membership, Standing};
 pub use source::{FileStatus, Finding, LocalService, LostObject, Source};
 pub use trust::{BundleEndpoint, FederatedDomain, Federation, Revocations, ServedRevocations, SpiffeBundle};
 
 route! {
     /// Which cluster of which mesh this is; null before the first snapshot.
     GetMesh, "/debug/mesh", Option<MeshIdentity>
+}
+route! {
+    /// Whether this instance has the cluster's name, and the cluster's scope.
+    GetMembership, "/debug/membership", Membership
 }
 route! {
     /// What the agent has read from its directory or from Kubernetes.

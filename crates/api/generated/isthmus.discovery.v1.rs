@@ -16,6 +16,9 @@ pub struct Mesh {
     /// Set while the cluster is evacuated: the percentage of its own callers' traffic that it still prefers to serve.
     #[prost(uint32, optional, tag = "6")]
     pub evacuation: ::core::option::Option<u32>,
+    /// Unix milliseconds since when this instance holds the cluster's name; 0 = not confirmed; absent = the hub tracks no instances.
+    #[prost(uint64, optional, tag = "7")]
+    pub tenure: ::core::option::Option<u64>,
 }
 /// Named `<namespace>/<name>`. Sidecars subscribe by name on demand; gateways get all exported and imported services.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -78,10 +81,7 @@ pub struct Endpoint {
     #[prost(string, tag = "4")]
     pub identity: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "5")]
-    pub labels: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     #[prost(string, tag = "6")]
     pub locality: ::prost::alloc::string::String,
     #[prost(bool, tag = "7")]
@@ -159,6 +159,9 @@ pub struct Cluster {
     /// Who dials whom; absent = each cluster dials for its own flows.
     #[prost(message, optional, tag = "9")]
     pub peering: ::core::option::Option<Peering>,
+    /// Its rights in this cluster; absent = all.
+    #[prost(message, optional, tag = "10")]
+    pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Peering {
@@ -201,10 +204,7 @@ pub struct Workload {
     #[prost(string, tag = "3")]
     pub service_account: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "4")]
-    pub labels: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     #[prost(message, repeated, tag = "5")]
     pub ports: ::prost::alloc::vec::Vec<WorkloadPort>,
     /// "permissive", "strict" or "disable".

@@ -43,7 +43,7 @@ pub struct Resource {
     #[prost(bytes = "vec", tag = "3")]
     pub value: ::prost::alloc::vec::Vec<u8>,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Cluster {
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
@@ -52,6 +52,38 @@ pub struct Cluster {
     /// Unix milliseconds.
     #[prost(uint64, tag = "3")]
     pub joined_at_ms: u64,
+    /// Absent if none was ever set. Another member is told only those peers that it may know itself.
+    #[prost(message, optional, tag = "4")]
+    pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
+    /// Grows with each change of the scope.
+    #[prost(uint64, tag = "5")]
+    pub scope_set_at_ms: u64,
+    /// The rest is only for operators and the cluster itself. The instance that has the name, if its agent reports one.
+    #[prost(message, optional, tag = "6")]
+    pub holder: ::core::option::Option<Instance>,
+    #[prost(message, repeated, tag = "7")]
+    pub fenced: ::prost::alloc::vec::Vec<FencedInstance>,
+}
+/// One Kubernetes cluster, or one data directory during one boot. Agents send the id in the metadata `isthmus-instance`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Instance {
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    #[prost(string, tag = "2")]
+    pub description: ::prost::alloc::string::String,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FencedInstance {
+    #[prost(message, optional, tag = "1")]
+    pub instance: ::core::option::Option<Instance>,
+    #[prost(bool, tag = "2")]
+    pub is_running: bool,
+    /// It had the name until a handover.
+    #[prost(bool, tag = "3")]
+    pub was_replaced: bool,
+    /// What callers would lose if it got the name; empty = nothing.
+    #[prost(string, tag = "4")]
+    pub shortfall: ::prost::alloc::string::String,
 }
 /// The stable clusterset address of a service, allocated at its first export and released a day after its last.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -191,13 +223,34 @@ pub struct WatchResponse {
     #[prost(bool, tag = "7")]
     pub more: bool,
 }
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewLeaseRequest {
     /// Versions of the agent protocol that the caller supports.
     #[prost(uint32, tag = "1")]
     pub min_version: u32,
     #[prost(uint32, tag = "2")]
     pub max_version: u32,
+    /// Absent from agents before 0.5.0.
+    #[prost(message, optional, tag = "3")]
+    pub claim: ::core::option::Option<InstanceClaim>,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct InstanceClaim {
+    #[prost(message, optional, tag = "1")]
+    pub instance: ::core::option::Option<Instance>,
+    /// The id for which the agent's state has the hub's last answer, and that answer.
+    #[prost(string, tag = "2")]
+    pub previous_id: ::prost::alloc::string::String,
+    #[prost(bool, tag = "3")]
+    pub was_fenced: bool,
+    #[prost(uint64, tag = "4")]
+    pub held_since_ms: u64,
+    /// As in FencedInstance.
+    #[prost(string, tag = "5")]
+    pub shortfall: ::prost::alloc::string::String,
+    /// The agent did not reach the hub at once, so the holder may have been cut off too.
+    #[prost(bool, tag = "6")]
+    pub is_late: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewLeaseResponse {
@@ -210,6 +263,12 @@ pub struct RenewLeaseResponse {
     /// Quota of the caller's cluster. The agent divides it among namespaces.
     #[prost(message, optional, tag = "4")]
     pub quota: ::core::option::Option<ClusterQuota>,
+    /// The lease was renewed unless the instance is waiting or fenced.
+    #[prost(enumeration = "Standing", tag = "5")]
+    pub standing: i32,
+    /// When the name last changed hands, in Unix milliseconds.
+    #[prost(uint64, tag = "6")]
+    pub held_since_ms: u64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateTokenRequest {
@@ -225,6 +284,9 @@ pub struct CreateTokenRequest {
     /// services that are exported to that name.
     #[prost(bool, tag = "4")]
     pub reuse_name: bool,
+    /// Needs feature level 4. An older node ignores it, so check the response.
+    #[prost(message, optional, tag = "5")]
+    pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateTokenResponse {
@@ -243,6 +305,12 @@ pub struct CreateTokenResponse {
     pub join_addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     #[prost(string, tag = "6")]
     pub trust_domain: ::prost::alloc::string::String,
+    /// The token's scope, which can come from the ceiling of the caller's credential.
+    #[prost(message, optional, tag = "7")]
+    pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
+    /// The name has a scope already, which a join never widens.
+    #[prost(bool, tag = "8")]
+    pub is_name_scoped: bool,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListTokensRequest {}
@@ -259,6 +327,8 @@ pub struct TokenInfo {
     /// "unused", "used", "expired" or "revoked".
     #[prost(string, tag = "5")]
     pub state: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "6")]
+    pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListTokensResponse {
@@ -346,6 +416,24 @@ pub struct LeaveClusterRequest {
     /// False: withdraw its exports, revoke its tokens. True: remove the rest; rejected before the first step.
     #[prost(bool, tag = "3")]
     pub remove: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetScopeRequest {
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "2")]
+    pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
+    /// Cluster.scope_set_at_ms as the caller has read it.
+    #[prost(uint64, tag = "3")]
+    pub replaces_set_at_ms: u64,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HandOverRequest {
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// The id of a fenced instance.
+    #[prost(string, tag = "2")]
+    pub instance: ::prost::alloc::string::String,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MembershipChange {
@@ -588,17 +676,46 @@ impl Kind {
         }
     }
 }
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Standing {
+    /// The hub tracks no instances.
+    Unspecified = 0,
+    Serving = 1,
+    /// It gets the name if the holder has stopped.
+    Waiting = 2,
+    /// Only a handover gives it the name.
+    Fenced = 3,
+}
+impl Standing {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "STANDING_UNSPECIFIED",
+            Self::Serving => "STANDING_SERVING",
+            Self::Waiting => "STANDING_WAITING",
+            Self::Fenced => "STANDING_FENCED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "STANDING_UNSPECIFIED" => Some(Self::Unspecified),
+            "STANDING_SERVING" => Some(Self::Serving),
+            "STANDING_WAITING" => Some(Self::Waiting),
+            "STANDING_FENCED" => Some(Self::Fenced),
+            _ => None,
+        }
+    }
+}
 /// Generated client implementations.
 pub mod join_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::http::Uri;
+    use tonic::codegen::*;
     /// Served on the join listener (TLS, no client certificate): the only call that a cluster makes without a certificate.
     #[derive(Debug, Clone)]
     pub struct JoinClient<T> {
@@ -630,22 +747,16 @@ pub mod join_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> JoinClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> JoinClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                    http::Request<tonic::body::Body>,
+                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
                 >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
+                Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             JoinClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -687,11 +798,7 @@ pub mod join_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
             let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Join/Join");
             let mut req = request.into_request();
@@ -702,13 +809,7 @@ pub mod join_client {
 }
 /// Generated server implementations.
 pub mod join_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with JoinServer.
     #[async_trait]
@@ -740,10 +841,7 @@ pub mod join_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -787,10 +885,7 @@ pub mod join_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -798,21 +893,12 @@ pub mod join_server {
                 "/isthmus.hub.v1.Join/Join" => {
                     #[allow(non_camel_case_types)]
                     struct JoinSvc<T: Join>(pub Arc<T>);
-                    impl<T: Join> tonic::server::UnaryService<super::JoinRequest>
-                    for JoinSvc<T> {
+                    impl<T: Join> tonic::server::UnaryService<super::JoinRequest> for JoinSvc<T> {
                         type Response = super::JoinResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::JoinRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::JoinRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Join>::join(&inner, request).await
-                            };
+                            let fut = async move { <T as Join>::join(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -825,38 +911,20 @@ pub mod join_server {
                         let method = JoinSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
+                _ => Box::pin(async move {
+                    let mut response = http::Response::new(tonic::body::Body::default());
+                    let headers = response.headers_mut();
+                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
+                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
+                    Ok(response)
+                }),
             }
         }
     }
@@ -880,15 +948,9 @@ pub mod join_server {
 }
 /// Generated client implementations.
 pub mod hub_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::http::Uri;
+    use tonic::codegen::*;
     #[derive(Debug, Clone)]
     pub struct HubClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -919,22 +981,16 @@ pub mod hub_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> HubClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                    http::Request<tonic::body::Body>,
+                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
                 >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
+                Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -973,25 +1029,15 @@ pub mod hub_client {
         pub async fn transact(
             &mut self,
             request: impl tonic::IntoRequest<super::TransactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::TransactResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::TransactResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/Transact",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Transact");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "Transact"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "Transact"));
             self.inner.unary(req, path, codec).await
         }
         /// Resources that the caller may see. Linearizable unless `stale` is set.
@@ -1002,11 +1048,7 @@ pub mod hub_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
             let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Read");
             let mut req = request.into_request();
@@ -1017,43 +1059,27 @@ pub mod hub_client {
         pub async fn read_pages(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadRequest>,
-        ) -> std::result::Result<
-            tonic::Response<tonic::codec::Streaming<super::ReadResponse>>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<tonic::codec::Streaming<super::ReadResponse>>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/ReadPages",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ReadPages");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ReadPages"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ReadPages"));
             self.inner.server_streaming(req, path, codec).await
         }
         /// Changes after a revision, in order, from any replica.
         pub async fn watch(
             &mut self,
             request: impl tonic::IntoRequest<super::WatchRequest>,
-        ) -> std::result::Result<
-            tonic::Response<tonic::codec::Streaming<super::WatchResponse>>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<tonic::codec::Streaming<super::WatchResponse>>, tonic::Status>
+        {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
             let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Watch");
             let mut req = request.into_request();
@@ -1064,25 +1090,15 @@ pub mod hub_client {
         pub async fn renew_lease(
             &mut self,
             request: impl tonic::IntoRequest<super::RenewLeaseRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RenewLeaseResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::RenewLeaseResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/RenewLease",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RenewLease");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RenewLease"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RenewLease"));
             self.inner.unary(req, path, codec).await
         }
         /// Operators, and the agent of the cluster itself:
@@ -1090,147 +1106,87 @@ pub mod hub_client {
         pub async fn drain_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::DrainClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipChange>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/DrainCluster",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/DrainCluster");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "DrainCluster"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "DrainCluster"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn undrain_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::UndrainClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipChange>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/UndrainCluster",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/UndrainCluster");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "UndrainCluster"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "UndrainCluster"));
             self.inner.unary(req, path, codec).await
         }
         /// One step of leaving: exports and tokens first, then record, bundle, gateways and lease.
         pub async fn leave_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::LeaveClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipChange>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/LeaveCluster",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/LeaveCluster");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "LeaveCluster"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "LeaveCluster"));
             self.inner.unary(req, path, codec).await
         }
         /// Operators only:
         pub async fn create_token(
             &mut self,
             request: impl tonic::IntoRequest<super::CreateTokenRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CreateTokenResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::CreateTokenResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/CreateToken",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/CreateToken");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "CreateToken"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "CreateToken"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn list_tokens(
             &mut self,
             request: impl tonic::IntoRequest<super::ListTokensRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListTokensResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::ListTokensResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/ListTokens",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ListTokens");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListTokens"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListTokens"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn revoke_token(
             &mut self,
             request: impl tonic::IntoRequest<super::RevokeTokenRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RevokeTokenResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::RevokeTokenResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/RevokeToken",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RevokeToken");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RevokeToken"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RevokeToken"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn status(
@@ -1240,15 +1196,9 @@ pub mod hub_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/Status",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Status");
             let mut req = request.into_request();
             req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "Status"));
             self.inner.unary(req, path, codec).await
@@ -1256,122 +1206,72 @@ pub mod hub_client {
         pub async fn list_audit(
             &mut self,
             request: impl tonic::IntoRequest<super::ListAuditRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListAuditResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::ListAuditResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/ListAudit",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ListAudit");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListAudit"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListAudit"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn add_member(
             &mut self,
             request: impl tonic::IntoRequest<super::AddMemberRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/AddMember",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/AddMember");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "AddMember"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "AddMember"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn remove_member(
             &mut self,
             request: impl tonic::IntoRequest<super::RemoveMemberRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/RemoveMember",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RemoveMember");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RemoveMember"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RemoveMember"));
             self.inner.unary(req, path, codec).await
         }
         /// Migrates the data. Rejected unless every node supports the level. Cannot be undone.
         pub async fn raise_feature_level(
             &mut self,
             request: impl tonic::IntoRequest<super::RaiseFeatureLevelRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RaiseFeatureLevelResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::RaiseFeatureLevelResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/RaiseFeatureLevel",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RaiseFeatureLevel");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RaiseFeatureLevel"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RaiseFeatureLevel"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn list_quotas(
             &mut self,
             request: impl tonic::IntoRequest<super::ListQuotasRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListQuotasResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::ListQuotasResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/ListQuotas",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ListQuotas");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListQuotas"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListQuotas"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn set_quota(
@@ -1381,31 +1281,47 @@ pub mod hub_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.Hub/SetQuota",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/SetQuota");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetQuota"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetQuota"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Both need feature level 4.
+        pub async fn set_scope(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetScopeRequest>,
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/SetScope");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetScope"));
+            self.inner.unary(req, path, codec).await
+        }
+        pub async fn hand_over(
+            &mut self,
+            request: impl tonic::IntoRequest<super::HandOverRequest>,
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/HandOver");
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "HandOver"));
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubServer.
     #[async_trait]
@@ -1414,19 +1330,14 @@ pub mod hub_server {
         async fn transact(
             &self,
             request: tonic::Request<super::TransactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::TransactResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::TransactResponse>, tonic::Status>;
         /// Resources that the caller may see. Linearizable unless `stale` is set.
         async fn read(
             &self,
             request: tonic::Request<super::ReadRequest>,
         ) -> std::result::Result<tonic::Response<super::ReadResponse>, tonic::Status>;
         /// Server streaming response type for the ReadPages method.
-        type ReadPagesStream: tonic::codegen::tokio_stream::Stream<
-                Item = std::result::Result<super::ReadResponse, tonic::Status>,
-            >
+        type ReadPagesStream: tonic::codegen::tokio_stream::Stream<Item = std::result::Result<super::ReadResponse, tonic::Status>>
             + std::marker::Send
             + 'static;
         /// Like Read, in messages of bounded size that all have the same revision.
@@ -1435,9 +1346,7 @@ pub mod hub_server {
             request: tonic::Request<super::ReadRequest>,
         ) -> std::result::Result<tonic::Response<Self::ReadPagesStream>, tonic::Status>;
         /// Server streaming response type for the Watch method.
-        type WatchStream: tonic::codegen::tokio_stream::Stream<
-                Item = std::result::Result<super::WatchResponse, tonic::Status>,
-            >
+        type WatchStream: tonic::codegen::tokio_stream::Stream<Item = std::result::Result<super::WatchResponse, tonic::Status>>
             + std::marker::Send
             + 'static;
         /// Changes after a revision, in order, from any replica.
@@ -1449,56 +1358,35 @@ pub mod hub_server {
         async fn renew_lease(
             &self,
             request: tonic::Request<super::RenewLeaseRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RenewLeaseResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::RenewLeaseResponse>, tonic::Status>;
         /// Operators, and the agent of the cluster itself:
         /// Reduces the cluster's share as a destination to zero over a time; its own requests continue.
         async fn drain_cluster(
             &self,
             request: tonic::Request<super::DrainClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipChange>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
         async fn undrain_cluster(
             &self,
             request: tonic::Request<super::UndrainClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipChange>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
         /// One step of leaving: exports and tokens first, then record, bundle, gateways and lease.
         async fn leave_cluster(
             &self,
             request: tonic::Request<super::LeaveClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipChange>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
         /// Operators only:
         async fn create_token(
             &self,
             request: tonic::Request<super::CreateTokenRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CreateTokenResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::CreateTokenResponse>, tonic::Status>;
         async fn list_tokens(
             &self,
             request: tonic::Request<super::ListTokensRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListTokensResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::ListTokensResponse>, tonic::Status>;
         async fn revoke_token(
             &self,
             request: tonic::Request<super::RevokeTokenRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RevokeTokenResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::RevokeTokenResponse>, tonic::Status>;
         async fn status(
             &self,
             request: tonic::Request<super::StatusRequest>,
@@ -1506,43 +1394,37 @@ pub mod hub_server {
         async fn list_audit(
             &self,
             request: tonic::Request<super::ListAuditRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListAuditResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::ListAuditResponse>, tonic::Status>;
         async fn add_member(
             &self,
             request: tonic::Request<super::AddMemberRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status>;
         async fn remove_member(
             &self,
             request: tonic::Request<super::RemoveMemberRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MembershipResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status>;
         /// Migrates the data. Rejected unless every node supports the level. Cannot be undone.
         async fn raise_feature_level(
             &self,
             request: tonic::Request<super::RaiseFeatureLevelRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RaiseFeatureLevelResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::RaiseFeatureLevelResponse>, tonic::Status>;
         async fn list_quotas(
             &self,
             request: tonic::Request<super::ListQuotasRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListQuotasResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::ListQuotasResponse>, tonic::Status>;
         async fn set_quota(
             &self,
             request: tonic::Request<super::SetQuotaRequest>,
         ) -> std::result::Result<tonic::Response<super::ClusterQuota>, tonic::Status>;
+        /// Both need feature level 4.
+        async fn set_scope(
+            &self,
+            request: tonic::Request<super::SetScopeRequest>,
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
+        async fn hand_over(
+            &self,
+            request: tonic::Request<super::HandOverRequest>,
+        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
     }
     #[derive(Debug)]
     pub struct HubServer<T> {
@@ -1565,10 +1447,7 @@ pub mod hub_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -1612,10 +1491,7 @@ pub mod hub_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -1623,21 +1499,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Transact" => {
                     #[allow(non_camel_case_types)]
                     struct TransactSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::TransactRequest>
-                    for TransactSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::TransactRequest> for TransactSvc<T> {
                         type Response = super::TransactResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::TransactRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::TransactRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::transact(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::transact(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1650,14 +1517,8 @@ pub mod hub_server {
                         let method = TransactSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1666,21 +1527,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Read" => {
                     #[allow(non_camel_case_types)]
                     struct ReadSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ReadRequest>
-                    for ReadSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ReadRequest> for ReadSvc<T> {
                         type Response = super::ReadResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ReadRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ReadRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::read(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::read(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1693,14 +1545,8 @@ pub mod hub_server {
                         let method = ReadSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1709,24 +1555,13 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ReadPages" => {
                     #[allow(non_camel_case_types)]
                     struct ReadPagesSvc<T: Hub>(pub Arc<T>);
-                    impl<
-                        T: Hub,
-                    > tonic::server::ServerStreamingService<super::ReadRequest>
-                    for ReadPagesSvc<T> {
+                    impl<T: Hub> tonic::server::ServerStreamingService<super::ReadRequest> for ReadPagesSvc<T> {
                         type Response = super::ReadResponse;
                         type ResponseStream = T::ReadPagesStream;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::ResponseStream>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ReadRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ReadRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::read_pages(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::read_pages(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1739,14 +1574,8 @@ pub mod hub_server {
                         let method = ReadPagesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.server_streaming(method, req).await;
                         Ok(res)
                     };
@@ -1755,24 +1584,13 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Watch" => {
                     #[allow(non_camel_case_types)]
                     struct WatchSvc<T: Hub>(pub Arc<T>);
-                    impl<
-                        T: Hub,
-                    > tonic::server::ServerStreamingService<super::WatchRequest>
-                    for WatchSvc<T> {
+                    impl<T: Hub> tonic::server::ServerStreamingService<super::WatchRequest> for WatchSvc<T> {
                         type Response = super::WatchResponse;
                         type ResponseStream = T::WatchStream;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::ResponseStream>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::WatchRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::WatchRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::watch(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::watch(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1785,14 +1603,8 @@ pub mod hub_server {
                         let method = WatchSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.server_streaming(method, req).await;
                         Ok(res)
                     };
@@ -1801,21 +1613,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RenewLease" => {
                     #[allow(non_camel_case_types)]
                     struct RenewLeaseSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::RenewLeaseRequest>
-                    for RenewLeaseSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::RenewLeaseRequest> for RenewLeaseSvc<T> {
                         type Response = super::RenewLeaseResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RenewLeaseRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::RenewLeaseRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::renew_lease(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::renew_lease(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1828,14 +1631,8 @@ pub mod hub_server {
                         let method = RenewLeaseSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1844,21 +1641,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/DrainCluster" => {
                     #[allow(non_camel_case_types)]
                     struct DrainClusterSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::DrainClusterRequest>
-                    for DrainClusterSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::DrainClusterRequest> for DrainClusterSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::DrainClusterRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::DrainClusterRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::drain_cluster(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::drain_cluster(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1871,14 +1659,8 @@ pub mod hub_server {
                         let method = DrainClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1887,23 +1669,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/UndrainCluster" => {
                     #[allow(non_camel_case_types)]
                     struct UndrainClusterSvc<T: Hub>(pub Arc<T>);
-                    impl<
-                        T: Hub,
-                    > tonic::server::UnaryService<super::UndrainClusterRequest>
-                    for UndrainClusterSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::UndrainClusterRequest> for UndrainClusterSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::UndrainClusterRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::UndrainClusterRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::undrain_cluster(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::undrain_cluster(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1916,14 +1687,8 @@ pub mod hub_server {
                         let method = UndrainClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1932,21 +1697,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/LeaveCluster" => {
                     #[allow(non_camel_case_types)]
                     struct LeaveClusterSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::LeaveClusterRequest>
-                    for LeaveClusterSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::LeaveClusterRequest> for LeaveClusterSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::LeaveClusterRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::LeaveClusterRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::leave_cluster(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::leave_cluster(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -1959,14 +1715,8 @@ pub mod hub_server {
                         let method = LeaveClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1975,21 +1725,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/CreateToken" => {
                     #[allow(non_camel_case_types)]
                     struct CreateTokenSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::CreateTokenRequest>
-                    for CreateTokenSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::CreateTokenRequest> for CreateTokenSvc<T> {
                         type Response = super::CreateTokenResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::CreateTokenRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::CreateTokenRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::create_token(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::create_token(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2002,14 +1743,8 @@ pub mod hub_server {
                         let method = CreateTokenSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2018,21 +1753,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ListTokens" => {
                     #[allow(non_camel_case_types)]
                     struct ListTokensSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ListTokensRequest>
-                    for ListTokensSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ListTokensRequest> for ListTokensSvc<T> {
                         type Response = super::ListTokensResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ListTokensRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ListTokensRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::list_tokens(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::list_tokens(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2045,14 +1771,8 @@ pub mod hub_server {
                         let method = ListTokensSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2061,21 +1781,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RevokeToken" => {
                     #[allow(non_camel_case_types)]
                     struct RevokeTokenSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::RevokeTokenRequest>
-                    for RevokeTokenSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::RevokeTokenRequest> for RevokeTokenSvc<T> {
                         type Response = super::RevokeTokenResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RevokeTokenRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::RevokeTokenRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::revoke_token(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::revoke_token(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2088,14 +1799,8 @@ pub mod hub_server {
                         let method = RevokeTokenSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2104,21 +1809,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Status" => {
                     #[allow(non_camel_case_types)]
                     struct StatusSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::StatusRequest>
-                    for StatusSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::StatusRequest> for StatusSvc<T> {
                         type Response = super::StatusResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::StatusRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::StatusRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::status(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::status(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2131,14 +1827,8 @@ pub mod hub_server {
                         let method = StatusSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2147,21 +1837,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ListAudit" => {
                     #[allow(non_camel_case_types)]
                     struct ListAuditSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ListAuditRequest>
-                    for ListAuditSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ListAuditRequest> for ListAuditSvc<T> {
                         type Response = super::ListAuditResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ListAuditRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ListAuditRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::list_audit(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::list_audit(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2174,14 +1855,8 @@ pub mod hub_server {
                         let method = ListAuditSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2190,21 +1865,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/AddMember" => {
                     #[allow(non_camel_case_types)]
                     struct AddMemberSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::AddMemberRequest>
-                    for AddMemberSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::AddMemberRequest> for AddMemberSvc<T> {
                         type Response = super::MembershipResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::AddMemberRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::AddMemberRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::add_member(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::add_member(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2217,14 +1883,8 @@ pub mod hub_server {
                         let method = AddMemberSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2233,21 +1893,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RemoveMember" => {
                     #[allow(non_camel_case_types)]
                     struct RemoveMemberSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::RemoveMemberRequest>
-                    for RemoveMemberSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::RemoveMemberRequest> for RemoveMemberSvc<T> {
                         type Response = super::MembershipResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RemoveMemberRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::RemoveMemberRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::remove_member(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::remove_member(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2260,14 +1911,8 @@ pub mod hub_server {
                         let method = RemoveMemberSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2276,23 +1921,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RaiseFeatureLevel" => {
                     #[allow(non_camel_case_types)]
                     struct RaiseFeatureLevelSvc<T: Hub>(pub Arc<T>);
-                    impl<
-                        T: Hub,
-                    > tonic::server::UnaryService<super::RaiseFeatureLevelRequest>
-                    for RaiseFeatureLevelSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::RaiseFeatureLevelRequest> for RaiseFeatureLevelSvc<T> {
                         type Response = super::RaiseFeatureLevelResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RaiseFeatureLevelRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::RaiseFeatureLevelRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::raise_feature_level(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::raise_feature_level(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2305,14 +1939,8 @@ pub mod hub_server {
                         let method = RaiseFeatureLevelSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2321,21 +1949,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ListQuotas" => {
                     #[allow(non_camel_case_types)]
                     struct ListQuotasSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ListQuotasRequest>
-                    for ListQuotasSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ListQuotasRequest> for ListQuotasSvc<T> {
                         type Response = super::ListQuotasResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ListQuotasRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ListQuotasRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::list_quotas(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::list_quotas(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2348,14 +1967,8 @@ pub mod hub_server {
                         let method = ListQuotasSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2364,21 +1977,12 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/SetQuota" => {
                     #[allow(non_camel_case_types)]
                     struct SetQuotaSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::SetQuotaRequest>
-                    for SetQuotaSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::SetQuotaRequest> for SetQuotaSvc<T> {
                         type Response = super::ClusterQuota;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::SetQuotaRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::SetQuotaRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as Hub>::set_quota(&inner, request).await
-                            };
+                            let fut = async move { <T as Hub>::set_quota(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2391,38 +1995,76 @@ pub mod hub_server {
                         let method = SetQuotaSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
+                "/isthmus.hub.v1.Hub/SetScope" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetScopeSvc<T: Hub>(pub Arc<T>);
+                    impl<T: Hub> tonic::server::UnaryService<super::SetScopeRequest> for SetScopeSvc<T> {
+                        type Response = super::MembershipChange;
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::SetScopeRequest>) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move { <T as Hub>::set_scope(&inner, request).await };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetScopeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
                 }
+                "/isthmus.hub.v1.Hub/HandOver" => {
+                    #[allow(non_camel_case_types)]
+                    struct HandOverSvc<T: Hub>(pub Arc<T>);
+                    impl<T: Hub> tonic::server::UnaryService<super::HandOverRequest> for HandOverSvc<T> {
+                        type Response = super::MembershipChange;
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::HandOverRequest>) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move { <T as Hub>::hand_over(&inner, request).await };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = HandOverSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => Box::pin(async move {
+                    let mut response = http::Response::new(tonic::body::Body::default());
+                    let headers = response.headers_mut();
+                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
+                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
+                    Ok(response)
+                }),
             }
         }
     }
@@ -2446,15 +2088,9 @@ pub mod hub_server {
 }
 /// Generated client implementations.
 pub mod hub_peer_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::http::Uri;
+    use tonic::codegen::*;
     /// Between hub nodes only.
     #[derive(Debug, Clone)]
     pub struct HubPeerClient<T> {
@@ -2486,22 +2122,16 @@ pub mod hub_peer_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> HubPeerClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubPeerClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                    http::Request<tonic::body::Body>,
+                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
                 >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
+                Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubPeerClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -2544,18 +2174,11 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubPeer/Append",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/Append");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Append"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Append"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn vote(
@@ -2565,18 +2188,11 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubPeer/Vote",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/Vote");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Vote"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Vote"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn install_snapshot(
@@ -2586,18 +2202,11 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubPeer/InstallSnapshot",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/InstallSnapshot");
             let mut req = request.into_streaming_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "InstallSnapshot"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "InstallSnapshot"));
             self.inner.client_streaming(req, path, codec).await
         }
         /// A client's command or a read barrier, forwarded to the leader.
@@ -2608,31 +2217,18 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubPeer/Forward",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/Forward");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Forward"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Forward"));
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_peer_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubPeerServer.
     #[async_trait]
@@ -2678,10 +2274,7 @@ pub mod hub_peer_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -2725,10 +2318,7 @@ pub mod hub_peer_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -2736,21 +2326,12 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/Append" => {
                     #[allow(non_camel_case_types)]
                     struct AppendSvc<T: HubPeer>(pub Arc<T>);
-                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob>
-                    for AppendSvc<T> {
+                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob> for AppendSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::Blob>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::Blob>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubPeer>::append(&inner, request).await
-                            };
+                            let fut = async move { <T as HubPeer>::append(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2763,14 +2344,8 @@ pub mod hub_peer_server {
                         let method = AppendSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2779,21 +2354,12 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/Vote" => {
                     #[allow(non_camel_case_types)]
                     struct VoteSvc<T: HubPeer>(pub Arc<T>);
-                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob>
-                    for VoteSvc<T> {
+                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob> for VoteSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::Blob>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::Blob>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubPeer>::vote(&inner, request).await
-                            };
+                            let fut = async move { <T as HubPeer>::vote(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2806,14 +2372,8 @@ pub mod hub_peer_server {
                         let method = VoteSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2822,25 +2382,15 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/InstallSnapshot" => {
                     #[allow(non_camel_case_types)]
                     struct InstallSnapshotSvc<T: HubPeer>(pub Arc<T>);
-                    impl<
-                        T: HubPeer,
-                    > tonic::server::ClientStreamingService<super::SnapshotChunk>
-                    for InstallSnapshotSvc<T> {
+                    impl<T: HubPeer> tonic::server::ClientStreamingService<super::SnapshotChunk> for InstallSnapshotSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
                         fn call(
                             &mut self,
-                            request: tonic::Request<
-                                tonic::Streaming<super::SnapshotChunk>,
-                            >,
+                            request: tonic::Request<tonic::Streaming<super::SnapshotChunk>>,
                         ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubPeer>::install_snapshot(&inner, request).await
-                            };
+                            let fut = async move { <T as HubPeer>::install_snapshot(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2853,14 +2403,8 @@ pub mod hub_peer_server {
                         let method = InstallSnapshotSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.client_streaming(method, req).await;
                         Ok(res)
                     };
@@ -2869,21 +2413,12 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/Forward" => {
                     #[allow(non_camel_case_types)]
                     struct ForwardSvc<T: HubPeer>(pub Arc<T>);
-                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob>
-                    for ForwardSvc<T> {
+                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob> for ForwardSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::Blob>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::Blob>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubPeer>::forward(&inner, request).await
-                            };
+                            let fut = async move { <T as HubPeer>::forward(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -2896,38 +2431,20 @@ pub mod hub_peer_server {
                         let method = ForwardSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
+                _ => Box::pin(async move {
+                    let mut response = http::Response::new(tonic::body::Body::default());
+                    let headers = response.headers_mut();
+                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
+                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
+                    Ok(response)
+                }),
             }
         }
     }
@@ -2963,15 +2480,9 @@ pub struct BackupChunk {
 }
 /// Generated client implementations.
 pub mod hub_backup_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::http::Uri;
+    use tonic::codegen::*;
     /// Served on the API listener, for operators only.
     #[derive(Debug, Clone)]
     pub struct HubBackupClient<T> {
@@ -3003,22 +2514,16 @@ pub mod hub_backup_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> HubBackupClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubBackupClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                    http::Request<tonic::body::Body>,
+                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
                 >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
+                Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubBackupClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -3057,46 +2562,28 @@ pub mod hub_backup_client {
         pub async fn backup(
             &mut self,
             request: impl tonic::IntoRequest<super::BackupRequest>,
-        ) -> std::result::Result<
-            tonic::Response<tonic::codec::Streaming<super::BackupChunk>>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<tonic::codec::Streaming<super::BackupChunk>>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubBackup/Backup",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubBackup/Backup");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.HubBackup", "Backup"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubBackup", "Backup"));
             self.inner.server_streaming(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_backup_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubBackupServer.
     #[async_trait]
     pub trait HubBackup: std::marker::Send + std::marker::Sync + 'static {
         /// Server streaming response type for the Backup method.
-        type BackupStream: tonic::codegen::tokio_stream::Stream<
-                Item = std::result::Result<super::BackupChunk, tonic::Status>,
-            >
+        type BackupStream: tonic::codegen::tokio_stream::Stream<Item = std::result::Result<super::BackupChunk, tonic::Status>>
             + std::marker::Send
             + 'static;
         /// The whole state as a backup file, in parts. The file has its own version, length and checksum.
@@ -3127,10 +2614,7 @@ pub mod hub_backup_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -3174,10 +2658,7 @@ pub mod hub_backup_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -3185,24 +2666,13 @@ pub mod hub_backup_server {
                 "/isthmus.hub.v1.HubBackup/Backup" => {
                     #[allow(non_camel_case_types)]
                     struct BackupSvc<T: HubBackup>(pub Arc<T>);
-                    impl<
-                        T: HubBackup,
-                    > tonic::server::ServerStreamingService<super::BackupRequest>
-                    for BackupSvc<T> {
+                    impl<T: HubBackup> tonic::server::ServerStreamingService<super::BackupRequest> for BackupSvc<T> {
                         type Response = super::BackupChunk;
                         type ResponseStream = T::BackupStream;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::ResponseStream>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::BackupRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::BackupRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubBackup>::backup(&inner, request).await
-                            };
+                            let fut = async move { <T as HubBackup>::backup(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -3215,38 +2685,20 @@ pub mod hub_backup_server {
                         let method = BackupSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.server_streaming(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
+                _ => Box::pin(async move {
+                    let mut response = http::Response::new(tonic::body::Body::default());
+                    let headers = response.headers_mut();
+                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
+                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
+                    Ok(response)
+                }),
             }
         }
     }
@@ -3378,15 +2830,9 @@ pub struct ReportCertificatesResponse {
 }
 /// Generated client implementations.
 pub mod hub_certificates_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::http::Uri;
+    use tonic::codegen::*;
     /// Served on the API listener. No call returns a private key.
     #[derive(Debug, Clone)]
     pub struct HubCertificatesClient<T> {
@@ -3418,22 +2864,16 @@ pub mod hub_certificates_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> HubCertificatesClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubCertificatesClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                    http::Request<tonic::body::Body>,
+                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
                 >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
+                Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubCertificatesClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -3472,147 +2912,82 @@ pub mod hub_certificates_client {
         pub async fn sync_roots(
             &mut self,
             request: impl tonic::IntoRequest<super::SyncRootsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::SyncRootsResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::SyncRootsResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCertificates/SyncRoots",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/SyncRoots");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SyncRoots"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SyncRoots"));
             self.inner.unary(req, path, codec).await
         }
         /// For operators: issues a new certificate, but only from the root that issued the caller's certificate.
         pub async fn renew_operator(
             &mut self,
             request: impl tonic::IntoRequest<super::RenewOperatorRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RenewOperatorResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::RenewOperatorResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCertificates/RenewOperator",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/RenewOperator");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new("isthmus.hub.v1.HubCertificates", "RenewOperator"),
-                );
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "RenewOperator"));
             self.inner.unary(req, path, codec).await
         }
         /// For operators: lists the roots and certificates of all nodes and clusters.
         pub async fn list_certificates(
             &mut self,
             request: impl tonic::IntoRequest<super::ListCertificatesRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListCertificatesResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::ListCertificatesResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCertificates/ListCertificates",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/ListCertificates");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new("isthmus.hub.v1.HubCertificates", "ListCertificates"),
-                );
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "ListCertificates"));
             self.inner.unary(req, path, codec).await
         }
         /// For operators and nodes: replaces the node's roots. The key in the request authorizes the call.
         pub async fn set_roots(
             &mut self,
             request: impl tonic::IntoRequest<super::SetRootsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::SetRootsResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::SetRootsResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCertificates/SetRoots",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/SetRoots");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SetRoots"));
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SetRoots"));
             self.inner.unary(req, path, codec).await
         }
         /// For nodes: reports this node's roots and certificate.
         pub async fn report_certificates(
             &mut self,
             request: impl tonic::IntoRequest<super::ReportCertificatesRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ReportCertificatesResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::ReportCertificatesResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCertificates/ReportCertificates",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/ReportCertificates");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new(
-                        "isthmus.hub.v1.HubCertificates",
-                        "ReportCertificates",
-                    ),
-                );
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "ReportCertificates"));
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_certificates_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubCertificatesServer.
     #[async_trait]
@@ -3621,42 +2996,27 @@ pub mod hub_certificates_server {
         async fn sync_roots(
             &self,
             request: tonic::Request<super::SyncRootsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::SyncRootsResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::SyncRootsResponse>, tonic::Status>;
         /// For operators: issues a new certificate, but only from the root that issued the caller's certificate.
         async fn renew_operator(
             &self,
             request: tonic::Request<super::RenewOperatorRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RenewOperatorResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::RenewOperatorResponse>, tonic::Status>;
         /// For operators: lists the roots and certificates of all nodes and clusters.
         async fn list_certificates(
             &self,
             request: tonic::Request<super::ListCertificatesRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListCertificatesResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::ListCertificatesResponse>, tonic::Status>;
         /// For operators and nodes: replaces the node's roots. The key in the request authorizes the call.
         async fn set_roots(
             &self,
             request: tonic::Request<super::SetRootsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::SetRootsResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::SetRootsResponse>, tonic::Status>;
         /// For nodes: reports this node's roots and certificate.
         async fn report_certificates(
             &self,
             request: tonic::Request<super::ReportCertificatesRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ReportCertificatesResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::ReportCertificatesResponse>, tonic::Status>;
     }
     /// Served on the API listener. No call returns a private key.
     #[derive(Debug)]
@@ -3680,10 +3040,7 @@ pub mod hub_certificates_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -3727,10 +3084,7 @@ pub mod hub_certificates_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -3738,23 +3092,12 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/SyncRoots" => {
                     #[allow(non_camel_case_types)]
                     struct SyncRootsSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<
-                        T: HubCertificates,
-                    > tonic::server::UnaryService<super::SyncRootsRequest>
-                    for SyncRootsSvc<T> {
+                    impl<T: HubCertificates> tonic::server::UnaryService<super::SyncRootsRequest> for SyncRootsSvc<T> {
                         type Response = super::SyncRootsResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::SyncRootsRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::SyncRootsRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCertificates>::sync_roots(&inner, request).await
-                            };
+                            let fut = async move { <T as HubCertificates>::sync_roots(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -3767,14 +3110,8 @@ pub mod hub_certificates_server {
                         let method = SyncRootsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3783,24 +3120,12 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/RenewOperator" => {
                     #[allow(non_camel_case_types)]
                     struct RenewOperatorSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<
-                        T: HubCertificates,
-                    > tonic::server::UnaryService<super::RenewOperatorRequest>
-                    for RenewOperatorSvc<T> {
+                    impl<T: HubCertificates> tonic::server::UnaryService<super::RenewOperatorRequest> for RenewOperatorSvc<T> {
                         type Response = super::RenewOperatorResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RenewOperatorRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::RenewOperatorRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCertificates>::renew_operator(&inner, request)
-                                    .await
-                            };
+                            let fut = async move { <T as HubCertificates>::renew_operator(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -3813,14 +3138,8 @@ pub mod hub_certificates_server {
                         let method = RenewOperatorSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3829,24 +3148,12 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/ListCertificates" => {
                     #[allow(non_camel_case_types)]
                     struct ListCertificatesSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<
-                        T: HubCertificates,
-                    > tonic::server::UnaryService<super::ListCertificatesRequest>
-                    for ListCertificatesSvc<T> {
+                    impl<T: HubCertificates> tonic::server::UnaryService<super::ListCertificatesRequest> for ListCertificatesSvc<T> {
                         type Response = super::ListCertificatesResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ListCertificatesRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ListCertificatesRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCertificates>::list_certificates(&inner, request)
-                                    .await
-                            };
+                            let fut = async move { <T as HubCertificates>::list_certificates(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -3859,14 +3166,8 @@ pub mod hub_certificates_server {
                         let method = ListCertificatesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3875,23 +3176,12 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/SetRoots" => {
                     #[allow(non_camel_case_types)]
                     struct SetRootsSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<
-                        T: HubCertificates,
-                    > tonic::server::UnaryService<super::SetRootsRequest>
-                    for SetRootsSvc<T> {
+                    impl<T: HubCertificates> tonic::server::UnaryService<super::SetRootsRequest> for SetRootsSvc<T> {
                         type Response = super::SetRootsResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::SetRootsRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::SetRootsRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCertificates>::set_roots(&inner, request).await
-                            };
+                            let fut = async move { <T as HubCertificates>::set_roots(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -3904,14 +3194,8 @@ pub mod hub_certificates_server {
                         let method = SetRootsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3920,24 +3204,12 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/ReportCertificates" => {
                     #[allow(non_camel_case_types)]
                     struct ReportCertificatesSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<
-                        T: HubCertificates,
-                    > tonic::server::UnaryService<super::ReportCertificatesRequest>
-                    for ReportCertificatesSvc<T> {
+                    impl<T: HubCertificates> tonic::server::UnaryService<super::ReportCertificatesRequest> for ReportCertificatesSvc<T> {
                         type Response = super::ReportCertificatesResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ReportCertificatesRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ReportCertificatesRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCertificates>::report_certificates(&inner, request)
-                                    .await
-                            };
+                            let fut = async move { <T as HubCertificates>::report_certificates(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -3950,38 +3222,20 @@ pub mod hub_certificates_server {
                         let method = ReportCertificatesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
+                _ => Box::pin(async move {
+                    let mut response = http::Response::new(tonic::body::Body::default());
+                    let headers = response.headers_mut();
+                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
+                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
+                    Ok(response)
+                }),
             }
         }
     }
@@ -4017,6 +3271,9 @@ pub struct CreateCredentialRequest {
     /// A PKCS #10 signing request, DER. Only its key is used.
     #[prost(bytes = "vec", tag = "4")]
     pub csr: ::prost::alloc::vec::Vec<u8>,
+    /// The widest scope of a token creator's tokens. Needs feature level 4; an older node ignores it.
+    #[prost(message, optional, tag = "5")]
+    pub ceiling: ::core::option::Option<super::super::trust::v1::Scope>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateCredentialResponse {
@@ -4047,6 +3304,8 @@ pub struct CredentialInfo {
     /// A SPIFFE id; empty for the shared credential.
     #[prost(string, tag = "5")]
     pub created_by: ::prost::alloc::string::String,
+    #[prost(message, optional, tag = "6")]
+    pub ceiling: ::core::option::Option<super::super::trust::v1::Scope>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RevokeCredentialRequest {
@@ -4057,15 +3316,9 @@ pub struct RevokeCredentialRequest {
 pub struct RevokeCredentialResponse {}
 /// Generated client implementations.
 pub mod hub_credentials_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::http::Uri;
+    use tonic::codegen::*;
     /// The credentials of operators. Served on the API listener. Changes need feature level 3.
     #[derive(Debug, Clone)]
     pub struct HubCredentialsClient<T> {
@@ -4097,22 +3350,16 @@ pub mod hub_credentials_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> HubCredentialsClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubCredentialsClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                    http::Request<tonic::body::Body>,
+                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
                 >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
+                Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubCredentialsClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -4151,94 +3398,52 @@ pub mod hub_credentials_client {
         pub async fn create_credential(
             &mut self,
             request: impl tonic::IntoRequest<super::CreateCredentialRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CreateCredentialResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::CreateCredentialResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCredentials/CreateCredential",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCredentials/CreateCredential");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new("isthmus.hub.v1.HubCredentials", "CreateCredential"),
-                );
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCredentials", "CreateCredential"));
             self.inner.unary(req, path, codec).await
         }
         /// For administrators and readers.
         pub async fn list_credentials(
             &mut self,
             request: impl tonic::IntoRequest<super::ListCredentialsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListCredentialsResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::ListCredentialsResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCredentials/ListCredentials",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCredentials/ListCredentials");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new("isthmus.hub.v1.HubCredentials", "ListCredentials"),
-                );
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCredentials", "ListCredentials"));
             self.inner.unary(req, path, codec).await
         }
         /// For administrators. It fails for the last one.
         pub async fn revoke_credential(
             &mut self,
             request: impl tonic::IntoRequest<super::RevokeCredentialRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RevokeCredentialResponse>,
-            tonic::Status,
-        > {
+        ) -> std::result::Result<tonic::Response<super::RevokeCredentialResponse>, tonic::Status> {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
+                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/isthmus.hub.v1.HubCredentials/RevokeCredential",
-            );
+            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCredentials/RevokeCredential");
             let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new("isthmus.hub.v1.HubCredentials", "RevokeCredential"),
-                );
+            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCredentials", "RevokeCredential"));
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_credentials_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
+    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubCredentialsServer.
     #[async_trait]
@@ -4247,26 +3452,17 @@ pub mod hub_credentials_server {
         async fn create_credential(
             &self,
             request: tonic::Request<super::CreateCredentialRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CreateCredentialResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::CreateCredentialResponse>, tonic::Status>;
         /// For administrators and readers.
         async fn list_credentials(
             &self,
             request: tonic::Request<super::ListCredentialsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListCredentialsResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::ListCredentialsResponse>, tonic::Status>;
         /// For administrators. It fails for the last one.
         async fn revoke_credential(
             &self,
             request: tonic::Request<super::RevokeCredentialRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RevokeCredentialResponse>,
-            tonic::Status,
-        >;
+        ) -> std::result::Result<tonic::Response<super::RevokeCredentialResponse>, tonic::Status>;
     }
     /// The credentials of operators. Served on the API listener. Changes need feature level 3.
     #[derive(Debug)]
@@ -4290,10 +3486,7 @@ pub mod hub_credentials_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -4337,10 +3530,7 @@ pub mod hub_credentials_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -4348,24 +3538,12 @@ pub mod hub_credentials_server {
                 "/isthmus.hub.v1.HubCredentials/CreateCredential" => {
                     #[allow(non_camel_case_types)]
                     struct CreateCredentialSvc<T: HubCredentials>(pub Arc<T>);
-                    impl<
-                        T: HubCredentials,
-                    > tonic::server::UnaryService<super::CreateCredentialRequest>
-                    for CreateCredentialSvc<T> {
+                    impl<T: HubCredentials> tonic::server::UnaryService<super::CreateCredentialRequest> for CreateCredentialSvc<T> {
                         type Response = super::CreateCredentialResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::CreateCredentialRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::CreateCredentialRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCredentials>::create_credential(&inner, request)
-                                    .await
-                            };
+                            let fut = async move { <T as HubCredentials>::create_credential(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -4378,14 +3556,8 @@ pub mod hub_credentials_server {
                         let method = CreateCredentialSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -4394,24 +3566,12 @@ pub mod hub_credentials_server {
                 "/isthmus.hub.v1.HubCredentials/ListCredentials" => {
                     #[allow(non_camel_case_types)]
                     struct ListCredentialsSvc<T: HubCredentials>(pub Arc<T>);
-                    impl<
-                        T: HubCredentials,
-                    > tonic::server::UnaryService<super::ListCredentialsRequest>
-                    for ListCredentialsSvc<T> {
+                    impl<T: HubCredentials> tonic::server::UnaryService<super::ListCredentialsRequest> for ListCredentialsSvc<T> {
                         type Response = super::ListCredentialsResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ListCredentialsRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::ListCredentialsRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCredentials>::list_credentials(&inner, request)
-                                    .await
-                            };
+                            let fut = async move { <T as HubCredentials>::list_credentials(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -4424,14 +3584,8 @@ pub mod hub_credentials_server {
                         let method = ListCredentialsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -4440,24 +3594,12 @@ pub mod hub_credentials_server {
                 "/isthmus.hub.v1.HubCredentials/RevokeCredential" => {
                     #[allow(non_camel_case_types)]
                     struct RevokeCredentialSvc<T: HubCredentials>(pub Arc<T>);
-                    impl<
-                        T: HubCredentials,
-                    > tonic::server::UnaryService<super::RevokeCredentialRequest>
-                    for RevokeCredentialSvc<T> {
+                    impl<T: HubCredentials> tonic::server::UnaryService<super::RevokeCredentialRequest> for RevokeCredentialSvc<T> {
                         type Response = super::RevokeCredentialResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RevokeCredentialRequest>,
-                        ) -> Self::Future {
+                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        fn call(&mut self, request: tonic::Request<super::RevokeCredentialRequest>) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as HubCredentials>::revoke_credential(&inner, request)
-                                    .await
-                            };
+                            let fut = async move { <T as HubCredentials>::revoke_credential(&inner, request).await };
                             Box::pin(fut)
                         }
                     }
@@ -4470,38 +3612,20 @@ pub mod hub_credentials_server {
                         let method = RevokeCredentialSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
+                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
+                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
+                _ => Box::pin(async move {
+                    let mut response = http::Response::new(tonic::body::Body::default());
+                    let headers = response.headers_mut();
+                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
+                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
+                    Ok(response)
+                }),
             }
         }
     }

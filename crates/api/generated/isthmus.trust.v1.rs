@@ -115,15 +115,10 @@ pub struct Export {
     pub session_affinity_seconds: u32,
     /// spec.exportedLabels and spec.exportedAnnotations of the ServiceExport, at most 64 of each.
     #[prost(btree_map = "string, string", tag = "12")]
-    pub labels: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     #[prost(btree_map = "string, string", tag = "13")]
-    pub annotations: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub annotations:
+        ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     /// internalTrafficPolicy is Local.
     #[prost(bool, tag = "14")]
     pub node_local: bool,
@@ -170,10 +165,7 @@ pub struct Split {
     pub weight: u32,
     /// Selects groups; empty = all.
     #[prost(btree_map = "string, string", tag = "3")]
-    pub labels: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     /// It has only the groups that no other split selects.
     #[prost(bool, tag = "4")]
     pub is_remainder: bool,
@@ -214,10 +206,7 @@ pub struct Group {
     #[prost(string, tag = "1")]
     pub service_account: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "2")]
-    pub labels: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     #[prost(string, tag = "3")]
     pub locality: ::prost::alloc::string::String,
     #[prost(bool, tag = "4")]
@@ -230,4 +219,19 @@ pub struct Group {
     /// "key=value" for each label of a split whose key the group lacks. Pods with such a label belong to other groups.
     #[prost(string, repeated, tag = "7")]
     pub excluded_labels: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+/// The rights of a member that is trusted only in part. The entry `*` allows everything, and an empty list nothing.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Scope {
+    /// `<namespace>` or `<namespace>/<service>`.
+    #[prost(string, repeated, tag = "1")]
+    pub may_export: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    #[prost(string, repeated, tag = "2")]
+    pub may_import: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// `<namespace>` or `<namespace>/<service account>`.
+    #[prost(string, repeated, tag = "3")]
+    pub may_call_as: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// Names of members.
+    #[prost(string, repeated, tag = "4")]
+    pub peers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }

@@ -55,7 +55,7 @@ pub struct RelayTarget {
 }
 /// On a reverse connection (ALPN `isthmus-reverse/1` or `isthmus-reverse-h2/1`), the gateway that was dialled opens the streams.
 /// It sends one byte on the first stream, and gets this message with a length prefix. Then it echoes each heartbeat of the
-/// dialler: the byte 1 while earlier echoes are overdue, otherwise 0.
+/// dialler: the byte 1 while earlier echoes are overdue, otherwise 0. The echo is 1 while another process has the dialler's name.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReverseHello {
     /// The dialler's name.
@@ -67,16 +67,15 @@ pub struct ReverseHello {
     /// As in Accepted.
     #[prost(uint64, tag = "3")]
     pub instance: u64,
+    #[prost(uint64, optional, tag = "4")]
+    pub tenure: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupSelector {
     #[prost(string, tag = "1")]
     pub service_account: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "2")]
-    pub labels: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     #[prost(string, tag = "3")]
     pub locality: ::prost::alloc::string::String,
     /// Pods that have one of these labels, each "key=value", are not in the group.
@@ -144,6 +143,9 @@ pub struct Accepted {
     /// In the reply to a probe: a random number that differs after a restart of the replying gateway; 0 = unknown.
     #[prost(uint64, tag = "13")]
     pub instance: u64,
+    /// In the reply to a probe: as in discovery.v1.Mesh.
+    #[prost(uint64, optional, tag = "14")]
+    pub tenure: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Denied {

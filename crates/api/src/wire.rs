@@ -3,6 +3,7 @@
 //! Decoding is `TryFrom` and its error names the invalid field; encoding is `From`.
 
 mod hosts;
+mod members;
 mod routes;
 mod services;
 mod topology;

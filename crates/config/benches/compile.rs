@@ -51,6 +51,7 @@ fn cluster() -> (Vec<Manifest>, LocalCluster, MeshInfo) {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
+        tenure: None,
     };
     (manifests, local, mesh)
 }

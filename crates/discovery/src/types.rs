@@ -17,7 +17,8 @@ pub const TYPE_URL_PREFIX: &str = "type.isthmus.dev/isthmus.discovery.v1.";
 /// | 3 | takes [`api::discovery::Endpoints`] in place of a service that it has | sends them if nothing else changed |
 /// | 4 | rejects revoked peers, and knows federated trust domains | has both kinds |
 /// | 5 | takes [`api::discovery::RouteChanges`] in place of a workload that it has | sends them if the workload has routes |
-pub const LEVEL: u32 = 5;
+/// | 6 | enforces the scopes of members | sends them |
+pub const LEVEL: u32 = 6;
 /// The gRPC header with the [`LEVEL`] of client and server.
 pub const LEVEL_HEADER: &str = "isthmus-discovery-level";
 

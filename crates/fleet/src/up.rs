@@ -282,6 +282,7 @@ async fn join(fleet: &Fleet, hub: &HubClient, cluster: &ClusterPlan) -> Result<(
             trust_domain: cluster.trust_domain.to_string(),
             ttl_seconds: 0,
             reuse_name: false,
+            scope: None,
         })
         .await
         .with_context(|| format!("no token for cluster {name}"))?;

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use mesh::model::{ClusterName, SYSTEM_NAMESPACE, TrustDomain};
+use mesh::model::{ACKNOWLEDGEMENT, ClusterName, SYSTEM_NAMESPACE, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 /// The [`Request`]: its file in the data directory, and its key in [`REQUEST_SECRET`].
@@ -14,8 +14,6 @@ pub const REQUEST_SECRET: &str = "agent-state-trust-request";
 pub const STATUS_FILE: &str = "trust-status.json";
 /// Name of the Secret in `isthmus-system` that holds the trust status.
 pub const STATUS_SECRET: &str = "agent-state-trust-status";
-/// What the names of acknowledgements begin with.
-const ACKNOWLEDGEMENT: &str = "trust-ack-";
 
 /// An operator asks for a rotation, or changes the one that is under way.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

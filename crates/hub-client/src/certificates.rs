@@ -9,7 +9,7 @@ use crate::error::HubError;
 impl HubClient {
     /// Reports the roots that the calling cluster has stored, and returns those of a node; agents only.
     pub async fn sync_roots(&self, request: pb::SyncRootsRequest) -> Result<pb::HubRoots, HubError> {
-        let send = |channel, request| async move { Rpc::new(channel).sync_roots(request).await };
+        let send = |channel, request| async move { Rpc::new(channel).sync_roots(self.of_instance(request)).await };
         Ok(self.call_service(request, send).await?.roots.unwrap_or_default())
     }
 

@@ -1,5 +1,6 @@
 //! The client of the hub's API: it uses any node that answers.
 
+mod members;
 mod operations;
 mod quotas;
 
@@ -9,7 +10,7 @@ use std::time::Duration;
 
 use api::hub::hub_client::HubClient as Rpc;
 use api::hub::{
-    AddMemberRequest, CreateTokenRequest, CreateTokenResponse, DrainClusterRequest, LeaveClusterRequest,
+    AddMemberRequest, CreateTokenRequest, CreateTokenResponse, DrainClusterRequest, InstanceClaim, LeaveClusterRequest,
     ListAuditRequest, ListAuditResponse, ListTokensRequest, ListTokensResponse, MembershipChange, MembershipResponse,
     ReadRequest, ReadResponse, RemoveMemberRequest, RenewLeaseRequest, RenewLeaseResponse, RevokeTokenRequest,
     StatusRequest, StatusResponse, TransactRequest, TransactResponse, UndrainClusterRequest,
@@ -18,11 +19,13 @@ use backoff::Backoff;
 use identity::Credentials;
 use mesh::model::TrustDomain;
 use tokio::time::Instant;
+use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::Channel;
-use tonic::{Response, Status};
+use tonic::{Request, Response, Status};
 
 use crate::connection;
 use crate::error::{HubError, is_certificate_rejected, is_retriable};
+use crate::instance::INSTANCE_HEADER;
 use crate::nodes::{Node, Nodes};
 
 /// A call is retried for this long: longer than an election takes.
@@ -40,6 +43,7 @@ pub struct HubClient {
     inner: Arc<Inner>,
     /// How long one call is retried.
     deadline: Duration,
+    instance: Option<AsciiMetadataValue>,
 }
 
 struct Inner {
@@ -59,7 +63,7 @@ impl HubClient {
     ) -> Result<Self, HubError> {
         let nodes = Nodes::new(Vec::new());
         let inner = Arc::new(Inner { credentials, hub_trust_domain, nodes: Mutex::new(nodes) });
-        let client = Self { inner, deadline: DEADLINE };
+        let client = Self { inner, deadline: DEADLINE, instance: None };
         client.set_addresses(addresses)?;
         Ok(client)
     }
@@ -70,6 +74,22 @@ impl HubClient {
     pub fn with_deadline(mut self, deadline: Duration) -> Self {
         self.deadline = deadline;
         self
+    }
+
+    /// The same client for one instance of a member. The hub refuses its writes while another instance has the name.
+    #[must_use]
+    pub fn with_instance(mut self, id: &str) -> Self {
+        self.instance = id.parse().ok();
+        self
+    }
+
+    /// A request that changes what the hub knows of the calling member.
+    pub(crate) fn of_instance<T>(&self, message: T) -> Request<T> {
+        let mut request = Request::new(message);
+        if let Some(id) = &self.instance {
+            request.metadata_mut().insert(INSTANCE_HEADER, id.clone());
+        }
+        request
     }
 
     /// Replaces the known nodes. Channels to addresses that stay are kept.
@@ -99,7 +119,7 @@ impl HubClient {
 
     /// Applies all operations or none; `request_id` makes a retry at another node apply once.
     pub async fn transact(&self, request: TransactRequest) -> Result<TransactResponse, HubError> {
-        self.call(request, |mut rpc, request| async move { rpc.transact(request).await }).await
+        self.call(request, |mut rpc, request| async move { rpc.transact(self.of_instance(request)).await }).await
     }
 
     /// Reads the resources that the caller may see.
@@ -109,7 +129,12 @@ impl HubClient {
 
     /// Renews the calling cluster's lease; agents only. Updates the addresses from the response.
     pub async fn renew_lease(&self) -> Result<RenewLeaseResponse, HubError> {
-        let request = RenewLeaseRequest { min_version: api::PROTOCOL_MIN, max_version: api::PROTOCOL_MAX };
+        self.claim_lease(None).await
+    }
+
+    /// The same, if the instance of the claim has the cluster's name or can get it.
+    pub async fn claim_lease(&self, claim: Option<InstanceClaim>) -> Result<RenewLeaseResponse, HubError> {
+        let request = RenewLeaseRequest { min_version: api::PROTOCOL_MIN, max_version: api::PROTOCOL_MAX, claim };
         let response = self.call(request, |mut rpc, request| async move { rpc.renew_lease(request).await }).await?;
         self.update_addresses(&response.hub_addresses);
         Ok(response)
@@ -117,18 +142,18 @@ impl HubClient {
 
     /// Lowers a cluster's share as a destination to zero; for operators, and for the cluster itself.
     pub async fn drain_cluster(&self, request: DrainClusterRequest) -> Result<MembershipChange, HubError> {
-        self.call(request, |mut rpc, request| async move { rpc.drain_cluster(request).await }).await
+        self.call(request, |mut rpc, request| async move { rpc.drain_cluster(self.of_instance(request)).await }).await
     }
 
     /// Ends a drain.
     pub async fn undrain_cluster(&self, cluster: &str) -> Result<MembershipChange, HubError> {
         let request = UndrainClusterRequest { cluster: cluster.to_owned() };
-        self.call(request, |mut rpc, request| async move { rpc.undrain_cluster(request).await }).await
+        self.call(request, |mut rpc, request| async move { rpc.undrain_cluster(self.of_instance(request)).await }).await
     }
 
     /// One step of leaving; for operators, and for the cluster itself.
     pub async fn leave_cluster(&self, request: LeaveClusterRequest) -> Result<MembershipChange, HubError> {
-        self.call(request, |mut rpc, request| async move { rpc.leave_cluster(request).await }).await
+        self.call(request, |mut rpc, request| async move { rpc.leave_cluster(self.of_instance(request)).await }).await
     }
 
     /// Makes a join token. A retry may make a second one, which nobody knows and which expires.

@@ -80,6 +80,26 @@ impl HubError {
         }
     }
 
+    /// One line for the operator of a member, with the cause and what to do about it.
+    pub fn for_member(&self) -> String {
+        let Self::Unreachable { address, source, .. } = self else { return self.to_string().replace('\n', "; ") };
+        let first: &dyn std::error::Error = &**source;
+        let deepest = std::iter::successors(first.source(), |cause| cause.source()).last();
+        let cause = deepest.map_or_else(|| source.message().to_owned(), ToString::to_string).replace('\n', "; ");
+        // The transport keeps only the words of a failed handshake.
+        let says = |words: &[&str]| words.iter().any(|it| cause.to_lowercase().contains(it));
+        let hint = if says(&["no root of the trust domain"]) {
+            "; hint: if the hub's root was rotated meanwhile, join again with a new token"
+        } else if says(&["hint:"]) {
+            ""
+        } else if says(&["expired", "not valid", "not yet valid"]) {
+            "; hint: compare this clock with the hub's"
+        } else {
+            "; hint: check that the hub is running and reachable"
+        };
+        format!("{address}: {cause}{hint}")
+    }
+
     pub(crate) fn refused(status: &Status) -> Self {
         Self::Refused { code: status.code(), message: status.message().to_owned() }
     }

@@ -57,6 +57,13 @@ pub async fn join(config: JoinConfig) -> Result<JoinOutcome, JoinError> {
     outcome
 }
 
+impl JoinConfig {
+    /// Whether the data directory has joined with this very token.
+    pub fn is_redeemed(&self) -> bool {
+        request_file::is_redeemed(&self.data_dir, token_id(&self.token))
+    }
+}
+
 /// A join whose token is not used yet. What a retry needs is in the data directory: `ca/` and `join-request`. Whoever
 /// keeps them elsewhere too does so now.
 #[derive(Debug)]

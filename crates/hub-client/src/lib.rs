@@ -20,9 +20,9 @@ mod connection;
 mod credentials;
 mod error;
 mod init;
+mod instance;
 mod join;
 mod lifetime;
-mod marker;
 mod member;
 mod member_file;
 mod nodes;
@@ -40,9 +40,9 @@ pub use error::HubError;
 pub use init::{
     Advertised, InitError, InitRequest, Member, check_members, distinct, init, is_host_port, issue_node, issue_node_tls,
 };
+pub use instance::{INSTANCE_HEADER, instance_in_directory, instance_on_kubernetes};
 pub use join::{FIRST_BUNDLE_SERIAL, JoinConfig, JoinError, JoinOutcome, PreparedJoin, join, join_proof_message};
 pub use lifetime::{Expiry, NODE_TTL, unix_ms};
-pub use marker::{RELAY_REQUEST, is_marker};
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};
 pub use operator::{KubernetesHub, OperatorClientError, OperatorCredential, OperatorError};

@@ -41,5 +41,6 @@ pub fn member_client(data_dir: &Path) -> Result<HubClient, MemberClientError> {
     let id = SpiffeId::system(member.trust_domain.clone(), AGENT_ACCOUNT).map_err(|_| IssueError::Validity)?;
     let svid = ca.cross_certified(usize::MAX).issue_with_new_key(&id, TTL, SystemTime::now())?;
     let credentials = Credentials::fixed(svid, TrustBundles::from(member.hub_bundle()?));
-    Ok(HubClient::new(member.hub_addresses, credentials, member.hub_trust_domain)?)
+    let client = HubClient::new(member.hub_addresses, credentials, member.hub_trust_domain)?;
+    Ok(client.with_instance(&crate::instance::instance_in_directory(data_dir).id))
 }

@@ -223,6 +223,8 @@ fake! {
     remove_member(RemoveMemberRequest) -> MembershipResponse;
     raise_feature_level(api::hub::RaiseFeatureLevelRequest) -> api::hub::RaiseFeatureLevelResponse;
     list_quotas(api::hub::ListQuotasRequest) -> api::hub::ListQuotasResponse;
+    set_scope(api::hub::SetScopeRequest) -> MembershipChange;
+    hand_over(api::hub::HandOverRequest) -> MembershipChange;
     set_quota(api::hub::SetQuotaRequest) -> api::hub::ClusterQuota;
 }
 

@@ -34,6 +34,7 @@ impl Mesh {
             roots: Vec::new(),
             bundle_serial: 1,
             evacuation: None,
+            tenure: None,
         };
         let gateway = LocalGateway {
             name: "gateway-1".into(),
@@ -86,6 +87,7 @@ impl Mesh {
             imported: true,
             stale_since_ms: None,
             share_percent: 100,
+            scope: None,
             peering: Default::default(),
         };
         self.view.clusters.insert(cluster(from), Arc::new(remote));

@@ -26,6 +26,14 @@ pub const SUSPECT_MIN: Duration = Duration::from_millis(500);
 pub const EJECT_MIN: Duration = Duration::from_secs(1);
 /// How long a connection may be ejected before a second one is tried: its gateway may have been replaced.
 pub const REPLACE_AFTER: Duration = Duration::from_secs(2);
+/// After this silence, another process may take the place of a gateway that only dials.
+pub const VACANT_SILENCE: Duration = Duration::from_secs(4);
+/// How long a new gateway waits for the holder of a name to dial, before it uses an instance that the hub has not confirmed.
+pub const HOLDER_WAIT: Duration = Duration::from_secs(10);
+/// How long an instance that has lost its name serves on, so that callers can move and their requests can end.
+pub const HANDOVER_GRACE: Duration = Duration::from_secs(10);
+/// When the callers' gateways end the flows to such an instance, in case it has not heard of the handover.
+pub const HANDOVER_DEADLINE: Duration = Duration::from_secs(15);
 /// After this silence, a gateway that was removed or replaced is taken to be dead and not draining.
 pub const GONE_SILENCE: Duration = Duration::from_secs(3);
 /// The silence after which the flows on an HTTP/2 connection or a lane end.
@@ -123,6 +131,8 @@ mod tests {
             ),
             ("a silence has ever larger effects", &[SUSPECT_MIN, EJECT_MIN, GONE_SILENCE, PARKED_MAX, LONG_SILENCE]),
             ("an ejected tunnel is probed before it is replaced", &[PROBE_IN_USE, REPLACE_AFTER]),
+            ("a gateway that runs keeps its place", &[HEARTBEAT_INTERVAL, VACANT_SILENCE, HOLDER_WAIT]),
+            ("a replaced instance ends its flows itself", &[HANDOVER_GRACE, HANDOVER_DEADLINE]),
             ("probes keep a NAT open", &[HEARTBEAT_INTERVAL, PROBE_IDLE, NAT_KEEP_ALIVE]),
             ("the first flow waits for TCP", &[TCP_DELAY + TICK, FIRST_WAIT]),
             ("a flow waits for an ejection", &[PROBE_IN_USE + EJECT_MIN + TCP_DELAY, FLOW_WAIT, RECOVERY_WAIT]),

@@ -10,10 +10,11 @@ use std::time::Instant;
 use api::tunnel::{Accepted, Header, Reply};
 use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
-use mesh::model::{Denial, SpiffeId};
+use mesh::model::{Denial, SpiffeId, View};
 use mesh::transport::{Handover, RemotePods, TunnelMode};
 use proxy::hbone::{self, H2Io, H2Reader, Incoming, Responder};
 use proxy::io::copy::{Side, copy_flow};
+use proxy::io::when_woken::when_woken;
 use proxy::overload::SHED;
 use proxy::transport::lane::{LaneToken, Laned};
 use proxy::transport::tunnel;
@@ -28,6 +29,7 @@ use crate::flows::header::{self, ParsedHeader};
 use crate::flows::link_shares::TunnelShare;
 use crate::flows::quota::{CONNECTIONS_PER_WORKLOAD, Quota};
 use crate::flows::unready_pods::PodsInUse;
+use crate::flows::withdrawal::until_withdrawn;
 use crate::paths::{Connection, FlowRequirements, PodInUse};
 use crate::records::flow_record::FlowRecord;
 use attempt::{AcceptedFlow, Attempt, AttemptError};
@@ -263,8 +265,12 @@ async fn forward(
             false => copy_flow(&mut client, &mut io, &share.of_process).await,
         }
     };
+    let (cluster, service) = (request.cluster.clone(), request.service.clone());
+    let denial = move |view: &View| mesh::transport::withdrawn_import(view, &cluster, &service);
+    let withdrawn = until_withdrawn(context.view.clone(), context.export_changes.clone(), denial);
     let outcome = tokio::select! {
         outcome = copying => outcome,
+        _ = when_woken(withdrawn) => aborted_outcome("the service is outside the scope of its cluster"),
         () = share.shed() => aborted_outcome(SHED),
         () = too_slow.cancelled() => aborted_outcome("the client reads too slowly"),
         () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),

@@ -48,6 +48,8 @@ pub(super) struct RemoteDialler {
     pub(super) instance: u64,
     /// It gets no answers from this gateway, so its heartbeats are no sign of health.
     pub(super) is_unheard: AtomicBool,
+    /// It still runs, but another process has taken its name.
+    pub(super) is_displaced: AtomicBool,
 }
 
 /// A new connection: its transport and the peer's identity.
@@ -69,6 +71,8 @@ pub(super) struct PeerReport {
     pub(super) link_rate: u64,
     /// Differs after a restart; zero if it is unknown.
     pub(super) instance: u64,
+    /// See [`mesh::model::MeshInfo::tenure`].
+    pub(super) tenure: Option<u64>,
 }
 
 /// One live connection.
@@ -192,6 +196,10 @@ impl Connection {
 
     pub(crate) fn is_usable(&self) -> bool {
         !self.wire.is_closed() && !self.wire.is_going_away() && self.state() == ConnectionState::Usable
+    }
+
+    pub(super) fn is_displaced(&self) -> bool {
+        matches!(&self.origin, Origin::Reverse(dialler) if dialler.is_displaced.load(Ordering::Relaxed))
     }
 
     /// Streams in flight.

@@ -10,6 +10,7 @@ use quinn::Endpoint;
 use tokio::sync::watch;
 
 use super::arrivals::Arrivals;
+use super::holders::Holders;
 use super::reports::Reports;
 use crate::records::metrics::Metrics;
 use crate::tunnel::opener::Opener;
@@ -69,6 +70,7 @@ pub(crate) struct PathsContext {
     pub(crate) exiting: Exiting,
     pub(crate) reports: Reports,
     pub(crate) arrivals: Arrivals,
+    pub(crate) holders: Holders,
 }
 
 impl PathsContext {

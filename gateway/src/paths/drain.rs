@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use mesh::timers::{GONE_SILENCE, HANDSHAKE_TIMEOUT, TICK};
+use mesh::timers::{GONE_SILENCE, HANDOVER_DEADLINE, HANDSHAKE_TIMEOUT, TICK};
 use mesh::transport::PathAction;
 use tokio::time::{interval, timeout};
 
@@ -60,7 +60,34 @@ pub(super) async fn drain_connection(
     };
     tokio::select! {
         () = idle => {}
+        () = until_fenced(context, target, connection, is_gone) => {}
         _ = connection.wire.closed() => {}
     }
     connection.wire.close(0, "no longer needed");
+}
+
+/// Resolves when the flows must end, because the connection leads to an instance that has lost its cluster's name.
+async fn until_fenced(context: &PathsContext, target: &Target, connection: &Arc<Connection>, is_gone: bool) {
+    let is_superseded = || is_gone && context.holders.is_superseded(&target.trust_domain, connection.report().tenure);
+    let mut ticks = interval(TICK);
+    while !connection.is_displaced() {
+        if is_superseded() {
+            // The last report may be from before the hub confirmed this very instance.
+            let answer = timeout(HANDSHAKE_TIMEOUT, probe(context, target, connection)).await;
+            match answer {
+                Ok(Ok(())) if is_superseded() => break,
+                // It drains or is silent, and so ends by itself.
+                Ok(Err(_)) | Err(_) => tokio::time::sleep(GONE_SILENCE).await,
+                Ok(Ok(())) => {}
+            }
+        }
+        ticks.tick().await;
+    }
+    context.reports.publish_departure(connection, None);
+    tokio::time::sleep(HANDOVER_DEADLINE).await;
+    tracing::warn!(
+        connection = connection.id(),
+        flows = connection.streams(),
+        "flows reset: another instance has the name of their cluster"
+    );
 }

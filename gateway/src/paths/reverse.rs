@@ -1,18 +1,22 @@
 //! The end of a reverse connection that was dialled, and that opens its streams (ADR 36).
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use identity::PeerIdentity;
-use mesh::timers::HANDSHAKE_TIMEOUT;
+use mesh::timers::{HANDSHAKE_TIMEOUT, TICK};
 use mesh::transport::Transport;
 use tokio::time::{sleep, timeout};
 
 use super::Paths;
 use super::arrivals::{ArrivalKey, Arrivals};
 use super::connection::{EstablishedConnection, Origin, RemoteDialler};
+use super::holders::Candidate;
 use crate::tunnel::heartbeat;
 use crate::tunnel::opener::Opener;
+use crate::tunnel::stream::TunnelIo;
+use crate::tunnel::ticks::next_tick;
 
 /// How long a TCP connection stays in reserve while QUIC works.
 const SPARE_TIME: Duration = Duration::from_secs(10);
@@ -23,6 +27,36 @@ struct Offer<'a> {
     key: ArrivalKey,
     dialler: Arc<RemoteDialler>,
     wire: &'a Opener,
+}
+
+impl Offer<'_> {
+    /// Answers heartbeats until they end. The connection waits while another process has its name.
+    async fn while_heard(&self, candidate: Candidate<'_>, connection: EstablishedConnection, io: TunnelIo) {
+        let is_offered = AtomicBool::new(false);
+        let offer = async {
+            while !candidate.try_choose() {
+                next_tick(TICK).await;
+            }
+            is_offered.store(true, Ordering::Relaxed);
+            self.arrivals.put(self.key.clone(), connection);
+            std::future::pending().await
+        };
+        let is_passed_over = || {
+            let is_chosen = candidate.hear();
+            if !is_chosen && is_offered.load(Ordering::Relaxed) {
+                self.dialler.is_displaced.store(true, Ordering::Relaxed);
+                if self.arrivals.withdraw(&self.key, &self.dialler) {
+                    self.wire.close(0, "another process has its name");
+                }
+            }
+            !is_chosen
+        };
+        tokio::select! {
+            biased;
+            () = offer => {}
+            _ = heartbeat::echo(io, &self.dialler.is_unheard, is_passed_over) => {}
+        }
+    }
 }
 
 impl Drop for Offer<'_> {
@@ -47,6 +81,7 @@ impl Paths {
             Ok(Err(error)) => return error,
             Err(_) => return "the gateway did not send its name".to_owned(),
         };
+        let candidate = self.context.holders.arrive(peer.id.trust_domain(), &hello);
         let offer = Offer {
             arrivals: &self.context.arrivals,
             key: (peer.id.trust_domain().clone(), hello.gateway, wire.transport()),
@@ -54,15 +89,15 @@ impl Paths {
                 is_proxied: hello.is_proxied,
                 instance: hello.instance,
                 is_unheard: false.into(),
+                is_displaced: false.into(),
             }),
             wire: &wire,
         };
         let origin = Origin::Reverse(Arc::clone(&offer.dialler));
         let connection = EstablishedConnection { wire: wire.clone(), flows, origin, peer, renewals: None };
-        offer.arrivals.put(offer.key.clone(), connection);
         let serve = async {
+            offer.while_heard(candidate, connection, io).await;
             // A dialler that drains ends its heartbeats before its flows.
-            let _ = heartbeat::echo(io, &offer.dialler.is_unheard).await;
             wire.closed().await
         };
         tokio::select! {

@@ -217,7 +217,7 @@ impl Supervisor {
                 self.slot.remove_current();
                 return current.wire.close(0, "no longer needed");
             }
-            if self.context.reports.follow_departure_of_relay(&current) {
+            if self.context.reports.follow_departure_of_relay(&current) || current.is_displaced() {
                 self.slot.remove_current();
                 return self.drain(current);
             }

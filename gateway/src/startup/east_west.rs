@@ -136,6 +136,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         exiting: options.exiting,
         reports: Reports::default(),
         arrivals: Default::default(),
+        holders: Default::default(),
     });
     let ended = parts.shutdown.ended();
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());

@@ -107,6 +107,7 @@ pub(super) fn own(name: &str) -> Option<Arc<MeshInfo>> {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
+        tenure: None,
     }))
 }
 
@@ -125,6 +126,7 @@ pub(super) fn remote(name: &str, gateways: &[SocketAddr]) -> BTreeMap<ClusterNam
         imported: !gateways.is_empty(),
         stale_since_ms: None,
         share_percent: 100,
+        scope: None,
         peering: Default::default(),
     };
     BTreeMap::from([(cluster(name), Arc::new(remote))])

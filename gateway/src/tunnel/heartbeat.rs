@@ -31,11 +31,23 @@ pub(crate) async fn send_hello(io: &mut TunnelIo, hello: &ReverseHello) -> io::R
 }
 
 /// Answers heartbeats, and notes whether the dialler misses the answers.
-pub(crate) async fn echo(mut io: TunnelIo, is_unheard: &AtomicBool) -> io::Result<Infallible> {
+pub(crate) async fn echo(
+    mut io: TunnelIo,
+    is_unheard: &AtomicBool,
+    is_passed_over: impl Fn() -> bool,
+) -> io::Result<Infallible> {
     loop {
         is_unheard.store(io.read_u8().await? == 1, Ordering::Relaxed);
-        io.write_u8(0).await?;
+        io.write_u8(is_passed_over().into()).await?;
     }
+}
+
+/// What a dialler learns from the answers to its heartbeats.
+#[derive(Debug, Default)]
+pub(crate) struct Echoes {
+    pub(crate) are_missing: AtomicBool,
+    /// The other gateway sends its flows to another process of this name.
+    pub(crate) is_passed_over: AtomicBool,
 }
 
 /// Sends heartbeats, and notes whether they are answered. Over TCP an answer may wait behind a transfer, so all bytes of the
@@ -44,7 +56,7 @@ pub(crate) async fn send(
     io: impl Io,
     mut rtt: Duration,
     socket: Option<&SocketBytes>,
-    is_silent: &AtomicBool,
+    learned: &Echoes,
 ) -> io::Result<Infallible> {
     let mut sent_at = Instant::now();
     let mut health = PathHealth::of_reverse_connection(sent_at.into_std());
@@ -56,7 +68,7 @@ pub(crate) async fn send(
         tokio::select! {
             biased;
             echo = reader.read_u8() => {
-                echo?;
+                learned.is_passed_over.store(echo? == 1, Ordering::Relaxed);
                 echoes += 1;
                 if echoes == beats {
                     rtt = (rtt + sent_at.elapsed()) / 2;
@@ -74,7 +86,7 @@ pub(crate) async fn send(
         let received = echoes + socket.map_or(0, |it| it.totals().received_bytes);
         // The other end also learns at once when a silence begins or ends.
         is_due |= !health.observe(Instant::now().into_std(), Observation { received, rtt, streams: 0 }).is_empty();
-        is_silent.store(!health.is_usable(), Ordering::Relaxed);
+        learned.are_missing.store(!health.is_usable(), Ordering::Relaxed);
     }
 }
 
@@ -87,7 +99,7 @@ mod tests {
     /// The seconds at which the other end is told that a silence begins or ends.
     async fn changes(rtt: Duration, outages: &[std::ops::Range<u64>]) -> Vec<u64> {
         let (near, mut far) = tokio::io::duplex(1024);
-        telemetry::spawn(async move { send(near, rtt, None, &AtomicBool::new(false)).await });
+        telemetry::spawn(async move { send(near, rtt, None, &Echoes::default()).await });
         let start = Instant::now();
         let mut echoes = VecDeque::new();
         let mut changes = Vec::new();

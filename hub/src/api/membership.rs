@@ -1,4 +1,4 @@
-//! Drains and removals of clusters, requested by operators or by the cluster itself. The state authorizes them.
+//! Changes of members. A cluster may drain and remove itself, which the state authorizes.
 
 use api::hub as pb;
 use hub_state::{Action, DrainOptions, Leave, LeaveStep, Permission};
@@ -7,7 +7,7 @@ use tonic::{Request, Response, Status};
 
 use super::HubService;
 use crate::access::Caller;
-use crate::wire::invalid;
+use crate::wire::{invalid, members};
 
 type MembershipResult = Result<Response<pb::MembershipChange>, Status>;
 
@@ -42,8 +42,28 @@ impl HubService {
         self.change(&caller, action).await
     }
 
+    pub(super) async fn change_scope(&self, request: Request<pb::SetScopeRequest>) -> MembershipResult {
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
+        let pb::SetScopeRequest { cluster, scope, replaces_set_at_ms } = request.into_inner();
+        let cluster = ClusterName::new(cluster).map_err(invalid)?;
+        let scope = members::scope(scope.as_ref())?.ok_or_else(|| invalid("scope is missing"))?;
+        self.administer(&caller, Action::SetScope { cluster, scope, replaces_set_at_ms }).await
+    }
+
+    pub(super) async fn change_holder(&self, request: Request<pb::HandOverRequest>) -> MembershipResult {
+        let caller = self.node.authorize(&request, Permission::Administer).await?;
+        let pb::HandOverRequest { cluster, instance } = request.into_inner();
+        let cluster = ClusterName::new(cluster).map_err(invalid)?;
+        self.administer(&caller, Action::HandOver { cluster, instance: members::instance_id(&instance)? }).await
+    }
+
+    async fn administer(&self, caller: &Caller, action: Action) -> MembershipResult {
+        let outcome = self.node.propose_if_supported(caller.id.to_string(), action).await?;
+        Ok(Response::new(pb::MembershipChange { revision: outcome.revision }))
+    }
+
     async fn change(&self, caller: &Caller, action: Action) -> MembershipResult {
-        let outcome = self.node.propose(caller.id.to_string(), action).await?;
+        let outcome = self.node.propose_for(caller, action).await?;
         Ok(Response::new(pb::MembershipChange { revision: outcome.revision }))
     }
 }

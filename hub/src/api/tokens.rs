@@ -11,7 +11,7 @@ use tonic::Status;
 use super::HubService;
 use crate::access::Caller;
 use crate::environment::now_ms;
-use crate::wire::invalid;
+use crate::wire::{invalid, members};
 
 const TTL_DEFAULT_SECONDS: u64 = 15 * 60;
 const TTL_MAX_SECONDS: u64 = 24 * 3600;
@@ -38,16 +38,25 @@ impl HubService {
         let token = NewToken {
             id: id.clone(),
             secret_sha256: sha256(secret.as_bytes()),
-            cluster,
+            cluster: cluster.clone(),
             trust_domain: trust_domain.clone(),
             expires_at_ms,
         };
-        let action = match request.reuse_name && self.reserves_names().await? {
-            true => Action::CreateTokenReusingName(token),
-            false => Action::CreateToken(token),
+        let reuses_name = request.reuse_name && self.reserves_names().await?;
+        let actor = caller.id.to_string();
+        match members::scope(request.scope.as_ref())? {
+            Some(scope) => {
+                self.node.propose_if_supported(actor, Action::CreateScopedToken { token, reuses_name, scope }).await?
+            }
+            None if reuses_name => self.node.propose(actor, Action::CreateTokenReusingName(token)).await?,
+            None => self.node.propose(actor, Action::CreateToken(token)).await?,
         };
-        self.node.propose(caller.id.to_string(), action).await?;
+        // Only the state knows what a ceiling has made of the scope.
+        self.node.barrier().await?;
+        let replica = self.node.replica();
         Ok(pb::CreateTokenResponse {
+            scope: replica.read(|state| state.token_scope(&id).map(Into::into)),
+            is_name_scoped: replica.read(|state| state.scope_of_name(&cluster).is_some_and(|it| it.scope.restricts())),
             token: format!("{id}.{secret}"),
             id,
             expires_at_ms,
@@ -72,6 +81,7 @@ impl HubService {
                 trust_domain: token.trust_domain.to_string(),
                 expires_at_ms: token.expires_at_ms,
                 state: token.state(now_ms).as_str().to_owned(),
+                scope: state.token_scope(id).map(Into::into),
             });
             tokens.collect()
         })

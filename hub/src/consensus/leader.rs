@@ -2,13 +2,12 @@
 
 use std::sync::Arc;
 
-use hub_state::Action;
+use hub_state::{Action, Claim, Standing};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
 use super::handle::Consensus;
 use super::leadership::while_leading;
-use super::leases::is_live;
 use super::members::MemberChange;
 use super::proposer::HUB_ACTOR;
 use crate::peer::{NodeRequest, NodeResponse};
@@ -20,6 +19,7 @@ impl Consensus {
             NodeRequest::Propose { actor, action } => self.handle_propose(actor, *action).await,
             NodeRequest::ReadIndex => self.handle_read_index().await,
             NodeRequest::RenewLease { cluster } => self.handle_renew_lease(cluster).await,
+            NodeRequest::Claim { cluster, claim } => self.handle_claim(cluster, claim).await,
             NodeRequest::AddMember { id, node } => self.handle_change(id, MemberChange::AddVoter(node)).await,
             NodeRequest::AddLearner { id, node } => self.handle_change(id, MemberChange::AddLearner(node)).await,
             NodeRequest::RemoveMember { id } => self.handle_change(id, MemberChange::Remove).await,
@@ -45,10 +45,43 @@ impl Consensus {
 
     async fn handle_renew_lease(&self, cluster: ClusterName) -> Option<NodeResponse> {
         self.leases.renew(self.confirmed_leadership(), &cluster).then_some(())?;
-        if is_live(&self.replica, &cluster) == Some(true) {
+        if self.replica.read(|state| state.is_live(&cluster)) {
             return Some(NodeResponse::Done);
         }
-        Some(match self.handle_propose(HUB_ACTOR.to_owned(), Action::ReviveLease { cluster }).await? {
+        self.propose_own(Action::ReviveLease { cluster }).await
+    }
+
+    /// Tries the claim on a copy of the instances, so that only a change goes through the log.
+    async fn handle_claim(&self, cluster: ClusterName, claim: Claim) -> Option<NodeResponse> {
+        loop {
+            let (before, is_live) = self.replica.read(|state| (state.instances(&cluster), state.is_live(&cluster)));
+            let leadership = self.confirmed_leadership();
+            let sign = self.leases.claim(leadership, &cluster, &claim, &before)?;
+            let mut after = before.clone();
+            let standing = after.claim(&claim, is_live, sign, self.environment.now_ms());
+            if standing == Standing::Serving {
+                self.leases.renew(leadership, &cluster);
+            }
+            let action = if after != before {
+                Action::ClaimName { cluster: cluster.clone(), claim: claim.clone(), sign }
+            } else if standing == Standing::Serving && !is_live {
+                Action::ReviveLease { cluster: cluster.clone() }
+            } else {
+                return Some(NodeResponse::Claimed { standing, held_since_ms: after.held_since_ms });
+            };
+            match self.propose_own(action).await? {
+                // Two agents of a copy may report different shortfalls, and must not overwrite each other for ever.
+                NodeResponse::Done if standing == Standing::Fenced => {
+                    return Some(NodeResponse::Claimed { standing, held_since_ms: after.held_since_ms });
+                }
+                NodeResponse::Done => {}
+                failure => return Some(failure),
+            }
+        }
+    }
+
+    async fn propose_own(&self, action: Action) -> Option<NodeResponse> {
+        Some(match self.handle_propose(HUB_ACTOR.to_owned(), action).await? {
             NodeResponse::Proposed(Ok(_)) => NodeResponse::Done,
             NodeResponse::Proposed(Err(refusal)) => NodeResponse::Refused(refusal.to_string()),
             other => other,
@@ -65,8 +98,10 @@ impl Consensus {
             let leadership = self.confirmed_leadership();
             let leases = self.leases.expired(leadership, &self.replica).into_iter();
             let drills = leadership.map(|_| self.replica.read(|state| state.ended_drills(self.environment.now_ms())));
+            let stopped = self.leases.stopped(leadership, &self.replica).into_iter();
             let actions = leases
                 .map(|(cluster, epoch)| Action::ExpireLease { cluster, epoch })
+                .chain(stopped.map(|(cluster, instance)| Action::NoteStoppedInstance { cluster, instance }))
                 .chain(drills.unwrap_or_default().into_iter().map(|cluster| Action::EndDrill { cluster }));
             // Those that are still queued at the next check are dropped, and decided again.
             let _proposals: JoinSet<_> = actions.map(propose).collect();

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use hub_state::{Key, LeaseClock, Value};
+use hub_state::{Claim, HolderSign, Instances, LeaseClock};
 use mesh::model::ClusterName;
 use tokio::time::Instant;
 
@@ -11,7 +11,7 @@ use crate::raft_types::Vote;
 use crate::storage::Replica;
 use crate::timing::millis;
 
-/// Renewals that this node received. Both methods take its confirmed leadership: without one it rejects renewals, so
+/// Renewals that this node received. The methods take its confirmed leadership: without one it rejects renewals, so
 /// afterwards every cluster gets a full time-to-live again.
 pub(super) struct Leases {
     clock: Mutex<Option<TermClock>>,
@@ -46,6 +46,23 @@ impl Leases {
         self.with_clock(leadership, expired).unwrap_or_default()
     }
 
+    /// Records a claim; `None` without a leadership.
+    pub(super) fn claim(
+        &self,
+        leadership: Option<Vote>,
+        cluster: &ClusterName,
+        claim: &Claim,
+        instances: &Instances,
+    ) -> Option<HolderSign> {
+        self.with_clock(leadership, |clock, now| clock.handle_claim(cluster, claim, instances, now))
+    }
+
+    /// The fenced instances that have stopped calling.
+    pub(super) fn stopped(&self, leadership: Option<Vote>, replica: &Replica) -> Vec<(ClusterName, String)> {
+        let stopped = |clock: &mut LeaseClock, now| replica.read(|state| clock.stopped(state.resources(), now));
+        self.with_clock(leadership, stopped).unwrap_or_default()
+    }
+
     fn with_clock<T>(&self, leadership: Option<Vote>, work: impl FnOnce(&mut LeaseClock, u64) -> T) -> Option<T> {
         let now = millis(self.started.elapsed());
         let mut slot = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
@@ -55,12 +72,4 @@ impl Leases {
         let clock = kept.map_or_else(|| LeaseClock::new(millis(self.ttl), now), |kept| kept.clock);
         Some(work(&mut slot.insert(TermClock { leadership: leadership?, used_at: Instant::now(), clock }).clock, now))
     }
-}
-
-/// Whether the cluster's lease is live in the state; `None` if it is not a member.
-pub(super) fn is_live(replica: &Replica, cluster: &ClusterName) -> Option<bool> {
-    replica.read(|state| match &state.resources().get(&Key::Lease(cluster.clone()))?.value {
-        Value::Lease(lease) => Some(lease.live),
-        _ => None,
-    })
 }

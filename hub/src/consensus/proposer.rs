@@ -153,7 +153,7 @@ impl BatchWriter {
 
 fn size(action: &Action) -> usize {
     const OVERHEAD: usize = 128;
-    match action {
+    match action.requested() {
         Action::Transact { operations, .. } => operations.iter().fold(OVERHEAD, |sum, operation| {
             let value = match operation {
                 Operation::Put { fact, .. } => fact.bytes.len(),

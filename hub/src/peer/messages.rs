@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hub_state::{Action, FeatureLevel, HistoryId, Outcome, Refusal};
+use hub_state::{Action, Claim, FeatureLevel, HistoryId, Outcome, Refusal, Standing};
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
@@ -48,6 +48,13 @@ pub(crate) enum NodeRequest {
         /// The node's addresses.
         node: HubNode,
     },
+    /// Renew a cluster's lease if the instance has its name, or can get it. Since feature level 4.
+    Claim {
+        /// The member.
+        cluster: ClusterName,
+        /// What its agent says.
+        claim: Claim,
+    },
 }
 
 /// The answer to a [`NodeRequest`].
@@ -67,6 +74,8 @@ pub(crate) enum NodeResponse {
     TryAgain(String),
     /// The leader has no space to write.
     DiskFull(String),
+    /// The response to `Claim`.
+    Claimed { standing: Standing, held_since_ms: u64 },
 }
 
 /// Precedes the data of a snapshot.

@@ -118,12 +118,12 @@ impl Agent {
         listener.serve(listener.node.execute(NodeRequest::RenewLease { cluster: self.cluster.clone() })).await.map(drop)
     }
 
-    async fn propose(&self, node: NodeId, action: Action) -> Result<Outcome, Status> {
+    pub(super) async fn propose(&self, node: NodeId, action: Action) -> Result<Outcome, Status> {
         let listener = self.world.network.connect(node)?;
         listener.serve(listener.node.propose(self.cluster.to_string(), action)).await
     }
 
-    fn any_node(&self) -> NodeId {
+    pub(super) fn any_node(&self) -> NodeId {
         self.world.dice.pick(&self.world.ids())
     }
 

@@ -4,6 +4,9 @@ use std::collections::BTreeMap;
 
 use hub_state::{Key, Kind, SignedFact, State, Statement, Value, Viewer, projection};
 
+/// The member with several instances. Each exports a service that has its id as the name.
+pub(super) const DUPLICATED: &str = "twin";
+
 /// Every state that any node ever had, and every write that was acknowledged.
 #[derive(Default)]
 pub(super) struct Invariants {
@@ -63,6 +66,7 @@ fn check_kept(state: &State, revision: u64, fact: &SignedFact) {
 fn check_succession(earlier: &State, later: &State) {
     assert!(earlier.revision() <= later.revision() && earlier.feature_level() <= later.feature_level());
     assert!(earlier.history_id().is_none_or(|id| later.history_id() == Some(id)), "the history id changed");
+    check_fences(earlier, later);
     for (key, before) in earlier.resources() {
         match (&before.value, later.resources().get(key).map(|after| &after.value)) {
             (Value::Signed(before), Some(Value::Signed(after))) => {
@@ -75,6 +79,22 @@ fn check_succession(earlier: &State, later: &State) {
             (Value::Address(before), Some(Value::Address(after))) => assert_eq!(before.number, after.number, "{key}"),
             (_, after) => assert!(after.is_some(), "{key} is gone, though no client deletes"),
         }
+    }
+}
+
+/// While the name does not change hands, a fenced instance stays fenced and writes nothing.
+fn check_fences(earlier: &State, later: &State) {
+    let twin = DUPLICATED.parse().unwrap();
+    let [before, after] = [earlier, later].map(|state| state.instances(&twin));
+    assert!(before.held_since_ms <= after.held_since_ms, "a tenure fell");
+    if before.held_since_ms < after.held_since_ms {
+        return;
+    }
+    assert_eq!(before.holder, after.holder, "two holders have one tenure");
+    for id in before.fenced.iter().map(|it| &it.instance.id) {
+        assert!(!after.is_held_by(id) && after.fenced.iter().any(|it| it.instance.id == *id), "{id} lost its fence");
+        let key = Key::Export(twin.clone(), format!("default/{id}").parse().unwrap());
+        assert_eq!(earlier.resources().get(&key), later.resources().get(&key), "{id} wrote while it was fenced");
     }
 }
 

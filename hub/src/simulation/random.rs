@@ -10,6 +10,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::clients::{Agent, CLUSTERS};
 use super::dice::Dice;
+use super::duplicates;
 use super::nemesis::cause_faults;
 use super::operator::Operator;
 use super::world::{Setup, World, simulate};
@@ -45,7 +46,8 @@ async fn story(world: &Arc<World>) -> Summary {
         let world = Arc::clone(world);
         async move { Agent::join(&world, name).await.run().await }
     };
-    let agents: JoinSet<()> = CLUSTERS.into_iter().map(agent).collect();
+    let mut agents: JoinSet<()> = CLUSTERS.into_iter().map(agent).collect();
+    agents.spawn(duplicates::run(Arc::clone(world)));
     let stop = CancellationToken::new();
     let operator = telemetry::spawn(Operator::new(world).run(stop.clone()));
     cause_faults(world, FAULTS_PER_SEED).await;

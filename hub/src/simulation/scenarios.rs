@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub_state::{FeatureLevel, Key, Value};
+use hub_state::{FeatureLevel, Key, Standing, Value};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
 use super::clients::Agent;
+use super::duplicates::claim;
 use super::operator::Operator;
 use super::world::{LEASE_TTL, Setup, World, addresses_of, simulate};
 use crate::consensus::MemberChange;
@@ -195,6 +196,27 @@ fn a_leader_without_a_quorum_confirms_no_lease_and_expires_none_for_it() {
         assert!(matches!(lease(), Value::Lease(lease) if lease.epoch == 1));
         sleep(LEASE_TTL).await;
         assert!(matches!(lease(), Value::Lease(lease) if !lease.live));
+    });
+}
+
+#[test]
+fn a_copy_that_is_first_after_an_outage_of_the_hub_does_not_get_the_name() {
+    scenario(THREE, async |world, east| {
+        let name = &east.cluster.clone();
+        assert_eq!(claim(world, name, "blue").await, Some(Standing::Serving));
+        [1, 2, 3].into_iter().for_each(|id| world.process(id).kill());
+        sleep(LEASE_TTL * 5).await;
+        world.heal();
+        east.write(1).await;
+        assert_eq!(claim(world, name, "green").await, Some(Standing::Waiting));
+        sleep(LEASE_TTL / 2).await;
+        assert_eq!(claim(world, name, "blue").await, Some(Standing::Serving));
+        assert_eq!(claim(world, name, "green").await, Some(Standing::Fenced));
+
+        // The original is lost. The copy may have diverged, but a new instance replaces it as a matter of course.
+        sleep(LEASE_TTL * 2).await;
+        assert_eq!(claim(world, name, "green").await, Some(Standing::Fenced));
+        assert_eq!(claim(world, name, "rebuilt").await, Some(Standing::Serving));
     });
 }
 

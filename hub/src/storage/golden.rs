@@ -88,6 +88,10 @@ fn requests(level: FeatureLevel) -> Samples {
         NodeRequest::AddLearner { id: 4, node: node() },
     ];
     samples.extend(forwarded.map(|request| ("Forward", envelope.wrap(&request))));
+    if level >= FeatureLevel::MEMBER_CONTROLS {
+        let claim = NodeRequest::Claim { cluster: "east".parse().unwrap(), claim: hub_state::Claim::default() };
+        samples.push(("Forward", envelope.wrap(&claim)));
+    }
     samples
 }
 
@@ -109,6 +113,10 @@ fn answers(level: FeatureLevel) -> Samples {
         NodeResponse::DiskFull("why".to_owned()),
     ];
     samples.extend(forwarded.map(|answer| ("to Forward", format::encode(level, &answer))));
+    if level >= FeatureLevel::MEMBER_CONTROLS {
+        let answer = NodeResponse::Claimed { standing: hub_state::Standing::Fenced, held_since_ms: 5 };
+        samples.push(("to Forward", format::encode(level, &answer)));
+    }
     samples
 }
 

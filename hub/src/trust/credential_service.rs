@@ -17,10 +17,10 @@ use super::certify::{Certified, certify};
 use super::node_trust::NodeTrust;
 use crate::environment::now_ms;
 use crate::node::Node;
-use crate::wire::invalid;
+use crate::wire::{invalid, members};
 
-/// Room for a signing request.
-const REQUEST_MAX: usize = 16 * 1024;
+/// Room for a signing request and a ceiling.
+const REQUEST_MAX: usize = 512 * 1024;
 
 /// `HubCredentials` of one node.
 pub(crate) struct CredentialService {
@@ -52,7 +52,11 @@ impl HubCredentials for CredentialService {
         let roots = self.trust.identity().roots;
         let Certified { chain, key_sha256, expires_at_ms } = certify(&roots, &caller, &request.csr, &id, ttl)?;
         let credential = IssuedCredential { name, role, key_sha256, root: root_hash(&roots.issuer), expires_at_ms };
-        let action = Action::CreateCredential { credential, roots: roots.hashes() };
+        let roots = roots.hashes();
+        let action = match members::scope(request.ceiling.as_ref())? {
+            Some(ceiling) => Action::CreateCredentialWithCeiling { credential, roots, ceiling },
+            None => Action::CreateCredential { credential, roots },
+        };
         self.node.propose_if_supported(caller.id.to_string(), action).await?;
         Ok(Response::new(pb::CreateCredentialResponse { chain }))
     }
@@ -95,6 +99,7 @@ fn list(state: &State, now_ms: u64, roots: &[String]) -> Vec<pb::CredentialInfo>
         state: credential.state(now_ms, roots).as_str().to_owned(),
         expires_at_ms: credential.issued.expires_at_ms,
         created_by: credential.created_by.clone(),
+        ceiling: state.ceiling(&credential.issued.name).map(Into::into),
     });
     std::iter::once(shared).chain(named).collect()
 }

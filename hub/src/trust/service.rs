@@ -71,13 +71,20 @@ impl CertificateService {
 #[tonic::async_trait]
 impl HubCertificates for CertificateService {
     async fn sync_roots(&self, request: Request<pb::SyncRootsRequest>) -> Answer<pb::SyncRootsResponse> {
-        let cluster = self.node.authorize(&request, Permission::ActAsAgent).await?.cluster()?;
+        let caller = self.node.authorize(&request, Permission::ActAsAgent).await?;
+        let cluster = caller.clone().cluster()?;
         let (mut report, roots) = (request.into_inner(), self.trust.roots());
         // Only known roots are kept, which bounds what an agent can make a node store and an operator read.
         let known = roots.roots.iter().map(|root| root_hash(root)).chain(roots.former_issuers.last().cloned());
         let stored: Vec<String> = known.filter(|hash| report.stored_roots.contains(hash)).collect();
         report.stored_roots = hub_client::distinct(&stored);
-        self.trust.reports().insert(cluster, report, Instant::now());
+        // What a copy has stored says nothing about the member.
+        if caller
+            .instance
+            .is_none_or(|id| self.node.replica().read(|state| state.check_instance(&cluster, &id).is_ok()))
+        {
+            self.trust.reports().insert(cluster, report, Instant::now());
+        }
         Ok(Response::new(pb::SyncRootsResponse { roots: Some(roots) }))
     }
 

@@ -44,6 +44,6 @@ impl Class {
 /// What happens any number of times without an operator. Told by the text, which entries of level 1 have too.
 fn is_routine(entry: &AuditEntry) -> bool {
     let begins = |words: &[&str]| words.iter().any(|word| entry.action.starts_with(word));
-    begins(&["expire lease", "revive lease", "sweep addresses", "end the drill"])
+    begins(&["expire lease", "revive lease", "sweep addresses", "end the drill", "instance "])
         || (entry.actor.ends_with("/sa/agent") && begins(&["drain", "undrain"]))
 }

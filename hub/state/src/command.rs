@@ -1,12 +1,13 @@
 //! The commands in the log, and the results of applying them.
 
-use mesh::model::{ClusterName, CredentialName, TrustDomain};
+use mesh::model::{ClusterName, CredentialName, Scope, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::authorize::Role;
 use crate::credential::IssuedCredential;
 use crate::drain::DrainOptions;
 use crate::feature_level::{FeatureLevel, HistoryId};
+use crate::instances::{Claim, HolderSign};
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
@@ -142,9 +143,73 @@ pub enum Action {
         /// The drained cluster.
         cluster: ClusterName,
     },
+    /// Stores a token that gives its member a scope.
+    CreateScopedToken {
+        /// The new token.
+        token: NewToken,
+        /// As in [`Self::CreateTokenReusingName`].
+        reuses_name: bool,
+        /// The member's rights.
+        scope: Scope,
+    },
+    /// Stores the credential of a token creator who may give only some rights.
+    CreateCredentialWithCeiling {
+        /// The new credential.
+        credential: IssuedCredential,
+        /// The hashes of the hub's roots.
+        roots: Vec<String>,
+        /// The widest scope of its tokens.
+        ceiling: Scope,
+    },
+    /// Replaces a member's scope, and withdraws the exports outside it.
+    SetScope {
+        /// The member.
+        cluster: ClusterName,
+        /// Its new rights.
+        scope: Scope,
+        /// The time of the scope that the operator has changed; 0 if there was none.
+        replaces_set_at_ms: u64,
+    },
+    /// A claim that changes a member's instances.
+    ClaimName {
+        /// The member.
+        cluster: ClusterName,
+        /// What the agent says.
+        claim: Claim,
+        /// What the leader has observed.
+        sign: HolderSign,
+    },
+    /// A fenced instance no longer calls.
+    NoteStoppedInstance {
+        /// The member.
+        cluster: ClusterName,
+        /// The instance's id.
+        instance: String,
+    },
+    /// Gives a member's name to one of its fenced instances.
+    HandOver {
+        /// The member.
+        cluster: ClusterName,
+        /// The instance's id.
+        instance: String,
+    },
+    /// An agent's action, which is refused if its instance may not act for the member.
+    OfInstance {
+        /// The member.
+        cluster: ClusterName,
+        /// The instance's id.
+        instance: String,
+        /// What the agent asks for.
+        action: Box<Self>,
+    },
 }
 
 impl Action {
+    /// The action without [`Self::OfInstance`].
+    pub fn requested(&self) -> &Self {
+        if let Self::OfInstance { action, .. } = self { action } else { self }
+    }
+
     /// The level that the state must have reached for this action.
     pub fn feature_level(&self) -> FeatureLevel {
         match self {
@@ -165,7 +230,15 @@ impl Action {
             Self::CreateCredential { .. } | Self::RevokeCredential { .. } | Self::RecordRootRotation { .. } => {
                 FeatureLevel::CREDENTIALS
             }
-            Self::DrainWithOptions { .. } | Self::EndDrill { .. } => FeatureLevel::EVACUATION,
+            Self::DrainWithOptions { .. }
+            | Self::EndDrill { .. }
+            | Self::CreateScopedToken { .. }
+            | Self::CreateCredentialWithCeiling { .. }
+            | Self::SetScope { .. }
+            | Self::ClaimName { .. }
+            | Self::NoteStoppedInstance { .. }
+            | Self::HandOver { .. }
+            | Self::OfInstance { .. } => FeatureLevel::MEMBER_CONTROLS,
         }
     }
 
@@ -173,7 +246,7 @@ impl Action {
     pub fn name(&self) -> &'static str {
         match self {
             Self::Transact { .. } => "transact",
-            Self::CreateToken(_) => "create-token",
+            Self::CreateToken(_) | Self::CreateScopedToken { .. } => "create-token",
             Self::RevokeToken { .. } => "revoke-token",
             Self::Join(_) => "join",
             Self::ExpireLease { .. } => "expire-lease",
@@ -187,9 +260,14 @@ impl Action {
             Self::SetQuota { .. } => "set-quota",
             Self::SweepAddresses { .. } => "sweep-addresses",
             Self::CreateTokenReusingName(_) => "create-token-reusing-name",
-            Self::CreateCredential { .. } => "create-credential",
+            Self::CreateCredential { .. } | Self::CreateCredentialWithCeiling { .. } => "create-credential",
             Self::RevokeCredential { .. } => "revoke-credential",
             Self::RecordRootRotation { .. } => "record-root-rotation",
+            Self::SetScope { .. } => "set-scope",
+            Self::ClaimName { .. } => "claim-name",
+            Self::NoteStoppedInstance { .. } => "note-stopped-instance",
+            Self::HandOver { .. } => "hand-over",
+            Self::OfInstance { action, .. } => action.name(),
         }
     }
 }

@@ -15,10 +15,10 @@ impl FeatureLevel {
     pub const VERSIONED: Self = Self(2);
     /// Operators have named credentials with roles.
     pub const CREDENTIALS: Self = Self(3);
-    /// A drain can be an evacuation or a drill.
-    pub const EVACUATION: Self = Self(4);
+    /// Members have instances and scopes, and a drain can be an evacuation or a drill.
+    pub const MEMBER_CONTROLS: Self = Self(4);
     /// The highest level that this build supports.
-    pub const LATEST: Self = Self::EVACUATION;
+    pub const LATEST: Self = Self::MEMBER_CONTROLS;
 
     /// The level of this number, which this build need not support.
     pub const fn new(level: u32) -> Self {

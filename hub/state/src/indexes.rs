@@ -21,7 +21,7 @@ pub(crate) struct Indexes {
 impl Indexes {
     pub(crate) fn add(&mut self, key: &Key, value: &Value) {
         self.count(key, value, Usage::plus);
-        if let (Key::Cluster(cluster), Value::Cluster(record)) = (key, value) {
+        if let (Key::Cluster(cluster), Some(record)) = (key, value.cluster()) {
             self.trust_domains.insert(record.trust_domain.clone(), cluster.clone());
         } else if let Value::Address(address) = value {
             self.addresses.insert(address.number);
@@ -30,7 +30,7 @@ impl Indexes {
 
     pub(crate) fn remove(&mut self, key: &Key, value: &Value) {
         self.count(key, value, Usage::minus);
-        if let Value::Cluster(record) = value {
+        if let Some(record) = value.cluster() {
             self.trust_domains.remove(&record.trust_domain);
         } else if let Value::Address(address) = value {
             self.addresses.remove(&address.number);

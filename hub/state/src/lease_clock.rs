@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use mesh::model::ClusterName;
 
+use crate::instances::{Claim, HolderSign, Instances};
 use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::resource::{Resources, Value};
@@ -17,17 +18,67 @@ pub struct LeaseClock {
     ttl_ms: u64,
     leading_since_ms: u64,
     renewed: BTreeMap<ClusterName, u64>,
+    /// By cluster and instance.
+    claims: BTreeMap<(ClusterName, String), Claimed>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Claimed {
+    first_ms: u64,
+    last_ms: u64,
 }
 
 impl LeaseClock {
     /// Starts without any renewal, at the moment when this node became leader.
     pub fn new(ttl_ms: u64, now_ms: u64) -> Self {
-        Self { ttl_ms, leading_since_ms: now_ms, renewed: BTreeMap::new() }
+        Self { ttl_ms, leading_since_ms: now_ms, renewed: BTreeMap::new(), claims: BTreeMap::new() }
     }
 
     /// Records a renewal.
     pub fn handle_renewal(&mut self, cluster: &ClusterName, now_ms: u64) {
         self.renewed.insert(cluster.clone(), now_ms);
+    }
+
+    /// Records that an instance runs.
+    pub fn handle_claim(
+        &mut self,
+        cluster: &ClusterName,
+        claim: &Claim,
+        instances: &Instances,
+        now_ms: u64,
+    ) -> HolderSign {
+        let own = self.claims.entry((cluster.clone(), claim.instance.id.clone()));
+        let own = own.or_insert(Claimed { first_ms: now_ms, last_ms: now_ms });
+        own.last_ms = now_ms;
+        let first_ms = own.first_ms;
+        let holder = instances.holder.as_ref().and_then(|it| self.claims.get(&(cluster.clone(), it.id.clone())));
+        // The last call before a crash may arrive after the first one of the restart.
+        if holder.is_some_and(|it| it.last_ms > first_ms + self.ttl_ms / 3) {
+            HolderSign::Heard
+        } else if claim.is_late && now_ms < first_ms + self.ttl_ms {
+            HolderSign::Awaited
+        } else {
+            HolderSign::Unheard
+        }
+    }
+
+    /// The fenced instances that are listed as running, but have not called for a time-to-live.
+    pub fn stopped(&mut self, resources: &Resources, now_ms: u64) -> Vec<(ClusterName, String)> {
+        self.claims.retain(|_, claimed| now_ms <= claimed.last_ms + self.ttl_ms);
+        if now_ms <= self.leading_since_ms + self.ttl_ms {
+            return Vec::new();
+        }
+        let members = key_range::of_kind(resources, Kind::Cluster);
+        let members = members.filter_map(|(key, resource)| key.cluster().zip(resource.value.details()));
+        let running = members.flat_map(|(cluster, details)| {
+            details
+                .instances
+                .fenced
+                .iter()
+                .filter(|it| it.is_running)
+                .map(|it| (cluster.clone(), it.instance.id.clone()))
+        });
+        running.filter(|key| !self.claims.contains_key(key)).collect()
     }
 
     /// Clusters whose live lease ran out, with the epoch of that lease.

@@ -5,10 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use mesh::model::{ClusterName, ServiceName};
+use mesh::model::{ClusterName, Scope, ServiceName};
 
 use crate::key::{Key, Kind};
 use crate::resource::{Resource, Resources, Statement, Value};
+use crate::visibility::{is_in_scope, redacted};
 
 /// The reader for whom the state is projected.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,7 +41,14 @@ pub fn projection(resources: &Resources, viewer: &Viewer) -> Resources {
     let Viewer::Cluster(own) = viewer else { return resources.clone() };
     let visibility = ClusterVisibility::of(resources, own);
     let visible = resources.iter().filter(|(key, resource)| visibility.sees(own, key, &resource.value));
-    visible.map(|(key, resource)| (key.clone(), resource.clone())).collect()
+    let visible = visible.filter(|(key, _)| is_in_scope(own, key, |member| scope_of(resources, member)));
+    let shown =
+        |key: &Key, it: &Resource| redacted(own, scope_of(resources, own), key, it).unwrap_or_else(|| it.clone());
+    visible.map(|(key, resource)| (key.clone(), shown(key, resource))).collect()
+}
+
+fn scope_of<'a>(resources: &'a Resources, member: &ClusterName) -> Option<&'a Scope> {
+    resources.get(&Key::Cluster(member.clone()))?.value.scope()
 }
 
 /// What changed from `before` to `after`.
@@ -74,7 +82,9 @@ impl<'a> ClusterVisibility<'a> {
         for fact in resources.values().filter_map(|resource| resource.value.signed()) {
             let Statement::Export { service, to_clusters } = &fact.content.statement else { continue };
             if fact.content.exported_to(own) {
-                visibility.services.insert(service);
+                if is_in_scope(own, &fact.content.key(), |member| scope_of(resources, member)) {
+                    visibility.services.insert(service);
+                }
                 visibility.related.insert(&fact.content.cluster);
             }
             if fact.content.cluster == *own {

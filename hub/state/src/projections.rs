@@ -103,7 +103,7 @@ impl Projections {
     pub fn read(&self, viewer: &Viewer, filter: &Filter) -> Option<Vec<Arc<Entry>>> {
         let sight = match viewer {
             Viewer::Operator => None,
-            Viewer::Cluster(member) => Some(Sight::now(&self.audiences, member)?),
+            Viewer::Cluster(member) => Some(Sight::now(&self.audiences, &self.timeline, member)?),
         };
         let current = &self.timeline.current;
         let mut entries: Vec<&Arc<Entry>> = match (&filter.cluster, &sight, filter.kind) {
@@ -111,13 +111,17 @@ impl Projections {
                 .map(|(_, entry)| entry)
                 .filter(|entry| sight.as_ref().is_none_or(|sight| sight.sees(entry)))
                 .collect(),
-            (None, Some(sight), _) => sight.entries(&self.timeline),
+            (None, Some(sight), _) => sight.entries(),
             (None, None, Some(kind)) => key_range::of_kind(current, kind).map(|(_, entry)| entry).collect(),
             (None, None, None) => current.values().collect(),
         };
         entries.retain(|entry| filter.kind.is_none_or(|kind| entry.key.kind() == kind));
         entries.sort_by(|a, b| a.key.cmp(&b.key));
-        Some(entries.into_iter().cloned().collect())
+        let entries = entries.into_iter().cloned();
+        Some(match &sight {
+            Some(sight) => entries.map(|entry| sight.shown(entry)).collect(),
+            None => entries.collect(),
+        })
     }
 
     /// What changed for the viewer after a revision; `None` if that is not known, and it has to read everything.
@@ -138,15 +142,16 @@ impl Projections {
     }
 
     fn member_update(&self, member: &ClusterName, revision: u64) -> Option<Update> {
-        let now = Sight::now(&self.audiences, member)?;
+        let now = Sight::now(&self.audiences, &self.timeline, member)?;
         let then = now.at(revision)?;
         // None of the forgotten changes concerned this member, so it saw the same at the oldest revision.
         let revision = revision.max(self.timeline.oldest);
         let mut update = Update::default();
-        for key in now.touched_after(&self.timeline, revision) {
+        for key in now.touched_after(revision) {
             let before = self.timeline.at(&key, revision).filter(|entry| then.sees(entry));
             update.compare(before, self.timeline.current.get(&key).filter(|entry| now.sees(entry)));
         }
+        update.put = update.put.into_iter().map(|entry| now.shown(entry)).collect();
         Some(update)
     }
 }

@@ -72,7 +72,11 @@ impl Usage {
                 let exports = usize::from(matches!(key, Key::Export(..)));
                 Some((fact.content.cluster.clone(), Self { exports, bytes: fact.bytes.len(), addresses: 0 }))
             }
-            Value::Cluster(_) | Value::Lease(_) | Value::Drain(_) | Value::DrainWithOptions(..) => None,
+            Value::Cluster(_)
+            | Value::ClusterWithDetails(..)
+            | Value::Lease(_)
+            | Value::Drain(_)
+            | Value::DrainWithOptions(..) => None,
         }
     }
 

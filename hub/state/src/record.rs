@@ -2,7 +2,7 @@
 //!
 //! New data needs a variant at the end of both enums; `ApplyContext::put_record` sees to rows and rollback.
 
-use mesh::model::{ClusterName, CredentialName, ServiceName, TrustDomain};
+use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::credential::Credential;
@@ -36,6 +36,9 @@ pub(crate) enum RecordKey {
     NameReuse(String),
     SharedCredentialRevoked,
     Credential(CredentialName),
+    Ceiling(CredentialName),
+    TokenScope(String),
+    FormerScope(ClusterName),
 }
 
 /// One record.
@@ -63,6 +66,12 @@ pub(crate) enum Record {
     SharedCredentialRevoked,
     /// A named credential.
     Credential(Credential),
+    /// The widest scope that the tokens of a credential may have.
+    Ceiling { name: CredentialName, scope: Scope },
+    /// The scope that a token gives.
+    TokenScope { token_id: String, scope: Scope },
+    /// The scope of a cluster that left, so that it cannot shed it by joining again.
+    FormerScope { cluster: ClusterName, scope: ScopeRecord },
 }
 
 impl Record {
@@ -79,6 +88,9 @@ impl Record {
             Self::NameReuse { token_id } => RecordKey::NameReuse(token_id.clone()),
             Self::SharedCredentialRevoked => RecordKey::SharedCredentialRevoked,
             Self::Credential(credential) => RecordKey::Credential(credential.issued.name.clone()),
+            Self::Ceiling { name, .. } => RecordKey::Ceiling(name.clone()),
+            Self::TokenScope { token_id, .. } => RecordKey::TokenScope(token_id.clone()),
+            Self::FormerScope { cluster, .. } => RecordKey::FormerScope(cluster.clone()),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Why commands are rejected. Rejections travel between nodes, so new variants go at the end.
 
-use mesh::model::{ClusterName, CredentialName, TrustDomain};
+use mesh::model::{ClusterName, CredentialName, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::feature_level::FeatureLevel;
@@ -167,6 +167,30 @@ pub enum Refusal {
     /// The actor's credential is revoked.
     #[error("the caller's credential is revoked\nhint: use another credential with --operator")]
     CredentialRevoked,
+    /// The member may not export the service.
+    #[error(
+        "{service} is outside may-export in the scope of {cluster}; hint: the mesh's operator can change that with `hubctl cluster scope`"
+    )]
+    OutsideScope {
+        /// The exporter.
+        cluster: ClusterName,
+        /// The exported service.
+        service: ServiceName,
+    },
+    /// A token would give more than its creator may.
+    #[error("{excess} is above the ceiling of this credential\nhint: stay within {ceiling}")]
+    AboveCeiling {
+        /// The first right that is too much.
+        excess: String,
+        /// The credential's ceiling.
+        ceiling: String,
+    },
+    /// The caller is a copy of the member, or was replaced.
+    #[error("another instance has the name {cluster}; hint: see `hubctl cluster instances {cluster}`")]
+    Fenced {
+        /// The member.
+        cluster: ClusterName,
+    },
 }
 
 impl Refusal {
@@ -197,6 +221,9 @@ impl Refusal {
             Self::CredentialUnknown { .. } => "credential-unknown",
             Self::LastAdministrator { .. } => "last-administrator",
             Self::CredentialRevoked => "credential-revoked",
+            Self::OutsideScope { .. } => "outside-scope",
+            Self::AboveCeiling { .. } => "above-ceiling",
+            Self::Fenced { .. } => "fenced",
         }
     }
 }

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use mesh::model::{ClusterName, ServiceName, TrustDomain};
+use mesh::model::{ClusterName, Scope, ScopeRecord, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::address::AddressRecord;
 use crate::drain::{DrainOptions, DrainRecord};
+use crate::instances::Instances;
 use crate::key::{Key, Kind};
 use crate::lease::LeaseRecord;
 
@@ -38,9 +39,41 @@ pub enum Value {
     Drain(DrainRecord),
     /// An evacuation or a drill.
     DrainWithOptions(DrainRecord, DrainOptions),
+    /// A member with a scope or instances.
+    ClusterWithDetails(ClusterRecord, Arc<MemberDetails>),
+}
+
+/// What the hub knows of a member since feature level 4.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MemberDetails {
+    /// `None` if none was ever set.
+    pub scope: Option<ScopeRecord>,
+    /// The installations that have used its name.
+    pub instances: Instances,
 }
 
 impl Value {
+    /// The record, if the value is a member.
+    pub fn cluster(&self) -> Option<&ClusterRecord> {
+        match self {
+            Self::Cluster(record) | Self::ClusterWithDetails(record, _) => Some(record),
+            _ => None,
+        }
+    }
+
+    /// The details, if the value is a member that has some.
+    pub fn details(&self) -> Option<&MemberDetails> {
+        match self {
+            Self::ClusterWithDetails(_, details) => Some(details),
+            _ => None,
+        }
+    }
+
+    /// The scope, if the value is a member that has one.
+    pub fn scope(&self) -> Option<&Scope> {
+        Some(&self.details()?.scope.as_ref()?.scope)
+    }
+
     /// The drain, if the value is one.
     pub fn drain(&self) -> Option<(&DrainRecord, DrainOptions)> {
         match self {
@@ -135,7 +168,7 @@ impl FactContent {
 pub(crate) fn matches(key: &Key, value: &Value) -> bool {
     match value {
         Value::Signed(fact) => fact.content.key() == *key,
-        Value::Cluster(_) => key.kind() == Kind::Cluster,
+        Value::Cluster(_) | Value::ClusterWithDetails(..) => key.kind() == Kind::Cluster,
         Value::Address(_) => key.kind() == Kind::Address,
         Value::Lease(_) => key.kind() == Kind::Lease,
         Value::Drain(_) | Value::DrainWithOptions(..) => key.kind() == Kind::Drain,

@@ -5,6 +5,7 @@ mod apply_context;
 mod credentials;
 mod dispatch;
 pub(crate) mod former_members;
+mod instances;
 mod join;
 mod leases;
 mod membership;
@@ -12,6 +13,7 @@ mod nodes;
 mod quotas;
 mod raise;
 mod restore;
+mod scopes;
 mod serials;
 mod tokens;
 mod transact;
@@ -27,7 +29,7 @@ use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::quota::Usage;
 use crate::record::{Record, RecordKey};
-use crate::resource::{ClusterRecord, Resource, Resources, SignedFact, Value};
+use crate::resource::{ClusterRecord, MemberDetails, Resource, Resources, SignedFact};
 use crate::row::{self, AppliedRequest, Meta, Row, RowError};
 use crate::token::Token;
 
@@ -101,10 +103,12 @@ impl State {
 
     /// The record of a member.
     pub fn cluster(&self, cluster: &ClusterName) -> Option<&ClusterRecord> {
-        match self.resources.get(&Key::Cluster(cluster.clone())).map(|resource| &resource.value) {
-            Some(Value::Cluster(record)) => Some(record),
-            _ => None,
-        }
+        self.resources.get(&Key::Cluster(cluster.clone()))?.value.cluster()
+    }
+
+    /// The scope and the instances of a member that has either.
+    pub fn details(&self, cluster: &ClusterName) -> Option<&MemberDetails> {
+        self.resources.get(&Key::Cluster(cluster.clone()))?.value.details()
     }
 
     /// The member that a trust domain belongs to.

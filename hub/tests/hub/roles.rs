@@ -17,7 +17,7 @@ const READERS: &str = "shared root admin read-only";
 const RESOURCE_READERS: &str = "shared root admin read-only agent";
 const RESOURCE_WRITERS: &str = "shared root admin agent";
 
-const ALLOWED: [(&str, &str); 31] = [
+const ALLOWED: [(&str, &str); 33] = [
     ("Hub/Transact", RESOURCE_WRITERS),
     ("Hub/Read", RESOURCE_READERS),
     ("Hub/ReadPages", RESOURCE_READERS),
@@ -36,6 +36,8 @@ const ALLOWED: [(&str, &str); 31] = [
     ("Hub/RaiseFeatureLevel", ADMINS),
     ("Hub/ListQuotas", READERS),
     ("Hub/SetQuota", ADMINS),
+    ("Hub/SetScope", ADMINS),
+    ("Hub/HandOver", ADMINS),
     ("HubBackup/Backup", ADMINS),
     ("HubCertificates/SyncRoots", "agent"),
     ("HubCertificates/RenewOperator", "shared"),

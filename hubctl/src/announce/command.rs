@@ -38,8 +38,13 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         Command::Trust(command) => of_trust_command(command),
         Command::Token(TokenCommand::Create { .. } | TokenCommand::Revoke { .. })
         | Command::Credential(CredentialCommand::Create(_) | CredentialCommand::Revoke { .. })
+        | Command::Cluster(ClusterCommand::Handover(_))
         | Command::Quota(QuotaCommand::Set { .. } | QuotaCommand::Reset { .. }) => Some(Target::Hub),
         Command::Cluster(ClusterCommand::Leave(options)) => Some(of_credential(&options.credential)),
+        Command::Cluster(ClusterCommand::Scope(options)) => {
+            let is_change = options.unrestricted || !matches!(options.scope.over(None), Ok(None));
+            (is_change && !options.dry_run).then_some(Target::Hub)
+        }
         Command::Drain(options) => (!options.dry_run).then(|| of_credential(&options.credential)),
         Command::Undrain(options) => Some(of_credential(&options.credential)),
         Command::Register(options) => Some(Target::Agents(std::slice::from_ref(&options.data))),
@@ -71,6 +76,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         | Command::BugReport(_)
         | Command::Audit(_)
         | Command::Clusters
+        | Command::Cluster(ClusterCommand::Instances { .. })
         | Command::ProxyStatus(_)
         | Command::Services
         | Command::Exports

@@ -11,7 +11,7 @@ use super::duration::parse_duration;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CredentialCommand {
-    /// Create a credential for one person or program, and write it to a file
+    /// Create a credential for one person or program, and write it to a file. A scope is the ceiling of a token creator's tokens
     Create(CreateCredential),
     /// List all credentials with their roles
     List,
@@ -35,6 +35,8 @@ pub(crate) struct CreateCredential {
     /// New file for the credential, or - for standard output
     #[arg(long, value_name = "FILE")]
     pub(crate) out: PathBuf,
+    #[command(flatten)]
+    pub(crate) ceiling: super::members::ScopeArgs,
 }
 
 fn parse_lifetime(text: &str) -> Result<u64, String> {

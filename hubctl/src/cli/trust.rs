@@ -19,8 +19,11 @@ pub(crate) enum TrustCommand {
         /// Name of the other cluster
         name: String,
         /// Output of `trust fingerprint` in the other cluster, `sha256:…`
-        #[arg(long)]
-        fingerprint: String,
+        #[arg(long, required_unless_present = "scope")]
+        fingerprint: Option<String>,
+        /// Accept a wider scope of the other cluster instead, by the digest that `hubctl check` shows
+        #[arg(long, value_name = "DIGEST", conflicts_with = "fingerprint")]
+        scope: Option<String>,
         #[command(flatten)]
         own: OwnCluster,
     },

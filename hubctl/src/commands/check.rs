@@ -6,6 +6,7 @@ mod gateways;
 mod hops;
 mod hub;
 mod judge;
+mod members;
 mod paths;
 mod probe;
 mod requests;

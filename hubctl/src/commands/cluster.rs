@@ -62,7 +62,7 @@ async fn only_a_marker_would_disappear(client: &HubClient, cluster: &ClusterName
     let (own, others): (Vec<_>, Vec<_>) = keys.partition(|key| key.cluster == cluster.as_str());
     let others: BTreeSet<_> = others.into_iter().map(|key| key.name).collect_tree();
     let mut alone = own.iter().filter(|key| !others.contains(&key.name)).peekable();
-    Ok(alone.peek().is_some() && alone.all(|key| hub_client::is_marker(&key.name)))
+    Ok(alone.peek().is_some() && alone.all(|key| ::mesh::model::is_marker(&key.name)))
 }
 
 /// Lets requests in flight complete while new ones go to other clusters. True if the cluster was not draining yet.

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use api::hub::CredentialInfo;
 use hint::Hint;
 use hub_client::{OperatorClientError, unix_ms};
-use hub_state::{CredentialState, OperatorRole};
+use hub_state::{CredentialState, FeatureLevel, OperatorRole};
 use identity::files;
 use mesh::model::CredentialName;
 use serde_json::{Value, json};
@@ -27,9 +27,17 @@ pub(super) async fn run(context: &Context, command: CredentialCommand) -> Result
     Ok(0)
 }
 
-async fn create(context: &Context, CreateCredential { name, role, ttl, out }: CreateCredential) -> Result<()> {
+async fn create(context: &Context, CreateCredential { name, role, ttl, out, ceiling }: CreateCredential) -> Result<()> {
     let mut own = context.operator()?;
     own.kubernetes = super::token::kubernetes_hub(context, &own);
+    let ceiling = ceiling.over(None)?.as_ref().map(api::trust::Scope::from);
+    // An older node would ignore it.
+    if ceiling.is_some()
+        && own.client()?.linearizable_status().await?.feature_level < FeatureLevel::MEMBER_CONTROLS.get()
+    {
+        let hint = "upgrade every node of the hub, then run `hubctl hub feature-level --raise`";
+        return Err(Hint::error("a ceiling needs feature level 4", hint));
+    }
     let is_printed = out.as_os_str() == "-";
     if !is_printed {
         // Tried first, so that the hub does not count on an administrator whose key nobody has.
@@ -39,10 +47,11 @@ async fn create(context: &Context, CreateCredential { name, role, ttl, out }: Cr
         })?;
         std::fs::remove_file(&out)?;
     }
-    let created = match own.create_named(name.as_str(), role.as_str(), Duration::from_secs(ttl)).await {
-        Err(OperatorClientError::Hub(error)) => return Err(explain_old_node(error)),
-        created => created?,
-    };
+    let created =
+        match own.create_with_ceiling(name.as_str(), role.as_str(), Duration::from_secs(ttl), ceiling.clone()).await {
+            Err(OperatorClientError::Hub(error)) => return Err(explain_old_node(error)),
+            created => created?,
+        };
     let saved = match is_printed {
         true => output::document(output::Format::Json, &created),
         false => created.save(&out).map_err(Into::into),
@@ -60,6 +69,7 @@ async fn create(context: &Context, CreateCredential { name, role, ttl, out }: Cr
         state: CredentialState::Active.as_str().to_owned(),
         expires_at_ms: unix_ms(created.not_after()?),
         created_by: own.id()?.to_string(),
+        ceiling,
     };
     note(&format!("wrote {}; keep it secret, and use it with --operator or ISTHMUS_OPERATOR", out.display()));
     output::print(context.output, &table(std::slice::from_ref(&info)), &document(&info))
@@ -100,10 +110,11 @@ fn expiry(credential: &CredentialInfo) -> Option<u64> {
 }
 
 fn table(credentials: &[CredentialInfo]) -> Table {
-    let mut table = Table::new(&["NAME", "ROLE", "STATE", "EXPIRES", "CREATED BY"]);
+    let mut table = Table::new(&["NAME", "ROLE", "STATE", "EXPIRES", "CREATED BY", "CEILING"]);
     for it in credentials {
         let expires = expiry(it).map(format_relative_time).unwrap_or_default();
-        table.row([it.name.clone(), it.role.clone(), it.state.clone(), expires, creator(it).to_owned()]);
+        let ceiling = it.ceiling.as_ref().map(|scope| scope.rights().to_string()).unwrap_or_default();
+        table.row([it.name.clone(), it.role.clone(), it.state.clone(), expires, creator(it).to_owned(), ceiling]);
     }
     table
 }
@@ -115,5 +126,6 @@ fn document(credential: &CredentialInfo) -> Value {
         "state": credential.state,
         "expiresAtMs": expiry(credential),
         "createdBy": credential.created_by,
+        "ceiling": credential.ceiling.as_ref().map(api::trust::Scope::rights),
     })
 }

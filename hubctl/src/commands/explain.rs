@@ -7,6 +7,7 @@ pub(in crate::commands) mod report;
 
 use std::collections::BTreeMap;
 
+use admin_api::agent::GetMembership;
 use admin_api::gateway::GetPaths;
 use admin_api::proxy::{self, Decision, RemoteTarget, RequestQuery, Target};
 use admin_api::sidecar::Authorize;
@@ -49,17 +50,25 @@ pub(super) struct Explained {
     explanation: proxy::Explanation,
     servers: Vec<ServerAuthorization>,
     gateways: GatewayPaths,
+    /// The scope of the caller's cluster, which hides the services outside it.
+    scope: Option<mesh::model::Scope>,
 }
 
 impl Explained {
     pub(super) fn document(&self) -> Value {
         let Self { caller, to, answer, servers, gateways, .. } = self;
         let servers: BTreeMap<&str, Value> = servers.iter().map(|it| (it.name.as_str(), it.document())).collect_tree();
-        json!({"from": caller, "to": to, "decision": answer, "servers": servers, "gateways": gateways})
+        let mut document =
+            json!({"from": caller, "to": to, "decision": answer, "servers": servers, "gateways": gateways});
+        if let Some(scope) = &self.scope {
+            document["scope"] = json!(scope);
+        }
+        document
     }
 
     pub(super) fn text(&self) -> Result<String> {
-        report::render(&self.caller, &self.explanation, &self.servers, &self.gateways)
+        let scope = self.scope.as_ref().map(|scope| format!("scope     {scope}\n")).unwrap_or_default();
+        Ok(report::render(&self.caller, &self.explanation, &self.servers, &self.gateways)? + &scope)
     }
 }
 
@@ -97,8 +106,10 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
     for some in targets.chunks(16) {
         servers.extend(futures_util::future::join_all(some.iter().map(|target| ask(&from, target, &query))).await);
     }
-    let gateways = gateways(from.cluster).await;
-    Ok(Explained { caller, to, answer, explanation: explained, servers, gateways })
+    let (gateways, membership) =
+        tokio::join!(gateways(from.cluster), from.cluster.agent.get_document(&GetMembership, ADMIN_TIMEOUT));
+    let scope = membership.ok().and_then(|it| it.scope);
+    Ok(Explained { caller, to, answer, explanation: explained, servers, gateways, scope })
 }
 
 /// The request that the options describe.

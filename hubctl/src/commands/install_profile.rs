@@ -98,6 +98,9 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
         plan = Plan::of(&client, &member, false).await?;
     }
     plan.execute(&client, &member, Instant::now() + Duration::from_secs(options.timeout)).await?;
+    if plan.creates_dns_service() && !member.no_dns && !facts.dns.is_empty() {
+        facts.dns.point_at_shim(&client).await?;
+    }
     note(&format!("{} is up to date", member.cluster));
     Ok(0)
 }
@@ -199,6 +202,11 @@ impl Plan {
             revision: Some(revision.clone()),
             proxies: changes::of_applying(client, &member.webhooks()?).await?,
         })
+    }
+
+    /// It has another address then, of which the cluster's DNS must learn.
+    fn creates_dns_service(&self) -> bool {
+        self.control_plane.iter().any(|it| it.action == Action::Create && it.object.title() == "Service dns")
     }
 
     /// The changes to display. The installation record is omitted because it repeats the other objects.

@@ -1,5 +1,6 @@
 //! `hubctl join-cluster`: the only command that a new member needs.
 
+mod standing;
 mod steps;
 
 use std::path::PathBuf;
@@ -17,7 +18,6 @@ use tokio::time::Instant;
 
 use crate::cli::{GatewayOptions, InstallDns, JoinCluster};
 use crate::context::Context;
-use crate::installation::recorded;
 use crate::kubernetes::charts::{self, ClusterValues};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::cluster_dns::Forwarders;
@@ -153,8 +153,9 @@ pub(super) async fn on_kubernetes(
         }
         return Err(error);
     }
-    recorded::add(cluster.as_str(), &context)?;
-    note(&format!("{cluster} is a member of the mesh"));
+    if Box::pin(standing::record(client, cluster.as_str(), &context)).await? {
+        note(&format!("{cluster} is a member of the mesh"));
+    }
     note(match member.beside_istio {
         true => {
             "Istio keeps its namespaces; to move one, label it isthmus.dev/injection=enabled istio-injection=disabled"
@@ -192,7 +193,7 @@ pub(super) async fn dns(options: InstallDns) -> Result<u8> {
     let forwarders = Forwarders::detect(&client).await?;
     forwarders.point_at_shim(&client).await?;
     forwarders.until_loaded(&client, Instant::now() + Duration::from_secs(options.timeout)).await?;
-    recorded::add(&cluster, &options.context)?;
+    Box::pin(standing::record(&client, &cluster, &options.context)).await?;
     note(&format!("the DNS of {cluster} answers {CLUSTERSET_ZONE}"));
     Ok(0)
 }

@@ -85,21 +85,23 @@ async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {
         }
         settings.environment.extend(environment);
     };
-    match options.token.clone().zip(options.ca_hash.clone()) {
-        Some((token, ca_hash)) if !directory.has_joined() => {
-            let hub = options.hub.clone();
-            let cluster = options.name.clone();
-            let trust_domain = options.trust_domain.clone();
-            hub_client::join(JoinConfig { hub, token, ca_hash, cluster, trust_domain, data_dir: directory.agent() })
-                .await?;
+    let request = options.token.clone().zip(options.ca_hash.clone()).map(|(token, ca_hash)| JoinConfig {
+        hub: options.hub.clone(),
+        token,
+        ca_hash,
+        cluster: options.name.clone(),
+        trust_domain: options.trust_domain.clone(),
+        data_dir: directory.agent(),
+    });
+    match request {
+        Some(request) if !directory.has_joined() => {
+            hub_client::join(request).await?;
             directory.initialize(configure)?;
         }
-        given => {
+        request => {
             refuse_other_name(directory, &options)?;
-            if given.is_some() {
-                note(
-                    "the token is not used, because the machine has joined already; to join again, run `hubctl machine leave` first",
-                );
+            if let Some(request) = request {
+                join_again(directory, request).await?;
             }
             directory.update(|settings| {
                 configure(settings);
@@ -115,6 +117,21 @@ async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {
         directory.path().display()
     ));
     if options.systemd || directory.is_running()? { Ok(0) } else { supervise(directory).await }
+}
+
+/// A new token repairs a machine that was removed, or has missed a rotation of the hub's root.
+async fn join_again(directory: &Directory, request: JoinConfig) -> Result<()> {
+    if request.is_redeemed() {
+        note("the token is not used, because the machine has joined with it already");
+        return Ok(());
+    }
+    match hub_client::join(request).await.context("the machine has not joined again") {
+        Ok(_) => note("the machine has joined again, and keeps its keys and settings"),
+        Err(error) if directory.is_running()? => return Err(error),
+        // The command may be what starts the machine after a reboot.
+        Err(error) => note(&crate::failure::describe(&error).replacen("error", "warning", 1)),
+    }
+    Ok(())
 }
 
 fn refuse_other_name(directory: &Directory, options: &JoinMachine) -> Result<()> {

@@ -7,12 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::time::{Duration, SystemTime};
 
-use ::mesh::model::{ClusterExport, MergedExport, merge_exports};
+use ::mesh::model::{ClusterExport, ClusterName, MergedExport, Scope, merge_exports};
 use admin_api::agent::{Condition, GetExports};
 use admin_api::gateway::GetListeners;
 use anyhow::{Context as _, Result};
 use api::hub::{Address, Cluster, Drain, Kind, Lease, ReadRequest, Resource};
 use api::trust::{Export, GatewaySet, Port, Signed};
+use hint::Hint;
 use hub_client::HubClient;
 use mesh::CollectTree as _;
 use prost::Message;
@@ -23,6 +24,9 @@ use crate::context::Context;
 use crate::output::{self, Table};
 use reachability::{ClusterReachability, Observations};
 
+static MEMBER_COLUMNS: [&str; 9] =
+    ["CLUSTER", "TRUST DOMAIN", "STATE", "LEASE", "DRAIN", "GATEWAYS", "EXPORTS", "JOINED", "SCOPE"];
+
 /// Everything the operator may see.
 pub(super) async fn read(context: &Context) -> Result<Vec<Resource>> {
     let request = ReadRequest { kind: Kind::Unspecified.into(), cluster: String::new(), stale: false };
@@ -32,7 +36,7 @@ pub(super) async fn read(context: &Context) -> Result<Vec<Resource>> {
 /// The resources of one kind: owning cluster, name, decoded value.
 fn of_kind<M: Message + Default>(resources: &[Resource], kind: Kind) -> Result<Vec<(String, String, M)>> {
     let of = resources.iter().filter_map(|resource| Some((resource.key.as_ref()?, &resource.value)));
-    of.filter(|(key, _)| key.kind() == kind && !hub_client::is_marker(&key.name))
+    of.filter(|(key, _)| key.kind() == kind && !::mesh::model::is_marker(&key.name))
         .map(|(key, value)| {
             let decoded = M::decode(value.as_slice()).with_context(|| format!("the hub's {kind:?} is malformed"))?;
             Ok((key.cluster.clone(), key.name.clone(), decoded))
@@ -62,9 +66,22 @@ pub(super) async fn lease_is_live(client: Result<HubClient, String>, cluster: &s
 
 /// The names of the member clusters.
 pub(super) async fn members(client: &HubClient) -> Result<Vec<String>> {
+    Ok(records(client).await?.into_iter().map(|cluster| cluster.name).collect())
+}
+
+/// The record of one member among all.
+pub(super) fn record_of<'a>(records: &'a [Cluster], name: &ClusterName) -> Result<&'a Cluster> {
+    records
+        .iter()
+        .find(|it| it.name == name.as_str())
+        .ok_or_else(|| Hint::error(format!("cluster {name} is not a member"), "`hubctl clusters` lists the members"))
+}
+
+/// The records of all members.
+pub(super) async fn records(client: &HubClient) -> Result<Vec<Cluster>> {
     let request = ReadRequest { kind: Kind::Cluster.into(), cluster: String::new(), stale: false };
     let clusters = of_kind::<Cluster>(&client.read(request).await?.resources, Kind::Cluster)?;
-    Ok(clusters.into_iter().map(|(.., cluster)| cluster.name).collect())
+    Ok(clusters.into_iter().map(|(.., cluster)| cluster).collect())
 }
 
 /// For commands that also work without the hub: `None` if it does not respond soon.
@@ -85,18 +102,32 @@ pub(super) struct MemberRow {
     gateways: usize,
     exports: usize,
     joined_at_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scope: Option<Scope>,
+    /// The fenced instances that are running.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    copies: Vec<String>,
 }
 
 pub(super) async fn clusters(context: &Context) -> Result<u8> {
     let rows = member_rows(&read(context).await?, reachability::observations(context).await)?;
-    let mut table =
-        Table::new(&["CLUSTER", "TRUST DOMAIN", "STATE", "LEASE", "DRAIN", "GATEWAYS", "EXPORTS", "JOINED"]);
+    let has_scopes = rows.iter().any(|row| row.scope.is_some());
+    let mut table = Table::new(match has_scopes {
+        true => &MEMBER_COLUMNS,
+        false => &MEMBER_COLUMNS[..MEMBER_COLUMNS.len() - 1],
+    });
     for row in &rows {
         let cells: [&dyn Display; 7] =
             [&row.cluster, &row.trust_domain, &row.reachability, &row.lease, &row.drain, &row.gateways, &row.exports];
-        table.row(cells.map(ToString::to_string).into_iter().chain([format_relative_time(row.joined_at_ms)]));
+        let scope = has_scopes.then(|| row.scope.clone().unwrap_or_else(Scope::unrestricted).to_string());
+        table.row(
+            cells.map(ToString::to_string).into_iter().chain([format_relative_time(row.joined_at_ms)]).chain(scope),
+        );
     }
     output::print(context.output, &table, &rows)?;
+    for row in &rows {
+        standing::copies_problem(&row.cluster, &row.copies).inspect(|it| output::note(&format!("warning: {it}")));
+    }
     Ok(0)
 }
 
@@ -111,7 +142,10 @@ pub(super) fn member_rows(resources: &[Resource], mut observations: Observations
     let clusters = of_kind::<Cluster>(resources, Kind::Cluster)?;
     // A cluster that has left still observes, but reaches nothing.
     observations.retain(|from, _| clusters.iter().any(|(.., cluster)| cluster.name == *from));
-    let row = |(_, _, Cluster { name, trust_domain, joined_at_ms, .. })| {
+    let row = |(.., record): (String, String, Cluster)| {
+        let scope = record.restriction();
+        let copies = record.copies().map(ToString::to_string).collect();
+        let Cluster { name, trust_domain, joined_at_ms, .. } = record;
         let lease = leases.get(&name);
         let drain = drains.iter().find(|(cluster, ..)| *cluster == name).map(|(.., drain)| drain);
         MemberRow {
@@ -131,6 +165,8 @@ pub(super) fn member_rows(resources: &[Resource], mut observations: Observations
             cluster: name,
             trust_domain,
             joined_at_ms,
+            scope,
+            copies,
         }
     };
     Ok(clusters.into_iter().map(row).collect())

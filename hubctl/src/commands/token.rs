@@ -1,11 +1,12 @@
 //! `hubctl token`.
 
 use anyhow::Result;
-use api::hub::CreateTokenRequest;
+use api::hub::{CreateTokenRequest, CreateTokenResponse};
+use hint::Hint;
 use hub_client::{KubernetesHub, OperatorCredential};
 use mesh::model::{ClusterName, TrustDomain};
 
-use crate::cli::{InstallOptions, TokenCommand};
+use crate::cli::{CreateToken, InstallOptions, TokenCommand};
 use crate::context::Context;
 use crate::kubernetes::client::{context_of_cluster, contexts};
 use crate::kubernetes::home;
@@ -13,11 +14,7 @@ use crate::output::{self, Table, note};
 
 pub(super) async fn run(context: &Context, command: TokenCommand) -> Result<u8> {
     match command {
-        TokenCommand::Create { cluster, trust_domain, ttl, reuse_name, machine } => {
-            let cluster = ClusterName::new(cluster)?;
-            let trust_domain = trust_domain.map(TrustDomain::new).transpose()?;
-            create(context, cluster, trust_domain, ttl, reuse_name, machine).await
-        }
+        TokenCommand::Create(options) => Box::pin(create(context, options)).await,
         TokenCommand::List => list(context).await,
         TokenCommand::Revoke { id } => {
             context.hub()?.revoke_token(&id).await?;
@@ -27,22 +24,29 @@ pub(super) async fn run(context: &Context, command: TokenCommand) -> Result<u8> 
     }
 }
 
-async fn create(
-    context: &Context,
-    cluster: ClusterName,
-    trust_domain: Option<TrustDomain>,
-    ttl: u64,
-    reuse_name: bool,
-    is_machine: bool,
-) -> Result<u8> {
+async fn create(context: &Context, options: CreateToken) -> Result<u8> {
+    let CreateToken { cluster, trust_domain, ttl, reuse_name, machine: is_machine, scope } = options;
+    let cluster = ClusterName::new(cluster)?;
+    let trust_domain = trust_domain.map(TrustDomain::new).transpose()?;
+    let wanted = scope.over(None)?;
     let request = CreateTokenRequest {
         cluster: cluster.to_string(),
         trust_domain: trust_domain.as_ref().map(ToString::to_string).unwrap_or_default(),
         ttl_seconds: ttl,
         reuse_name,
+        scope: wanted.as_ref().map(Into::into),
     };
     let operator = context.operator()?;
     let token = operator.client()?.create_token(request).await?;
+    let scope = token.scope.as_ref().map(api::trust::Scope::rights);
+    if wanted.is_some() && scope.is_none() {
+        // Nobody learns the secret of the unrestricted token that an older node has made.
+        let hint = "upgrade every node of the hub, then run `hubctl hub feature-level --raise`";
+        return Err(Hint::error("a scope needs feature level 4", hint));
+    }
+    if let Some(scope) = &scope {
+        super::scope::warn_before_join(context, &cluster, scope).await?;
+    }
     let command = if is_machine { "machine join" } else { "join-cluster" };
     let mut line = format!(
         "hubctl {command} {cluster} --hub {} --token {} --ca-hash {}",
@@ -67,13 +71,14 @@ async fn create(
             &serde_json::json!({
                 "id": token.id, "token": token.token, "cluster": cluster, "trustDomain": token.trust_domain,
                 "expiresAtMs": token.expires_at_ms, "caHash": token.hub_ca_hash, "joinAddresses": token.join_addresses,
-                "command": line,
+                "command": line, "scope": scope,
             }),
         )?;
         return Ok(0);
     }
     note(&format!("single use, valid for {}; run this {}:", lifetime(ttl), target.description));
     output::text(&format!("{line}\n"))?;
+    describe_rights(&cluster, &token, is_machine);
     if reuse_name {
         note(&format!(
             "if {cluster} has a new CA, run `hubctl trust accept {cluster}` in each cluster that knew the old one"
@@ -83,6 +88,22 @@ async fn create(
         note("for a single Linux machine, create the token with --machine");
     }
     Ok(0)
+}
+
+fn describe_rights(cluster: &ClusterName, token: &CreateTokenResponse, is_machine: bool) {
+    if let Some(scope) = &token.scope {
+        note(&format!("the scope of {cluster}: {}", scope.rights()));
+    } else if is_machine && !token.is_name_scoped {
+        note(
+            "the machine will be able to export any name, call every service that is exported to it, call as any \
+             namespace, and list the other members\nhint: limit it with --may-export, --may-import, --may-call-as and --peers",
+        );
+    }
+    if token.is_name_scoped {
+        note(&format!(
+            "the name {cluster} has a scope already, which a join never widens; see `hubctl cluster scope {cluster}`"
+        ));
+    }
 }
 
 /// Where the new cluster's agent will run.
@@ -136,7 +157,7 @@ async fn list(context: &Context) -> Result<u8> {
         let expires = super::mesh::format_relative_time(token.expires_at_ms);
         rows.push(serde_json::json!({
             "id": token.id, "cluster": token.cluster, "trustDomain": token.trust_domain, "state": token.state,
-            "expiresAtMs": token.expires_at_ms,
+            "expiresAtMs": token.expires_at_ms, "scope": token.scope.as_ref().map(api::trust::Scope::rights),
         }));
         table.row([token.id, token.cluster, token.trust_domain, token.state, expires]);
     }

@@ -48,9 +48,11 @@ pub(super) async fn run(context: &Context, command: TrustCommand) -> Result<u8> 
             }
             (own.name, fingerprint)
         }
-        TrustCommand::Accept { name, fingerprint, own } => {
-            let (cluster, fingerprint) = (ClusterName::new(name)?, parse_fingerprint(&fingerprint)?);
-            accept(member(select::one(context, &own)?).await?, &cluster, &fingerprint).await?;
+        TrustCommand::Accept { name, fingerprint, scope, own } => {
+            let cluster = ClusterName::new(name)?;
+            let is_scope = scope.is_some();
+            let fingerprint = parse_digest(&scope.or(fingerprint).unwrap_or_default(), is_scope)?;
+            accept(member(select::one(context, &own)?).await?, &cluster, &fingerprint, is_scope).await?;
             (cluster, fingerprint)
         }
     };
@@ -60,14 +62,17 @@ pub(super) async fn run(context: &Context, command: TrustCommand) -> Result<u8> 
     Ok(0)
 }
 
-fn parse_fingerprint(text: &str) -> Result<String> {
+fn parse_digest(text: &str, is_scope: bool) -> Result<String> {
     let fingerprint = text.trim().to_ascii_lowercase();
     let hex = fingerprint.strip_prefix("sha256:").unwrap_or_default();
     if hex.len() == 64 && hex.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return Ok(fingerprint);
     }
-    let hint = "ask the other cluster's operator to run `hubctl trust fingerprint`";
-    Err(Hint::error(format!("--fingerprint: invalid value {text:?}: expected sha256:<64 hex digits>"), hint))
+    let (flag, hint) = match is_scope {
+        true => ("--scope", "copy the digest from `hubctl check`"),
+        false => ("--fingerprint", "ask the other cluster's operator to run `hubctl trust fingerprint`"),
+    };
+    Err(Hint::error(format!("{flag}: invalid value {text:?}: expected sha256:<64 hex digits>"), hint))
 }
 
 async fn member(place: Place) -> Result<Member> {
@@ -98,19 +103,20 @@ async fn member(place: Place) -> Result<Member> {
     }
 }
 
-async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result<()> {
+async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str, is_scope: bool) -> Result<()> {
     if own.name == *cluster {
         let hint = format!("set --cluster, --context or --data to the cluster that should trust {cluster}");
         return Err(Hint::error(format!("this cluster is {cluster} itself"), hint));
     }
+    let key = if is_scope { format!("{cluster}.scope") } else { cluster.to_string() };
     match own.place {
         StateLocation::Directory(directory) => {
             let accepted = directory.join("accepted");
             files::create_private_dir(&accepted)?;
-            files::write_private(&accepted.join(cluster.as_str()), fingerprint.as_bytes())?;
+            files::write_private(&accepted.join(key.as_str()), fingerprint.as_bytes())?;
             // The agent could not read what root has written.
             #[cfg(unix)]
-            crate::os::give_from_root_to_owner(&directory, [&accepted.join(cluster.as_str()), &accepted])
+            crate::os::give_from_root_to_owner(&directory, [&accepted.join(key.as_str()), &accepted])
                 .with_context(|| format!("cannot give {} to the agent's user", accepted.display()))?;
         }
         StateLocation::Kubernetes(client) => {
@@ -118,17 +124,18 @@ async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result
                 "apiVersion": "v1",
                 "kind": "Secret",
                 "metadata": {"name": ACCEPTED, "labels": {PART_OF.0: PART_OF.1, MANAGED_BY.0: MANAGED_BY.1}},
-                "data": {cluster.as_str(): ByteString(fingerprint.into())},
+                "data": {key.as_str(): ByteString(fingerprint.into())},
             });
             // A manager for each key: an apply removes what the same manager applied before.
-            let parameters = PatchParams::apply(&format!("{FIELD_MANAGER}-trust-{cluster}")).force();
+            let parameters = PatchParams::apply(&format!("{FIELD_MANAGER}-trust-{key}")).force();
             let secrets: Api<Secret> = Api::namespaced(client, SYSTEM_NAMESPACE);
             secrets.patch(ACCEPTED, &parameters, &Patch::Apply(secret)).await.map_err(explain)?;
         }
     }
-    note(&format!(
-        "{} trusts this CA once {cluster} presents it; run `hubctl check` to see what is rejected",
-        own.name
-    ));
+    let effect = match is_scope {
+        true => format!("accepts the scope of {cluster} that has this digest"),
+        false => format!("trusts this CA once {cluster} presents it"),
+    };
+    note(&format!("{} {effect}; run `hubctl check` to see what is rejected", own.name));
     Ok(())
 }

@@ -73,8 +73,8 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     if let Some(member) = member {
         if !(has_hub && options.hub) {
             note(&format!(
-                "{member} is still registered as a member of the mesh: run `hubctl cluster leave {member}` to \
-                 remove it"
+                "{member} is still registered as a member of the mesh: unless another cluster has replaced this one, \
+                 run `hubctl cluster leave {member}` to remove it"
             ));
         }
         note("pods keep their sidecar until they are recreated");

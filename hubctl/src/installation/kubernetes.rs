@@ -247,5 +247,13 @@ pub(super) fn mesh_info(cluster: &Cluster) -> Result<MeshInfo> {
     let mesh_id = MeshId::new(&cluster.mesh_id).or_else(|_| MeshId::new("local"))?;
     let trust_domain =
         TrustDomain::new(&cluster.trust_domain).unwrap_or_else(|_| TrustDomain::of_cluster(&name, &mesh_id));
-    Ok(MeshInfo { mesh_id, cluster: name, trust_domain, roots: Vec::new(), bundle_serial: 0, evacuation: None })
+    Ok(MeshInfo {
+        mesh_id,
+        cluster: name,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 0,
+        evacuation: None,
+        tenure: None,
+    })
 }

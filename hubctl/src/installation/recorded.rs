@@ -12,43 +12,57 @@ use crate::kubernetes::home;
 
 /// In the directory [`home::directory`]: `{"<cluster>": "<context>"}`.
 const FILE: &str = "clusters.json";
+/// Beside it: `{"<instance>": "<context>"}`, for handovers.
+const INSTANCES_FILE: &str = "instances.json";
 
 type Contexts = BTreeMap<String, String>;
 
 /// The recorded clusters; none without a record.
 pub(crate) fn clusters() -> Result<Vec<NamedContext>> {
     // Without a home directory nothing was recorded.
-    let recorded = home::directory().map_or_else(|_| Ok(Contexts::new()), |directory| read(&directory))?;
+    let recorded = home::directory().map_or_else(|_| Ok(Contexts::new()), |directory| read(&directory.join(FILE)))?;
     let named = |(cluster, context)| NamedContext { context, cluster: Some(cluster) };
     Ok(recorded.into_iter().map(named).collect())
 }
 
 /// Records that a cluster was joined through a context.
 pub(crate) fn add(cluster: &str, context: &str) -> Result<()> {
-    change(&home::directory()?, |contexts| {
+    change(&home::directory()?.join(FILE), |contexts| {
         contexts.insert(cluster.to_owned(), context.to_owned());
     })
 }
 
-/// Forgets the clusters behind a context.
-pub(crate) fn remove(context: &str) -> Result<()> {
-    change(&home::directory()?, |contexts| contexts.retain(|_, recorded| recorded != context))
+/// Records the context of one instance of a cluster.
+pub(crate) fn add_instance(instance: &str, context: &str) -> Result<()> {
+    change(&home::directory()?.join(INSTANCES_FILE), |contexts| {
+        contexts.insert(instance.to_owned(), context.to_owned());
+    })
 }
 
-fn change(directory: &Path, edit: impl FnOnce(&mut Contexts)) -> Result<()> {
-    let before = read(directory)?;
+/// Makes the context of an instance that of its cluster, if it is recorded.
+pub(crate) fn switch_to(cluster: &str, instance: &str) -> Result<()> {
+    let Ok(directory) = home::directory() else { return Ok(()) };
+    read(&directory.join(INSTANCES_FILE))?.get(instance).map_or(Ok(()), |context| add(cluster, context))
+}
+
+/// Forgets the clusters behind a context.
+pub(crate) fn remove(context: &str) -> Result<()> {
+    change(&home::directory()?.join(FILE), |contexts| contexts.retain(|_, recorded| recorded != context))
+}
+
+fn change(path: &Path, edit: impl FnOnce(&mut Contexts)) -> Result<()> {
+    let before = read(path)?;
     let mut contexts = before.clone();
     edit(&mut contexts);
     if contexts == before {
         return Ok(());
     }
-    files::create_private_dir(directory)?;
-    Ok(files::write_private(&directory.join(FILE), &serde_json::to_vec_pretty(&contexts)?)?)
+    path.parent().map(files::create_private_dir).transpose()?;
+    Ok(files::write_private(path, &serde_json::to_vec_pretty(&contexts)?)?)
 }
 
-fn read(directory: &Path) -> Result<Contexts> {
-    let path = directory.join(FILE);
-    match fs::read(&path) {
+fn read(path: &Path) -> Result<Contexts> {
+    match fs::read(path) {
         Ok(text) => serde_json::from_slice(&text).with_context(|| {
             format!("{} is malformed; hint: `hubctl --context …` does not need this file", path.display())
         }),
@@ -64,7 +78,7 @@ mod tests {
     #[test]
     fn clusters_are_recorded_until_their_context_is_forgotten() {
         let directory = tempfile::tempdir().unwrap();
-        let path = directory.path().join("isthmus");
+        let path = directory.path().join("isthmus").join(FILE);
         let add = |cluster: &str, context: &str| {
             change(&path, |contexts| {
                 contexts.insert(cluster.to_owned(), context.to_owned());
@@ -76,11 +90,11 @@ mod tests {
         add("west", "kind-west");
         add("east", "kind-old");
         add("east", "kind-east");
-        let text = fs::read_to_string(path.join(FILE)).unwrap();
+        let text = fs::read_to_string(&path).unwrap();
         assert_eq!(text, "{\n  \"east\": \"kind-east\",\n  \"west\": \"kind-west\"\n}");
         change(&path, |contexts| contexts.retain(|_, recorded| recorded != "kind-west")).unwrap();
         assert_eq!(read(&path).unwrap(), [("east".to_owned(), "kind-east".to_owned())].into());
-        fs::write(path.join(FILE), "{").unwrap();
+        fs::write(&path, "{").unwrap();
         assert!(read(&path).unwrap_err().to_string().contains("clusters.json is malformed"));
     }
 }

@@ -13,8 +13,9 @@ use anyhow::{Context as _, Result};
 use hint::Hint;
 use k8s_openapi::api::core::v1::Service;
 use kube::Client;
-use kube::api::Api;
+use kube::api::{Api, Patch, PatchParams};
 use mesh::model::{CLUSTERSET_ZONE, SYSTEM_NAMESPACE};
+use serde_json::json;
 use tokio::time::Instant;
 
 use super::client::explain;
@@ -60,7 +61,7 @@ impl Forwarders {
 
     /// Points the zone at the Service `dns`.
     pub(crate) async fn point_at_shim(&self, client: &Client) -> Result<()> {
-        let shim = shim_address(client).await?;
+        let shim = pin_shim_address(client).await?;
         if self.is_empty() {
             let what = "the cluster's DNS is neither CoreDNS in kube-system, nor kube-dns, nor that of OpenShift";
             return Err(Hint::error(what, MANUAL_HINT));
@@ -145,9 +146,14 @@ pub(crate) async fn restore(client: &Client) -> Result<bool> {
     Ok(changed.contains(&true))
 }
 
-/// DNS servers forward to addresses, not to names.
-async fn shim_address(client: &Client) -> Result<String> {
+/// DNS servers forward to addresses, not to names. So the address becomes part of what is applied, under a manager of
+/// its own, and tools that restore the applied fields keep it.
+async fn pin_shim_address(client: &Client) -> Result<String> {
     let services: Api<Service> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
     let service = services.get("dns").await.map_err(explain)?;
-    service.spec.and_then(|spec| spec.cluster_ip).context("the Service dns has no address")
+    let address = service.spec.and_then(|spec| spec.cluster_ip).context("the Service dns has no address")?;
+    let pinned =
+        json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "dns"}, "spec": {"clusterIP": address}});
+    services.patch("dns", &PatchParams::apply("hubctl-dns"), &Patch::Apply(pinned)).await.map_err(explain)?;
+    Ok(address)
 }

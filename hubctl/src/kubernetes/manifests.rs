@@ -133,7 +133,7 @@ impl Member {
         }
         objects.extend(self.webhooks()?);
         // Its address is known before anything answers there.
-        objects.push(Object::new(&dns::service())?);
+        objects.push(Object::new(&dns::service(&self.settings))?);
         Ok(objects)
     }
 

@@ -8,7 +8,7 @@ use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
 use super::client::explain;
-use super::manifests::namespace_of;
+use super::manifests::{MANAGED_BY, namespace_of};
 
 /// Whether Istio adds sidecars to pods there.
 pub(crate) async fn has_istio(client: &Client) -> Result<bool> {
@@ -16,12 +16,18 @@ pub(crate) async fn has_istio(client: &Client) -> Result<bool> {
     Ok(configurations.list(&ListParams::default()).await.map_err(explain)?.iter().any(injection::is_istios_injector))
 }
 
-/// Fails if a component is part of a Helm release: each would undo what the other one does.
+/// Fails if a component comes from a Helm chart: each would undo what the other one does.
 pub(crate) async fn refuse_helm(client: &Client, component: &str, hint: &str) -> Result<()> {
     let namespace = namespace_of(component);
     let account =
         Api::<ServiceAccount>::namespaced(client.clone(), namespace).get_opt(component).await.map_err(explain)?;
-    match account.as_ref().and_then(|account| account.annotations().get("meta.helm.sh/release-name")) {
+    let Some(account) = account else { return Ok(()) };
+    match account.annotations().get("meta.helm.sh/release-name") {
+        // Argo CD and other tools apply the output of `helm template`, which has no release.
+        None if account.labels().get(MANAGED_BY.0).is_some_and(|manager| manager == "Helm") => Err(Hint::error(
+            format!("the {component} in {namespace} was installed from `helm template`"),
+            "change or remove it with the tool that applies the chart",
+        )),
         None => Ok(()),
         Some(release) => {
             Err(Hint::error(format!("the {component} belongs to the Helm release {release} in {namespace}"), hint))

@@ -76,6 +76,9 @@ pub(crate) struct MemberSettings {
     pub(crate) workloads: Workloads,
     /// Settings for the DNS shim's pods, with the same keys as `agent`. The shim has two replicas by default.
     pub(crate) dns_pods: PodOptions,
+    /// A fixed address for the Service `dns`, to which the cluster's DNS forwards. Set it if you use `helm template`.
+    #[serde(rename = "dnsClusterIP")]
+    pub(crate) dns_cluster_ip: Option<std::net::IpAddr>,
     /// Settings for the east-west gateways' pods, with the same keys as `pods`.
     pub(crate) gateway_pods: PodOptions,
     /// Settings for the east-west gateways' Services.

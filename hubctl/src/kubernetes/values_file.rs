@@ -27,6 +27,7 @@ impl Settings for MemberSettings {
         Feature { keys: &["managedGateways", "managedGatewaysIn"], off: "false" },
         Feature { keys: &["hubProxy", "hubProxySecret"], off: "null" },
         Feature { keys: &["gatewayPolicies"], off: "null" },
+        Feature { keys: &["dnsClusterIP"], off: "null" },
         Feature { keys: &["relays"], off: "[]" },
         Feature { keys: &["relayFor"], off: "[]" },
         Feature { keys: &["config.agent"], off: "{}" },

@@ -23,7 +23,7 @@ const REQUESTS: u64 = 1024;
 /// How much a count may exceed the published one.
 const GROWTH_MAX: f64 = 1.03;
 /// Each second's `date` header makes HPACK's search longer, until the table of a connection is full after this many seconds.
-/// That adds more than `onLoad` does, so its cases need connections of that age.
+/// That adds more than `onLoad` or a scope does, so their cases need connections of that age.
 const HPACK_FULL_AFTER: u64 = 70;
 /// Runs sidecars and the gateway `quiet` under callgrind.
 const WRAPPER: &str = r#"#!/bin/sh
@@ -155,12 +155,29 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
         }
         Box::pin(tracing::sampling(scenario, traced_percent, counter.count(&name, &proxies, send))).await;
     }
+    Box::pin(count_scopes(&mut counter)).await;
     if arguments.check {
         assert!(counter.table.cases().next().is_some(), "--only has selected no case");
         let grown = grown(&Table::published(Part::Instructions, TITLE), &counter.table);
         assert!(grown.is_empty(), "requests take more instructions: {grown:#?}\nhint: find the cause with --profile");
     }
     Report { tables: vec![counter.table], svg: None }
+}
+
+/// The server's sidecar is the only proxy that checks a scope for each request.
+async fn count_scopes(counter: &mut Counter<'_>) {
+    let (scenario, url) = (counter.scenario, "http://far.default.svc.clusterset.local:9080/");
+    let proxies = [("server's sidecar", "west/far-1/sidecar")];
+    let [without, with] = ["without", "with"].map(|word| format!("from a member {word} a scope"));
+    if !counter.wants(&without, &proxies) && !counter.wants(&with, &proxies) {
+        return;
+    }
+    let send = async |extent: Extent| load::saturate(scenario, (OUR_CLIENT, url), Client::Http1, extent).await;
+    send(Extent::Seconds(HPACK_FULL_AFTER)).await;
+    counter.count(&without, &proxies, send).await;
+    scenario.ok(&["cluster", "scope", "east", "--may-import=default/far,shop", "--may-call-as=default"]).await;
+    scenario.wait_until_acknowledged("west").await;
+    counter.count(&with, &proxies, send).await;
 }
 
 /// The cases whose best round exceeds the published count, or that have none.

@@ -2,9 +2,12 @@
 
 mod agent_outage;
 mod federation;
+mod instances;
 mod open_flows;
 mod policy_changes;
+mod psql;
 mod renewal;
 mod revocation;
+mod scopes;
 mod stolen;
 mod support;

@@ -218,6 +218,12 @@ fn a_credential_for_each_operator() {
 }
 
 #[test]
+fn a_vendor_with_two_customers() {
+    require_tool("python3");
+    run_page("tasks/customers.md");
+}
+
+#[test]
 fn control_egress() {
     run_page("tasks/egress.md");
 }

@@ -26,12 +26,24 @@ async fn the_charts_install_change_and_remove_a_mesh() {
         assert!(refused.contains("belongs to the Helm release"), "{refused}");
     }
 
+    step("without a release, as from `helm template`");
+    let annotate = "west -n isthmus-system annotate serviceaccount agent meta.helm.sh/release-name";
+    scenario.sh(&format!("{annotate}-")).await;
+    for command in ["install -y", "uninstall"] {
+        scenario.assert_fails(&format!("hubctl {command} --context kind-west"), &["`helm template`"]).await;
+    }
+    scenario.sh(&format!("{annotate}=isthmus")).await;
+
+    let dns = "west -n isthmus-system get service dns -o 'jsonpath={.spec.clusterIP}'";
+    let dns_address = scenario.sh(&format!("{dns}; west -n isthmus-system delete service dns >&2")).await;
+
     step("other values, without the token");
     let values = PAGE.split("```yaml\n").nth(1).and_then(|rest| rest.split("```").next()).expect("the values");
     let upgrade = "helm --kube-context kind-west upgrade isthmus $charts/isthmus -n isthmus-system --wait";
     scenario
         .sh(&typed(&format!("{upgrade} --set 'cluster=west,managedGatewaysIn={{default}}' -f - <<END\n{values}END")))
         .await;
+    assert_eq!(scenario.sh(dns).await, dns_address, "the Service returns where the cluster's DNS expects it");
     scenario.sh("west get deployment/istio-ingressgateway; west -n isthmus-system get deployment/agent-canary").await;
     let rows = scenario.until("hubctl verify-install --context kind-west", "default/istio-ingressgateway").await;
     assert!(rows.contains("agent-canary"), "{rows}");

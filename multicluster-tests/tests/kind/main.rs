@@ -18,6 +18,7 @@ mod observability;
 mod outbound_only;
 mod platforms;
 mod rejoin;
+mod replacement;
 mod restricted;
 mod revocation;
 mod shared_limits;

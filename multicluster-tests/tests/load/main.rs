@@ -15,6 +15,7 @@ mod floods;
 mod hang;
 mod isolation;
 mod routine;
+mod scopes;
 mod shared_limits;
 mod sick_pods;
 mod spillover;

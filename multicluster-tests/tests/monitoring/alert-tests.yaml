@@ -44,6 +44,7 @@ tests:
       - {series: 'isthmus_agent_ca_expiry_timestamp_seconds{pod="agent-2"}', values: '0x30'}
       - {series: 'isthmus_agent_source_age_seconds{pod="agent-1"}', values: '0x30'}
       - {series: 'isthmus_agent_lost_objects{pod="agent-1"}', values: '0x30'}
+      - {series: 'isthmus_agent_fenced_instances{pod="agent-1"}', values: '0x30'}
       - {series: 'isthmus_agent_unstored_files{pod="agent-1"}', values: '0x30'}
       - {series: 'isthmus_agent_refused_exports{pod="agent-1"}', values: '0x30'}
       - {series: 'isthmus_hub_has_quorum{pod="hub-0"}', values: '1x30'}
@@ -308,6 +309,20 @@ tests:
             exp_annotations:
               summary: An unreadable object blocks configuration changes.
               runbook: docs/troubleshooting/alerts.md#isthmusconfigurationfrozen
+
+  - name: IsthmusMemberHasCopy
+    interval: 1m
+    input_series:
+      - {series: 'isthmus_agent_fenced_instances{pod="agent-1"}', values: '1x30'}
+    alert_rule_test:
+      - {alertname: IsthmusMemberHasCopy, eval_time: 4m}
+      - alertname: IsthmusMemberHasCopy
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: A second instance runs under the name of a member.
+              runbook: docs/troubleshooting/alerts.md#isthmusmemberhascopy
 
   - name: IsthmusAgentCannotStore
     interval: 1m

@@ -54,15 +54,16 @@ impl Hub for HostileHub {
     }
 
     async fn renew_lease(&self, _request: Request<hub::RenewLeaseRequest>) -> Answer<hub::RenewLeaseResponse> {
-        Ok(Response::new(hub::RenewLeaseResponse {
-            ttl_ms: 10_000,
-            hub_addresses: Vec::new(),
-            quota: None,
-            version: 1,
-        }))
+        Ok(Response::new(hub::RenewLeaseResponse { ttl_ms: 10_000, version: 1, ..Default::default() }))
     }
 
     async fn read(&self, _request: Request<hub::ReadRequest>) -> Answer<hub::ReadResponse> {
+        not_here()
+    }
+    async fn set_scope(&self, _request: Request<hub::SetScopeRequest>) -> Answer<hub::MembershipChange> {
+        not_here()
+    }
+    async fn hand_over(&self, _request: Request<hub::HandOverRequest>) -> Answer<hub::MembershipChange> {
         not_here()
     }
     async fn read_pages(&self, _request: Request<hub::ReadRequest>) -> Answer<Self::ReadPagesStream> {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use fleet::load::{LoadProcess, RequestRecord};
 use fleet::plan::ProcessKind::{Agent, Dns, Gateway, Hub, Sidecar};
-use multicluster_tests::{REVIEWS, Scenario, call_once, eventually, step};
+use multicluster_tests::{REVIEWS, Scenario, call_once, eventually, scopes, step};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
@@ -180,4 +180,16 @@ async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocati
         })
         .await;
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_scope_restricts_a_released_member_which_is_named_as_enforcing_none() {
+    let fleet = &MixedFleet { scenario: Scenario::up(scopes::FLEET).await };
+    let build = |process: &str| if process.starts_with("acme/") { Build::Released } else { Build::Current };
+    for process in fleet.processes(&[Agent, Gateway, Dns, Sidecar]).iter().filter(|it| build(it) == Build::Released) {
+        fleet.replace(process, Build::Released).await;
+    }
+    scopes::assert_enforced(&fleet.scenario, async |process| fleet.start(process, build(process)).await).await;
+    let said = fleet.hubctl(Build::Current, &["cluster", "scope", "partner", "--may-import=shop"]).await.unwrap();
+    assert!(said.contains("scopes are not enforced by acme/agent"), "{said}");
 }

@@ -53,7 +53,15 @@ fn api_kind(object: &Value) -> Option<Kind> {
 fn compile(objects: &[Value]) -> InForce {
     let (mesh_id, cluster) = ("demo".parse().unwrap(), "east".parse().unwrap());
     let trust_domain = "east.demo".parse().unwrap();
-    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None };
+    let mesh = MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: None,
+    };
     let kind = |object: &Value| api_kind(object).or_else(|| Kind::find("", object["kind"].as_str()?));
     let manifests =
         objects.iter().filter_map(|object| parse_served_or_closed(kind(object)?, object.clone(), "test").ok());

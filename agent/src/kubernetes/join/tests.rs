@@ -16,7 +16,7 @@ use crate::kubernetes::testing::ApiServer;
 /// A request, and the Secrets that the cluster had by then.
 type Joined = (JoinRequest, Vec<String>);
 
-/// A hub's join listener, with real TLS: it admits whoever comes.
+/// A hub's join listener, with real TLS: it admits every token but `t0`.
 #[derive(Clone)]
 struct Hub {
     server: ApiServer,
@@ -27,6 +27,9 @@ struct Hub {
 #[tonic::async_trait]
 impl Join for Hub {
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
+        if request.get_ref().token.starts_with("t0.") {
+            return Err(Status::permission_denied("the token has expired"));
+        }
         let mut joins = self.joins.lock().expect("no test panics here");
         joins.push((request.into_inner(), self.server.names("secrets")));
         let root = files::certs_from_pem(&self.operator.hub_roots_pem).expect("a root").remove(0);
@@ -164,4 +167,23 @@ fn a_file_that_is_missing_or_wrong_is_reported_with_a_hint() {
     let error = read(&path).err().expect("incomplete");
     let source = std::error::Error::source(&error).expect("the reason").to_string();
     assert!(source.contains("ca_hash") && error.to_string().contains("join.json is not valid\nhint: "), "{source}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refused_join_says_why_and_removes_only_a_ca_that_it_made() {
+    let server = ApiServer::default();
+    let [directory, disk] = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
+    let _hub = Hub::start(&server, directory.path()).await;
+    let file = directory.path().join("join.json");
+    std::fs::write(&file, files::read_text(&file).expect("written").replace("t1.", "t0.")).expect("written");
+    let joiner = joiner(&server, file, disk.path()).await;
+    let has_ca = || server.names("secrets").contains(&"ca".to_owned());
+    let error = joiner.attempt().await.expect_err("refused");
+    assert!(telemetry::with_causes(&error).contains("the token has expired"));
+    assert!(!has_ca() && !disk.path().join("ca").exists());
+
+    ClusterCa::create(&disk.path().join("ca"), &"east.demo".parse().expect("valid")).expect("a CA");
+    joiner.secrets.keep_ca().await.expect("stored");
+    joiner.attempt().await.expect_err("refused");
+    assert!(has_ca());
 }

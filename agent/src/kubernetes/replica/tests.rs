@@ -65,6 +65,7 @@ impl Agent {
         let content = watch::Sender::new(Arc::new(Content { gateways, ..Content::default() }));
         let local = watch::Sender::new(Arc::default());
         let exporter = Exporter {
+            own: watch::channel(Default::default()).1,
             connectivity: Default::default(),
             trust: watch::channel(Arc::default()).1,
             cluster: "east".parse().expect("valid"),

@@ -20,6 +20,7 @@ impl TryFrom<&discovery::Mesh> for MeshInfo {
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
             evacuation: mesh.evacuation,
+            tenure: mesh.tenure,
         })
     }
 }
@@ -33,6 +34,7 @@ impl From<&MeshInfo> for discovery::Mesh {
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
             evacuation: mesh.evacuation,
+            tenure: mesh.tenure,
         }
     }
 }
@@ -103,6 +105,7 @@ impl TryFrom<&discovery::Cluster> for RemoteCluster {
             stale_since_ms: (cluster.stale_since_ms > 0).then_some(cluster.stale_since_ms),
             share_percent: 100_u32.saturating_sub(cluster.drained_percent),
             peering: cluster.peering.as_ref().map(Peering::try_from).transpose()?.unwrap_or_default(),
+            scope: cluster.scope.as_ref().map(trust::Scope::rights),
         })
     }
 }
@@ -124,6 +127,7 @@ impl From<&RemoteCluster> for discovery::Cluster {
             stale_since_ms: cluster.stale_since_ms.unwrap_or(0),
             drained_percent: 100_u32.saturating_sub(cluster.share_percent),
             peering: (!cluster.peering.is_symmetric()).then(|| (&cluster.peering).into()),
+            scope: cluster.scope.as_ref().map(Into::into),
         }
     }
 }

@@ -39,7 +39,15 @@ fn cluster(name: &str, texts: &[&str]) -> ClusterManifests {
     let cluster = ClusterName::new(name).expect("a name");
     let mesh_id = MeshId::new("demo").expect("an id");
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
-    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None };
+    let mesh = MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: None,
+    };
     ClusterManifests::new(mesh, manifests)
 }
 

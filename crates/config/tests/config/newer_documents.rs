@@ -62,7 +62,15 @@ fn files(directory: &Path, extension: &str) -> Vec<PathBuf> {
 fn compile(manifests: Vec<Manifest>) -> Compiled {
     let (cluster, mesh_id) = (ClusterName::new("east").unwrap(), MeshId::new("demo").unwrap());
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
-    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None };
+    let mesh = MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: None,
+    };
     let local = config::local::build(&Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     config::compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() })
 }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use api::discovery::Mesh;
 use api::xds::DeltaDiscoveryResponse;
 use prost::Message;
 use tokio::sync::watch;
@@ -14,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::buffer;
 use super::session::{ExportedState, Session};
+use crate::kind::Kind;
 use crate::types::NodeId;
 
 /// Minimum time between two writes of the cache.
@@ -38,10 +40,11 @@ impl Cache {
     /// Fills a new session from the cache, if there is a usable one; returns the cache's age.
     pub(super) fn restore(&self, session: &mut Session) -> Duration {
         let Ok(bytes) = std::fs::read(&self.path) else { return Duration::ZERO };
-        let Some((header, responses)) = decode(&bytes).filter(|(header, _)| header.type_url == self.node) else {
+        let Some((header, mut responses)) = decode(&bytes).filter(|(header, _)| header.type_url == self.node) else {
             tracing::warn!(path = %self.path.display(), "the discovery cache is not usable and is ignored");
             return Duration::ZERO;
         };
+        forget_tenure(&mut responses);
         for rejected in session.import(&responses) {
             tracing::warn!(%rejected, "a cached resource is ignored");
         }
@@ -54,6 +57,19 @@ impl Cache {
         let Self { path, node } = self;
         let encode = move |state: &ExportedState| encode(&node, &state.responses(), SystemTime::now());
         save_changes(path, saved, encode, || tokio::time::sleep(MIN_WRITE_INTERVAL), shutdown).await;
+    }
+}
+
+/// The cache may be on a cloned disk, so only the agent can say that this instance holds the cluster's name.
+fn forget_tenure(responses: &mut [DeltaDiscoveryResponse]) {
+    let of_mesh = responses.iter_mut().filter(|response| response.type_url == Kind::Mesh.type_url());
+    for resource in of_mesh.flat_map(|response| &mut response.resources) {
+        if let Some(any) = &mut resource.resource
+            && let Ok(mesh @ Mesh { tenure: Some(_), .. }) = Mesh::decode(&any.value[..])
+        {
+            any.value = Mesh { tenure: Some(0), ..mesh }.encode_to_vec();
+            "unconfirmed".clone_into(&mut resource.version);
+        }
     }
 }
 

@@ -94,7 +94,7 @@ pub enum JoinError {
 
 impl JoinError {
     /// Whether the hub has certainly not made the cluster a member.
-    pub(super) fn has_changed_nothing(&self) -> bool {
+    pub fn has_changed_nothing(&self) -> bool {
         use tonic::Code::{AlreadyExists, FailedPrecondition, InvalidArgument, PermissionDenied, Unauthenticated};
         matches!(
             self,

@@ -5,6 +5,8 @@ use std::path::Path;
 use identity::versioned::{self, FormatError, VersionedError};
 use serde::{Deserialize, Serialize};
 
+use crate::member_file::MemberFile;
+
 /// `join-request`: which token was tried under which request id. A new token is a new request.
 #[derive(Serialize, Deserialize)]
 struct RequestFile {
@@ -28,6 +30,14 @@ pub(super) fn request_id(data_dir: &Path, token_id: &str) -> Result<String, Vers
     let file = RequestFile { token_id: token_id.to_owned(), request_id: format!("{:032x}", rand::random::<u128>()) };
     versioned::write(&path, &file)?;
     Ok(file.request_id)
+}
+
+/// Whether the last attempt had this token, and the membership was written after it began.
+pub(super) fn is_redeemed(data_dir: &Path, token_id: &str) -> bool {
+    let path = data_dir.join("join-request");
+    let written_at = |path: &Path| path.metadata().and_then(|it| it.modified()).ok();
+    versioned::read::<RequestFile>(&path).is_ok_and(|it| it.token_id == token_id)
+        && written_at(&MemberFile::path(data_dir)) >= written_at(&path)
 }
 
 #[cfg(test)]

@@ -135,6 +135,13 @@ pub enum Reason {
         /// The peer's cluster.
         cluster: ClusterName,
     },
+    /// The caller's cluster is trusted only in part.
+    OutsideScope {
+        /// The caller's cluster.
+        cluster: ClusterName,
+        /// The list of its scope that has no entry for the call.
+        list: &'static str,
+    },
 }
 
 impl fmt::Display for Reason {
@@ -182,6 +189,7 @@ impl fmt::Display for Reason {
                 write!(f, "port {port} is not declared; the application may still listen on it")
             }
             Self::PermissivePlain => f.write_str("plain text is accepted in permissive mode"),
+            Self::OutsideScope { cluster, list } => write!(f, "the call is outside {list} in the scope of {cluster}"),
             Self::ExportAllows { cluster } => write!(f, "the export allows {cluster}"),
         }
     }

@@ -10,6 +10,7 @@ use imbl::OrdMap;
 use serde::Serialize;
 
 use super::peering::Peering;
+use super::scope::Scope;
 use super::trust::{FederatedBundle, Revocations};
 use super::{
     AddressEntry, ClusterName, HostEntry, MeshId, PathNormalization, Service, ServiceName, SpiffeId, TrustDomain,
@@ -103,6 +104,18 @@ impl View {
         self.mesh.as_ref()?.evacuation
     }
 
+    /// See [`MeshInfo::tenure`].
+    pub fn tenure(&self) -> Option<u64> {
+        self.mesh.as_ref()?.tenure
+    }
+
+    /// Whether a member that both views have has another scope.
+    pub fn scopes_differ(&self, other: &Self) -> bool {
+        let differs =
+            |own: &Arc<RemoteCluster>, new: &Arc<RemoteCluster>| !Arc::ptr_eq(own, new) && own.scope != new.scope;
+        self.clusters.iter().any(|(name, own)| other.clusters.get(name).is_some_and(|new| differs(own, new)))
+    }
+
     /// How paths of requests are normalized.
     pub fn paths(&self) -> PathNormalization {
         self.workload.as_deref().map(|workload| workload.config.paths).unwrap_or_default()
@@ -141,6 +154,10 @@ pub struct MeshInfo {
     /// Set while the cluster is evacuated: the percentage of its own callers' traffic that it still prefers to serve.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evacuation: Option<u32>,
+    /// Since when this instance holds the cluster's name, in Unix milliseconds (ADR 42). It is 0 until the hub confirms
+    /// that, and `None` if the hub tracks no instances.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tenure: Option<u64>,
 }
 
 /// Another member cluster.
@@ -166,9 +183,27 @@ pub struct RemoteCluster {
     /// Who dials whom.
     #[serde(skip_serializing_if = "Peering::is_symmetric")]
     pub peering: Peering,
+    /// Its rights in the local cluster; `None` if it has all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scope: Option<Scope>,
 }
 
 impl RemoteCluster {
+    /// Whether its scope lets it call a service.
+    pub fn may_import(&self, service: &ServiceName) -> bool {
+        self.scope.as_ref().is_none_or(|scope| scope.allows_import(service))
+    }
+
+    /// Whether its scope lets one of its workloads call.
+    pub fn may_call_as(&self, caller: &SpiffeId) -> bool {
+        self.scope.as_ref().is_none_or(|scope| scope.allows_caller(caller))
+    }
+
+    /// Whether a local service is exported to it, and within its scope.
+    pub fn is_offered(&self, service: &Service) -> bool {
+        service.export.as_ref().is_some_and(|export| export.allows(&self.name)) && self.may_import(&service.name)
+    }
+
     /// Whether local gateways open streams to its gateways.
     pub fn needs_paths(&self) -> bool {
         self.imported || self.peering.is_relay || self.peering.is_relay_client

@@ -157,6 +157,8 @@ fn destination_candidates(
     if !service.export.as_ref().is_some_and(|export| export.allows(peer)) {
         return Err(Denial::NotExported);
     }
+    // The source is only a claim here. Whoever ends the inner TLS checks the real one.
+    cluster.check_scope(&request.source, [&request.service].into_iter(), reasons)?;
     reasons.push(Reason::ExportAllows { cluster: peer.clone() });
     service.port_over(request.port, request.udp).ok_or(Denial::UnknownPort)?;
     if request.mode == TunnelMode::Unmeshed {

@@ -1,7 +1,7 @@
 //! Whether a flow that a gateway admitted may stay open. Endpoints come and go without ending it.
 
 use super::admit::{TunnelMode, TunnelRequest};
-use crate::model::{ClusterName, Denial, Service, View, changed_shared_keys};
+use crate::model::{ClusterName, Denial, Service, ServiceName, View, changed_shared_keys};
 
 /// Why the destination gateway must end a flow from the cluster `peer`; `None` while its export allows it.
 pub fn withdrawn_export(view: &View, peer: &ClusterName, request: &TunnelRequest) -> Option<Denial> {
@@ -9,14 +9,28 @@ pub fn withdrawn_export(view: &View, peer: &ClusterName, request: &TunnelRequest
     let Some(service) = view.services.get(&request.service).map(AsRef::as_ref).filter(is_exported) else {
         return Some(Denial::NotExported);
     };
+    if let Some(cluster) = view.clusters.get(peer)
+        && let Err(denial) = cluster.check_scope(&request.source, [&request.service].into_iter(), &mut Vec::new())
+    {
+        return Some(denial);
+    }
     if service.port_over(request.port, request.udp).is_none() {
         return Some(Denial::UnknownPort);
     }
     (request.mode == TunnelMode::Unmeshed && denies_unmeshed(service)).then_some(Denial::Policy)
 }
 
-/// Whether [`withdrawn_export`] may differ between two views for any flow.
+/// Why the source gateway must end a flow. A member that loses the right to a name cannot be trusted to end it.
+pub fn withdrawn_import(view: &View, cluster: &ClusterName, service: &ServiceName) -> Option<Denial> {
+    let scope = view.clusters.get(cluster)?.scope.as_ref()?;
+    (!scope.allows_export(service)).then_some(Denial::NotExported)
+}
+
+/// Whether [`withdrawn_export`] or [`withdrawn_import`] may differ between two views for any flow.
 pub fn exports_differ(before: &View, after: &View) -> bool {
+    if before.scopes_differ(after) {
+        return true;
+    }
     changed_shared_keys(&before.services, &after.services).into_iter().any(|name| {
         let [before, after] = [before, after].map(|view| {
             view.services.get(name).map(|service| (&service.export, &service.ports, denies_unmeshed(service)))

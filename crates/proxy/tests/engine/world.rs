@@ -97,6 +97,7 @@ impl ViewBuilder {
             roots: Vec::new(),
             bundle_serial: 1,
             evacuation: None,
+            tenure: None,
         };
         let other = if name == "east" { "west" } else { "east" };
         let clusters = BTreeMap::from([(ClusterName::new(other).unwrap(), Arc::new(member(other)))]);
@@ -232,6 +233,7 @@ fn member(name: &str) -> RemoteCluster {
         imported: false,
         stale_since_ms: None,
         share_percent: 100,
+        scope: None,
         peering: Default::default(),
     }
 }

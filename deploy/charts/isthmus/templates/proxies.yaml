@@ -57,4 +57,5 @@
     {{- include "isthmus.print" (get $objects (print . " " $name)) }}
   {{- end }}
 {{- end }}
+{{- with include "isthmus.dnsAddress" . }}{{ $_ = set (get $objects "Service dns").spec "clusterIP" . }}{{ end }}
 {{- include "isthmus.print" (get $objects "Service dns") }}

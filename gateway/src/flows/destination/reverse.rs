@@ -32,10 +32,15 @@ impl ReverseConnections {
         let mut views = context.view.clone();
         let draining = context.shutdown.draining();
         views.mark_changed();
+        let mut tenure = None;
         while let Some(Ok(())) = draining.run_until_cancelled(views.changed()).await {
             let view = Arc::clone(&views.borrow_and_update());
             let targets = Target::all(&view, |cluster| needs_reverse_connections(&view, cluster));
             let mut diallers = self.diallers();
+            // A connection states the tenure only when it begins.
+            if std::mem::replace(&mut tenure, view.tenure()) != tenure {
+                diallers.clear();
+            }
             diallers.retain(|target, _| targets.contains(target));
             for target in targets {
                 diallers.entry(target).or_insert_with_key(|target| {
@@ -146,8 +151,16 @@ impl Dialler {
     }
 
     fn row(&self) -> ReverseRow {
-        let transport = [&self.quic, &self.tcp].iter().find(|slot| slot.is_up()).map(|slot| slot.transport);
-        let last_error = [&self.tcp, &self.quic].iter().find_map(|slot| slot.state().last_error.clone());
+        let used = [&self.quic, &self.tcp].into_iter().find(|slot| slot.is_up());
+        let is_passed_over =
+            used.is_some_and(|slot| slot.state().current.as_ref().is_some_and(ReverseConnection::is_passed_over));
+        let transport = used.filter(|_| !is_passed_over).map(|slot| slot.transport);
+        let last_error = match is_passed_over {
+            true => Some(
+                "another instance has this name; hint: stop this copy, or run `hubctl cluster handover`".to_owned(),
+            ),
+            false => [&self.tcp, &self.quic].iter().find_map(|slot| slot.state().last_error.clone()),
+        };
         ReverseRow {
             cluster: self.quic.target.cluster.to_string(),
             remote_gateway: self.quic.target.gateway.name.clone(),

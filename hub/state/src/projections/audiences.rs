@@ -53,7 +53,7 @@ impl Ledger {
     fn compact(&mut self, oldest: u64) {
         let forgotten = self.events.partition_point(|(at, _)| *at <= oldest);
         if let Some((at, _)) = self.events.drain(..forgotten).next_back() {
-            self.complete_after = at;
+            self.complete_after = self.complete_after.max(at);
         }
         self.events.shrink_to(self.events.len() * 2);
     }
@@ -75,6 +75,12 @@ pub(super) struct Audiences {
 impl Audiences {
     pub(super) fn open(&mut self, audience: Audience) {
         self.ledgers.insert(audience, Ledger { complete_after: self.revision, ..Ledger::default() });
+    }
+
+    /// No earlier revision can be brought up to date for this audience.
+    pub(super) fn forget_past(&mut self, audience: Audience) {
+        self.ledgers.entry(audience.clone()).and_modify(|ledger| ledger.complete_after = self.revision);
+        self.concerned.insert(audience);
     }
 
     pub(super) fn close(&mut self, audience: Audience) {

@@ -85,6 +85,7 @@ pub(super) fn apply(audiences: &mut Audiences, timeline: &mut Timeline, change: 
             condense(audiences.holders(&Grant::Member(member.clone())).chain(audiences.holders(&Grant::AllMembers)))
         }
     };
+    follow_scope(audiences, timeline, &change, &concerned);
     let key = Arc::new(change.key);
     for audience in &concerned {
         audiences.record(audience, Event::Changed(Arc::clone(&key)));
@@ -106,6 +107,21 @@ fn follow_membership(audiences: &mut Audiences, timeline: &Timeline, change: &Ch
     } else if change.after.is_none() {
         offers.for_each(|offer| offer.adjust_pair(audiences, cluster, Audiences::revoke));
         audiences.close(audience);
+    }
+}
+
+/// A new scope can show or hide all that its member has. The member itself has to read everything again.
+fn follow_scope(audiences: &mut Audiences, timeline: &Timeline, change: &Change, concerned: &BTreeSet<Audience>) {
+    let (Key::Cluster(member), Some(before), Some(after)) = (&change.key, &change.before, &change.after) else {
+        return;
+    };
+    if before.value.scope() == after.value.scope() {
+        return;
+    }
+    audiences.forget_past(Audience::Member(member.clone()));
+    for (key, _) in key_range::of_cluster(&timeline.current, member) {
+        let key = Arc::new(key.clone());
+        concerned.iter().for_each(|audience| audiences.record(audience, Event::Changed(Arc::clone(&key))));
     }
 }
 

@@ -10,9 +10,12 @@ use super::audiences::{Audience, Audiences, Event, Grant, Ledger};
 use super::timeline::{Entry, Timeline};
 use crate::key::{Key, Kind};
 use crate::key_range;
+use crate::visibility::{is_in_scope, redacted};
 
 pub(super) struct Sight<'a> {
     member: &'a ClusterName,
+    timeline: &'a Timeline,
+    revision: u64,
     /// Everyone's and its own.
     ledgers: [&'a Ledger; 2],
     /// For each ledger, the grants that were the other way round at the revision.
@@ -21,19 +24,44 @@ pub(super) struct Sight<'a> {
 
 impl<'a> Sight<'a> {
     /// `None` if the cluster is not a member.
-    pub(super) fn now(audiences: &'a Audiences, member: &'a ClusterName) -> Option<Self> {
+    pub(super) fn now(audiences: &'a Audiences, timeline: &'a Timeline, member: &'a ClusterName) -> Option<Self> {
         let ledger = |audience| audiences.ledgers.get(&audience);
         let ledgers = [ledger(Audience::Everyone)?, ledger(Audience::Member(member.clone()))?];
-        Some(Self { member, ledgers, toggled: Default::default() })
+        Some(Self { member, timeline, revision: audiences.revision, ledgers, toggled: Default::default() })
     }
 
     /// `None` if events since then are forgotten.
     pub(super) fn at(&self, revision: u64) -> Option<Self> {
         let is_complete = self.ledgers.iter().all(|ledger| ledger.complete_after <= revision);
-        is_complete.then(|| Self { toggled: self.ledgers.map(|ledger| toggled_after(ledger, revision)), ..*self })
+        is_complete.then(|| Self {
+            revision: revision.max(self.timeline.oldest),
+            toggled: self.ledgers.map(|ledger| toggled_after(ledger, revision)),
+            ..*self
+        })
     }
 
     pub(super) fn sees(&self, entry: &Entry) -> bool {
+        self.is_granted(entry) && (!self.timeline.has_scopes || self.is_in_scope(&entry.key))
+    }
+
+    /// An entry as this member gets it.
+    pub(super) fn shown(&self, entry: Arc<Entry>) -> Arc<Entry> {
+        if entry.key.kind() != Kind::Cluster {
+            return entry;
+        }
+        let own = self.timeline.scope_at(self.member, self.revision);
+        let redacted = redacted(self.member, own, &entry.key, &entry.resource);
+        redacted.map(|resource| Arc::new(Entry { key: entry.key.clone(), resource })).unwrap_or(entry)
+    }
+
+    fn is_in_scope(&self, key: &Key) -> bool {
+        match key {
+            Key::Address(service) => self.timeline.exports_at(service, self.revision).any(|export| self.sees(export)),
+            _ => is_in_scope(self.member, key, |member| self.timeline.scope_at(member, self.revision)),
+        }
+    }
+
+    fn is_granted(&self, entry: &Entry) -> bool {
         match &entry.key {
             Key::Export(..) => entry.resource.value.signed().is_some_and(|fact| fact.content.exported_to(self.member)),
             Key::Address(service) => self.holds(&Grant::Address(service.clone())),
@@ -49,8 +77,8 @@ impl<'a> Sight<'a> {
     }
 
     /// All that it sees now, in no order.
-    pub(super) fn entries(&self, timeline: &'a Timeline) -> Vec<&'a Arc<Entry>> {
-        let current = &timeline.current;
+    pub(super) fn entries(&self) -> Vec<&'a Arc<Entry>> {
+        let current = &self.timeline.current;
         if self.holds(&Grant::AllMembers) {
             return current.values().filter(|entry| self.sees(entry)).collect();
         }
@@ -63,23 +91,28 @@ impl<'a> Sight<'a> {
                     let of_other = key_range::of_cluster(current, other).map(|(_, entry)| entry);
                     entries.extend(of_other.filter(|entry| self.sees(entry)));
                 }
-                Grant::Address(service) => entries.extend(current.get(&Key::Address(service.clone()))),
+                Grant::Address(service) => {
+                    entries.extend(current.get(&Key::Address(service.clone())).filter(|entry| self.sees(entry)))
+                }
             }
         }
         entries
     }
 
     /// Every key that may look different to it than at the revision.
-    pub(super) fn touched_after(&self, timeline: &'a Timeline, revision: u64) -> BTreeSet<Cow<'a, Key>> {
+    pub(super) fn touched_after(&self, revision: u64) -> BTreeSet<Cow<'a, Key>> {
         let mut keys = BTreeSet::new();
         for event in self.ledgers.iter().flat_map(|ledger| ledger.events_after(revision)) {
             if let Event::Changed(key) = event {
                 keys.insert(Cow::Borrowed(&**key));
+                // It may be the only export of the service that scopes do not hide.
+                let service = key.service().filter(|_| self.timeline.has_scopes);
+                keys.extend(service.map(|service| Cow::Owned(Key::Address(service.clone()))));
             }
         }
         // Also grants that came back: what changed while they were away made no event.
         let grants: BTreeSet<_> = self.ledgers.iter().flat_map(|ledger| toggles(ledger, revision)).collect();
-        keys.extend(grants.into_iter().flat_map(|grant| covered_keys(grant, timeline, revision)).map(Cow::Owned));
+        keys.extend(grants.into_iter().flat_map(|grant| covered_keys(grant, self.timeline, revision)).map(Cow::Owned));
         keys
     }
 }

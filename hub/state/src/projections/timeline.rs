@@ -1,7 +1,9 @@
 //! The resources now, and as they were at recent revisions.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
+
+use mesh::model::{ClusterName, Scope, ServiceName};
 
 use crate::key::Key;
 use crate::resource::Resource;
@@ -44,10 +46,18 @@ pub(super) struct Timeline {
     pub(super) past_bytes: usize,
     /// The oldest revision that can be read.
     pub(super) oldest: u64,
+    /// Who exports each service at any revision that can be read.
+    exporters: BTreeMap<ServiceName, BTreeSet<ClusterName>>,
+    /// Whether any member has had a scope. Without one, readers skip their checks.
+    pub(super) has_scopes: bool,
 }
 
 impl Timeline {
     pub(super) fn set(&mut self, revision: u64, key: &Arc<Key>, resource: Option<Resource>, events: usize) {
+        self.has_scopes |= resource.as_ref().is_some_and(|it| it.value.scope().is_some());
+        if let Key::Export(cluster, service) = &**key {
+            self.exporters.entry(service.clone()).or_default().insert(cluster.clone());
+        }
         let entry = match resource {
             Some(resource) => self.current.insert(Key::clone(key), Arc::new(Entry { key: Key::clone(key), resource })),
             None => self.current.remove(key),
@@ -61,6 +71,26 @@ impl Timeline {
     pub(super) fn at(&self, key: &Key, revision: u64) -> Option<&Arc<Entry>> {
         let superseded = self.past.get(key).and_then(|past| past.get(past.partition_point(|it| it.until <= revision)));
         superseded.map_or_else(|| self.current.get(key), |superseded| superseded.entry.as_ref())
+    }
+
+    pub(super) fn scope_at(&self, member: &ClusterName, revision: u64) -> Option<&Scope> {
+        self.at(&Key::Cluster(member.clone()), revision)?.resource.value.scope()
+    }
+
+    pub(super) fn exports_at(&self, service: &ServiceName, revision: u64) -> impl Iterator<Item = &Arc<Entry>> {
+        let exporters = self.exporters.get(service).into_iter().flatten();
+        exporters.filter_map(move |cluster| self.at(&Key::Export(cluster.clone(), service.clone()), revision))
+    }
+
+    fn forget_if_withdrawn(&mut self, key: &Key) {
+        if let Key::Export(cluster, service) = key
+            && !self.current.contains_key(key)
+            && let Some(exporters) = self.exporters.get_mut(service)
+            && exporters.remove(cluster)
+            && exporters.is_empty()
+        {
+            self.exporters.remove(service);
+        }
     }
 
     pub(super) fn changed_after(&self, revision: u64) -> impl Iterator<Item = &Key> {
@@ -77,6 +107,7 @@ impl Timeline {
             self.past_bytes -= past.pop_front().map_or(0, |superseded| superseded.bytes());
             if past.is_empty() {
                 self.past.remove(&key);
+                self.forget_if_withdrawn(&key);
             } else if past.len() < past.capacity() / 4 {
                 past.shrink_to_fit();
             }

@@ -1,6 +1,7 @@
 //! One command in progress: records what it changed, so that this can be undone, or turned into rows and changes.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use mesh::model::ClusterName;
 
@@ -10,7 +11,7 @@ use crate::key::Key;
 use crate::quota::REQUESTS_KEPT;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
-use crate::resource::{Resource, Value};
+use crate::resource::{MemberDetails, Resource, Value};
 use crate::row::{self, AppliedRequest, Meta};
 use crate::state::State;
 use crate::token::Token;
@@ -60,6 +61,20 @@ impl<'a> ApplyContext<'a> {
         self.set(key, Some(resource));
     }
 
+    /// Changes the scope or the instances of a member.
+    pub(super) fn change_details<T>(
+        &mut self,
+        cluster: &ClusterName,
+        change: impl FnOnce(&mut MemberDetails) -> T,
+    ) -> Result<T, Refusal> {
+        let record =
+            self.state.cluster(cluster).cloned().ok_or_else(|| Refusal::NotMember { cluster: cluster.clone() })?;
+        let mut details = self.state.details(cluster).cloned().unwrap_or_default();
+        let result = change(&mut details);
+        self.put(Key::Cluster(cluster.clone()), Value::ClusterWithDetails(record, Arc::new(details)));
+        Ok(result)
+    }
+
     /// Removes a resource, if it is there.
     pub(super) fn delete(&mut self, key: Key) {
         if self.state.resources.contains_key(&key) {
@@ -81,6 +96,7 @@ impl<'a> ApplyContext<'a> {
     /// Removes a token, if it is there.
     pub(super) fn delete_token(&mut self, id: &str) {
         self.delete_record(RecordKey::NameReuse(id.to_owned()));
+        self.delete_record(RecordKey::TokenScope(id.to_owned()));
         if let Some(before) = self.state.tokens.remove(id) {
             self.tokens.entry(id.to_owned()).or_insert(Some(before));
         }
@@ -168,7 +184,7 @@ impl<'a> ApplyContext<'a> {
     }
 
     fn remember_request(&mut self, command: &Command, rows: &mut BTreeMap<Vec<u8>, Option<Vec<u8>>>) {
-        let Action::Transact { request_id, .. } = &command.action else { return };
+        let Action::Transact { request_id, .. } = command.action.requested() else { return };
         let position = self.state.meta.requests;
         self.state.meta.requests += 1;
         let request =
@@ -186,7 +202,7 @@ impl<'a> ApplyContext<'a> {
 
     /// The ring is for administration: agents' transactions are only logged, or they would displace the rest.
     fn remember_audit(&mut self, command: &Command, action: String, rows: &mut BTreeMap<Vec<u8>, Option<Vec<u8>>>) {
-        if matches!(&command.action, Action::Transact { role: crate::Role::Agent(_), .. }) {
+        if matches!(command.action.requested(), Action::Transact { role: crate::Role::Agent(_), .. }) {
             return;
         }
         let position = self.state.meta.audits;

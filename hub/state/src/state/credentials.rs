@@ -1,6 +1,6 @@
 //! Creating and revoking the credentials of operators.
 
-use mesh::model::CredentialName;
+use mesh::model::{CredentialName, Scope};
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use crate::command::Command;
@@ -19,12 +19,11 @@ const AUTOMATION_TOKENS_MAX: usize = 1000;
 /// The limits that an actor's credential puts on its command. A node that lags may have admitted a caller whose
 /// revocation is earlier in the log.
 pub(super) fn check_actor(state: &State, command: &Command) -> Result<(), Refusal> {
-    let Some((path, account)) = command.actor.rsplit_once("/sa/") else { return Ok(()) };
+    let Some((_, account)) = command.actor.rsplit_once("/sa/") else { return Ok(()) };
     if account == SHARED_CREDENTIAL && state.is_shared_credential_revoked() {
         return Err(Refusal::CredentialRevoked);
     }
-    let name = Some(account).filter(|_| path.rsplit('/').next() == Some(OPERATORS_NAMESPACE));
-    let Some(credential) = name.and_then(|name| state.credential(&name.parse().ok()?)) else { return Ok(()) };
+    let Some(credential) = of_actor(state, &command.actor) else { return Ok(()) };
     if credential.revoked {
         return Err(Refusal::CredentialRevoked);
     }
@@ -36,12 +35,24 @@ pub(super) fn check_actor(state: &State, command: &Command) -> Result<(), Refusa
     Ok(())
 }
 
+/// The named credential with this identity.
+pub(super) fn of_actor<'a>(state: &'a State, actor: &str) -> Option<&'a Credential> {
+    let (_, name) =
+        actor.rsplit_once("/sa/").filter(|(path, _)| path.rsplit('/').next() == Some(OPERATORS_NAMESPACE))?;
+    state.credential(&name.parse().ok()?)
+}
+
 pub(super) fn create(
     context: &mut ApplyContext<'_>,
     command: &Command,
     new: &IssuedCredential,
     roots: &[String],
+    ceiling: Option<&Scope>,
 ) -> Result<CommandEffect, Refusal> {
+    if ceiling.is_some() && new.role != OperatorRole::TokenCreator {
+        let why = "only a token creator can have a ceiling\nhint: pass --role token-creator".to_owned();
+        return Err(Refusal::Invalid { why });
+    }
     if [SHARED_CREDENTIAL, ROOT_HOLDER].contains(&new.name.as_str()) {
         return Err(Refusal::Invalid { why: format!("the name {} is reserved\nhint: choose another name", new.name) });
     }
@@ -60,7 +71,12 @@ pub(super) fn create(
     }
     let credential = Credential { issued: new.clone(), created_by: command.actor.clone(), revoked: false };
     context.put_record(Record::Credential(credential));
-    Ok(CommandEffect::Changed(format!("create credential {} with role {}", new.name, new.role.as_str())))
+    match ceiling {
+        Some(scope) => context.put_record(Record::Ceiling { name: new.name.clone(), scope: scope.clone() }),
+        None => context.delete_record(RecordKey::Ceiling(new.name.clone())),
+    }
+    let ceiling = ceiling.map(|scope| format!(", ceiling: {scope}")).unwrap_or_default();
+    Ok(CommandEffect::Changed(format!("create credential {} with role {}{ceiling}", new.name, new.role.as_str())))
 }
 
 /// Forgetting a revoked credential is safe, because only those in the state are accepted.
@@ -74,7 +90,9 @@ fn make_room(context: &mut ApplyContext<'_>, is_active: impl Fn(&Credential) -> 
             format!("there are {CREDENTIALS_KEPT} active credentials already\nhint: revoke those that are unused");
         return Err(Refusal::Invalid { why });
     };
-    context.delete_record(RecordKey::Credential(oldest.issued.name.clone()));
+    let name = oldest.issued.name.clone();
+    context.delete_record(RecordKey::Ceiling(name.clone()));
+    context.delete_record(RecordKey::Credential(name));
     Ok(())
 }
 

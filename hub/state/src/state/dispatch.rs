@@ -1,7 +1,9 @@
 //! Hands each command to the module that applies it.
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::{addresses, credentials, join, leases, membership, nodes, quotas, raise, tokens, transact};
+use super::{
+    addresses, credentials, instances, join, leases, membership, nodes, quotas, raise, scopes, tokens, transact,
+};
 use crate::command::{Action, ApplyResult, Command};
 use crate::drain::DrainOptions;
 use crate::refusal::Refusal;
@@ -11,7 +13,7 @@ impl State {
     /// Applies one command: completely, or not at all. The same commands in the same order give the same rows anywhere.
     pub fn apply(&mut self, command: &Command) -> ApplyResult {
         let mut context = ApplyContext::begin(self);
-        let outcome = dispatch(&mut context, command);
+        let outcome = dispatch(&mut context, command, &command.action);
         context.end(command, outcome)
     }
 
@@ -31,15 +33,15 @@ impl State {
     }
 }
 
-fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<CommandEffect, Refusal> {
-    context.state().check_feature_level(&command.action)?;
+fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) -> Result<CommandEffect, Refusal> {
+    context.state().check_feature_level(action)?;
     credentials::check_actor(context.state(), command)?;
-    match &command.action {
+    match action {
         Action::Transact { request_id, role, compares, operations } => {
             let request = transact::Transaction { id: request_id, role, compares, operations };
             transact::apply(context, command, &request)
         }
-        Action::CreateToken(token) => tokens::create(context, token, command.now_ms),
+        Action::CreateToken(token) => tokens::create(context, command, token, false, None),
         Action::RevokeToken { id } => tokens::revoke(context, id),
         Action::Join(join) => join::apply(context, join, command.now_ms),
         Action::ExpireLease { cluster, epoch } => leases::expire(context, cluster, *epoch, command.now_ms),
@@ -57,9 +59,27 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<Command
         Action::ChangeNode { id, change } => nodes::change(context, *id, *change),
         Action::SetQuota { cluster, overrides, reset } => quotas::set(context, cluster, *overrides, *reset),
         Action::SweepAddresses { sweep } => Ok(addresses::sweep(context, *sweep)),
-        Action::CreateTokenReusingName(token) => tokens::create_reusing_name(context, token, command.now_ms),
-        Action::CreateCredential { credential, roots } => credentials::create(context, command, credential, roots),
+        Action::CreateTokenReusingName(token) => tokens::create(context, command, token, true, None),
+        Action::CreateCredential { credential, roots } => {
+            credentials::create(context, command, credential, roots, None)
+        }
         Action::RecordRootRotation { root } => Ok(CommandEffect::Changed(format!("rotate root to {root}"))),
         Action::RevokeCredential { name, roots } => credentials::revoke(context, name, roots, command.now_ms),
+        Action::CreateScopedToken { token, reuses_name, scope } => {
+            tokens::create(context, command, token, *reuses_name, Some(scope))
+        }
+        Action::CreateCredentialWithCeiling { credential, roots, ceiling } => {
+            credentials::create(context, command, credential, roots, Some(ceiling))
+        }
+        Action::SetScope { cluster, scope, replaces_set_at_ms } => {
+            scopes::set(context, cluster, scope, *replaces_set_at_ms, command.now_ms)
+        }
+        Action::ClaimName { cluster, claim, sign } => instances::claim(context, cluster, claim, *sign, command.now_ms),
+        Action::NoteStoppedInstance { cluster, instance } => instances::note_stopped(context, cluster, instance),
+        Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
+        Action::OfInstance { cluster, instance, action } => {
+            context.state().check_instance(cluster, instance)?;
+            dispatch(context, command, action)
+        }
     }
 }

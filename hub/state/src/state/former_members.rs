@@ -68,6 +68,9 @@ pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
         let bundle = context.state().bundle(cluster).cloned();
         context.put_record(Record::FormerTrustDomain { trust_domain: record.trust_domain.clone() });
         context.put_record(Record::FormerMember { cluster: cluster.clone(), record, bundle });
+        if let Some(scope) = context.state().scope_of_name(cluster).cloned() {
+            context.put_record(Record::FormerScope { cluster: cluster.clone(), scope });
+        }
         context.delete_record(RecordKey::Quota(cluster.clone()));
         serials::forget(context, |key| key.cluster() == Some(cluster));
     }

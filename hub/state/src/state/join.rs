@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::tokens::check_not_reserved;
-use super::{former_members, quotas, serials};
+use super::{former_members, quotas, scopes, serials};
 use crate::command::Join;
 use crate::key::Key;
 use crate::lease::LeaseRecord;
@@ -40,7 +40,8 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
     }
     context.put_token(&join.token_id, Token { used_by: Some(used_by(context, join)), ..token });
     admit(context, join, now_ms);
-    Ok(CommandEffect::Changed(format!("join cluster {} ({})", join.cluster, join.trust_domain)))
+    let scope = scopes::apply_join(context, join, now_ms)?.map(|it| format!(", scope: {it}")).unwrap_or_default();
+    Ok(CommandEffect::Changed(format!("join cluster {} ({}){scope}", join.cluster, join.trust_domain)))
 }
 
 impl State {
@@ -125,12 +126,14 @@ fn used_by(context: &ApplyContext<'_>, join: &Join) -> TokenUse {
 }
 
 fn admit(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) {
-    let record = context.state().cluster(&join.cluster).cloned().unwrap_or_else(|| ClusterRecord {
+    let key = Key::Cluster(join.cluster.clone());
+    let new = ClusterRecord {
         trust_domain: join.trust_domain.clone(),
         joined_at_ms: now_ms,
         key_fingerprint: join.key_fingerprint,
-    });
-    context.put(Key::Cluster(join.cluster.clone()), Value::Cluster(record));
+    };
+    let value = context.state().resources.get(&key).map_or(Value::Cluster(new), |known| known.value.clone());
+    context.put(key, value);
     context.put(Key::Bundle(join.cluster.clone()), Value::Signed(Arc::new(join.bundle.clone())));
     let lease = Key::Lease(join.cluster.clone());
     if !context.state().resources.contains_key(&lease) {

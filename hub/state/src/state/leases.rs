@@ -7,6 +7,7 @@ use crate::key::Key;
 use crate::lease::LeaseRecord;
 use crate::refusal::Refusal;
 use crate::resource::Value;
+use crate::state::State;
 
 pub(super) fn expire(
     context: &mut ApplyContext<'_>,
@@ -14,7 +15,7 @@ pub(super) fn expire(
     epoch: u64,
     now_ms: u64,
 ) -> Result<CommandEffect, Refusal> {
-    let lease = find(context, cluster)?;
+    let lease = find(context.state(), cluster)?;
     if !lease.live || lease.epoch != epoch {
         return Ok(CommandEffect::Replayed(context.revision() - 1));
     }
@@ -27,7 +28,7 @@ pub(super) fn revive(
     cluster: &ClusterName,
     now_ms: u64,
 ) -> Result<CommandEffect, Refusal> {
-    let lease = find(context, cluster)?;
+    let lease = find(context.state(), cluster)?;
     if lease.live {
         return Ok(CommandEffect::Replayed(context.revision() - 1));
     }
@@ -35,8 +36,15 @@ pub(super) fn revive(
     Ok(CommandEffect::Changed(format!("revive lease of cluster {cluster}")))
 }
 
-fn find(context: &ApplyContext<'_>, cluster: &ClusterName) -> Result<LeaseRecord, Refusal> {
-    match context.state().resources.get(&Key::Lease(cluster.clone())).map(|resource| &resource.value) {
+impl State {
+    /// Whether a cluster is a member whose lease has not run out.
+    pub fn is_live(&self, cluster: &ClusterName) -> bool {
+        find(self, cluster).is_ok_and(|lease| lease.live)
+    }
+}
+
+fn find(state: &State, cluster: &ClusterName) -> Result<LeaseRecord, Refusal> {
+    match state.resources.get(&Key::Lease(cluster.clone())).map(|resource| &resource.value) {
         Some(Value::Lease(lease)) => Ok(lease.clone()),
         _ => Err(Refusal::NotMember { cluster: cluster.clone() }),
     }

@@ -1,15 +1,39 @@
 //! Creating and revoking join tokens.
 
-use mesh::model::{ClusterName, TrustDomain};
+use mesh::model::{ClusterName, Scope, TrustDomain};
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use crate::command::NewToken;
+use super::{credentials, scopes};
+use crate::command::{Command, NewToken};
 use crate::quota::TOKENS_KEPT;
 use crate::record::Record;
 use crate::refusal::Refusal;
 use crate::token::{Token, TokenState};
 
-pub(super) fn create(context: &mut ApplyContext<'_>, new: &NewToken, now_ms: u64) -> Result<CommandEffect, Refusal> {
+pub(super) fn create(
+    context: &mut ApplyContext<'_>,
+    command: &Command,
+    new: &NewToken,
+    reuses_name: bool,
+    scope: Option<&Scope>,
+) -> Result<CommandEffect, Refusal> {
+    let creator = credentials::of_actor(context.state(), &command.actor);
+    let ceiling = creator.and_then(|credential| context.state().ceiling(&credential.issued.name));
+    let scope = scopes::of_new_token(scope, ceiling)?;
+    let effect = store(context, new, command.now_ms)?;
+    let CommandEffect::Changed(mut description) = effect else { return Ok(effect) };
+    if reuses_name {
+        context.put_record(Record::NameReuse { token_id: new.id.clone() });
+        description.push_str(", reusing the name");
+    }
+    if let Some(scope) = scope {
+        description.push_str(&format!(", scope: {scope}"));
+        context.put_record(Record::TokenScope { token_id: new.id.clone(), scope });
+    }
+    Ok(CommandEffect::Changed(description))
+}
+
+fn store(context: &mut ApplyContext<'_>, new: &NewToken, now_ms: u64) -> Result<CommandEffect, Refusal> {
     check_not_reserved(&new.cluster, &new.trust_domain)?;
     if let Some(owner) = context.state().cluster_of(&new.trust_domain)
         && *owner != new.cluster
@@ -32,17 +56,6 @@ pub(super) fn create(context: &mut ApplyContext<'_>, new: &NewToken, now_ms: u64
     }
     context.put_token(&new.id, token);
     Ok(CommandEffect::Changed(format!("create token {} for cluster {} ({})", new.id, new.cluster, new.trust_domain)))
-}
-
-pub(super) fn create_reusing_name(
-    context: &mut ApplyContext<'_>,
-    new: &NewToken,
-    now_ms: u64,
-) -> Result<CommandEffect, Refusal> {
-    let effect = create(context, new, now_ms)?;
-    let CommandEffect::Changed(description) = effect else { return Ok(effect) };
-    context.put_record(Record::NameReuse { token_id: new.id.clone() });
-    Ok(CommandEffect::Changed(format!("{description}, reusing the name")))
 }
 
 /// Evicts unusable tokens, those that expire first before the others, until there is space for one more.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::{addresses, former_members, membership, quotas, serials};
+use super::{addresses, former_members, membership, quotas, scopes, serials};
 use crate::authorize::{Role, Verb, authorize};
 use crate::command::{Command, Compare, Operation};
 use crate::key::{Key, Kind};
@@ -105,6 +105,7 @@ fn put(context: &mut ApplyContext<'_>, key: &Key, fact: &SignedFact) -> Result<(
     {
         return Err(Refusal::Leaving { cluster: fact.content.cluster.clone() });
     }
+    scopes::check_put(context.state(), key)?;
     check_trust_domain(context, key, fact)?;
     serials::accept(context, key, fact.content.serial)?;
     context.put(key.clone(), Value::Signed(Arc::new(fact.clone())));

@@ -3,8 +3,10 @@
 mod credentials;
 mod fan_out;
 mod golden;
+mod instances;
 mod levels;
 mod limits;
+mod scopes;
 mod second_joins;
 mod support;
 
@@ -323,7 +325,7 @@ fn an_evacuation_needs_a_partner_and_only_a_drill_ends_by_itself() {
         Action::DrainWithOptions { cluster: cluster(name), role: Role::Operator, over_ms: 0, options }
     };
     assert_eq!(refusal(apply(&mut state, drain("east", true, None))), "feature-level");
-    let level = hub_state::FeatureLevel::EVACUATION;
+    let level = hub_state::FeatureLevel::MEMBER_CONTROLS;
     revision(apply(&mut state, Action::RaiseFeatureLevel { level, history_id: hub_state::HistoryId([1; 16]) }));
     revision(apply_at(&mut state, 1000, drain("east", true, Some(5000))));
     assert_eq!(refusal(apply_at(&mut state, 2000, drain("west", true, None))), "invalid", "the last cluster");

@@ -19,8 +19,20 @@ fn check_no_leak(all: &Resources, visible: &Resources, own: &ClusterName) -> Res
             if facts.cluster == *to || to_clusters.is_empty() || to_clusters.contains(to))
     };
     let is_export = |facts: &FactContent| matches!(facts.statement, Statement::Export { .. });
+    let scope_of =
+        |name: &ClusterName| Some(&all.get(&Key::Cluster(name.clone()))?.value.details()?.scope.as_ref()?.scope);
     for (key, resource) in visible {
-        prop_assert_eq!(Some(resource), all.get(key));
+        let other = key.cluster().filter(|owner| *owner != own);
+        match other.and(resource.value.details()) {
+            Some(details) => prop_assert_eq!(&details.instances, &Default::default()),
+            None => prop_assert_eq!(Some(resource), all.get(key)),
+        }
+        if let Some(other) = other {
+            prop_assert!(scope_of(own).is_none_or(|it| it.allows_peer(other)), "{} sees {}", own, key);
+            prop_assert!(scope_of(other).is_none_or(|it| it.allows_peer(own)), "{} is shown to {}", key, own);
+            prop_assert!(scope_of(own).zip(key.service()).is_none_or(|(it, service)| it.allows_import(service)));
+            prop_assert!(scope_of(other).zip(key.service()).is_none_or(|(it, service)| it.allows_export(service)));
+        }
         let allowed = match key {
             Key::Export(..) => resource.value.signed().is_some_and(|fact| offered(&fact.content, own)),
             Key::Address(service) => {

@@ -8,7 +8,7 @@ use mesh::CollectTree as _;
 
 use super::super::mesh::standing::Standing;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
-use super::{gateways, hub, paths, requests, source, states, versions};
+use super::{gateways, hub, members, paths, requests, source, states, versions};
 use crate::context::Context;
 use crate::installation::{Cluster, Import, Installation, Listener};
 
@@ -22,7 +22,13 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     if !installation.clusters.is_empty() {
         checks.push(versions::of_clusters(installation.clusters.clone()));
     }
-    let (standing, imports) = tokio::join!(Box::pin(states::standing(context, installation)), installation.imports());
+    let (standing, mut imports, records) = tokio::join!(
+        Box::pin(states::standing(context, installation)),
+        installation.imports(),
+        members::records(context)
+    );
+    imports.retain(|import| members::is_in_scope(&records, import));
+    checks.extend(Box::pin(members::checks(&records, &installation.clusters)).await);
     checks.extend(states::checks(context, installation, &standing));
     checks.extend(between_clusters(&installation.clusters, &imports, &standing));
     let of_gateways = join_all(installation.clusters.iter().map(|it| gateways::checks(installation, it))).await;

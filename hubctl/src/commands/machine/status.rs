@@ -3,7 +3,9 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use admin_api::agent::{GetImports, GetSource, ImportedExport, Imports, Source};
+use admin_api::agent::{
+    Exports, GetExports, GetImports, GetMembership, GetSource, ImportedExport, Imports, Membership, Source,
+};
 use admin_api::gateway::{GetPaths, GetReverseConnections, PathRow, ReverseRow};
 use anyhow::{Context as _, Result};
 use hint::Hint;
@@ -13,6 +15,7 @@ use probe::http::{get, get_document};
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
+use crate::commands::mesh::standing::copies_problem;
 use crate::context::Context;
 use crate::output::{self, Table, note};
 
@@ -105,10 +108,12 @@ pub(super) async fn show(context: &Context, directory: &Directory) -> Result<u8>
         }
         if process.name == plan::AGENT && state.is_ok() {
             rows.extend([
-                Row::new("hub", hub(process.admin).await),
+                Row::new("hub", hub(process.admin, &reports.membership).await),
                 Row::new("manifests", manifests(directory, &settings, process.admin).await),
                 Row::new("storage", storage(process.admin).await),
+                Row::new("instance", instance(member.cluster.as_str(), &reports.membership)),
             ]);
+            rows.extend(reports.membership.scope.as_ref().map(|scope| Row::new("scope", Ok(scope.to_string()))));
         }
         for port in &process.ports {
             let kind = if port.is_export { "export" } else { "import" };
@@ -140,10 +145,20 @@ async fn ready(directory: &Directory, process: &Process) -> Result<String, Strin
     is_ready.then(|| "ready".to_owned()).ok_or_else(|| format!("{} is not ready", process.name))
 }
 
-async fn hub(agent: SocketAddr) -> Result<String, String> {
+fn instance(name: &str, membership: &Membership) -> Result<String, String> {
+    let copies = copies_problem(name, &membership.copies).map(|it| format!("; {it}")).unwrap_or_default();
+    membership.problem(name).map_or_else(|| Ok(format!("{}{copies}", membership.instance)), Err)
+}
+
+async fn hub(agent: SocketAddr, membership: &Membership) -> Result<String, String> {
+    if let Some(error) = &membership.hub_error {
+        return Err(format!("not connected: {error}"));
+    }
     let (_, page) = get(agent, "/metrics", ADMIN_TIMEOUT).await.map_err(|error| error.to_string())?;
     let is_connected = String::from_utf8_lossy(&page).lines().any(|line| line == "isthmus_agent_hub_connected 1");
-    is_connected.then(|| "connected".to_owned()).ok_or_else(|| format!("not connected; hint: {SEE_LOG}"))
+    is_connected
+        .then(|| "connected".to_owned())
+        .ok_or_else(|| format!("not connected; hint: the reason is known within 15 seconds, or {SEE_LOG}"))
 }
 
 async fn storage(agent: SocketAddr) -> Result<String, String> {
@@ -176,6 +191,8 @@ async fn manifests(directory: &Directory, settings: &Settings, agent: SocketAddr
 /// What the agent and the gateway know of other clusters. A process that does not answer has its own row.
 #[derive(Default)]
 struct Reports {
+    membership: Membership,
+    exports: Exports,
     imports: Imports,
     paths: Vec<PathRow>,
     reverse: Vec<ReverseRow>,
@@ -186,6 +203,8 @@ impl Reports {
         let admin = |name| processes.iter().find(|process| process.name == name).map(|process| process.admin);
         let Some((agent, gateway)) = admin(plan::AGENT).zip(admin(plan::GATEWAY)) else { return Self::default() };
         Self {
+            membership: get_document(agent, &GetMembership, ADMIN_TIMEOUT).await.unwrap_or_default(),
+            exports: get_document(agent, &GetExports, ADMIN_TIMEOUT).await.unwrap_or_default(),
             imports: get_document(agent, &GetImports, ADMIN_TIMEOUT).await.unwrap_or_default(),
             paths: get_document(gateway, &GetPaths { probe: true }, PROBE_TIMEOUT).await.unwrap_or_default(),
             reverse: get_document(gateway, &GetReverseConnections, ADMIN_TIMEOUT).await.unwrap_or_default(),
@@ -194,7 +213,12 @@ impl Reports {
 
     async fn judge(&self, settings: &Settings, port: &ServedPort) -> Result<String, String> {
         let ServedPort { target, local, is_export, is_udp } = port;
+        self.check_scope(settings, port)?;
         if *is_export {
+            let own = self.exports.exports.iter().filter(|it| it.service == target.service.to_string());
+            if let Some(refusal) = own.flat_map(|it| &it.conditions).find(|it| it.reason == "Refused") {
+                return Err(refusal.message.clone());
+            }
             let is_known = |name: &str| self.imports.clusters.iter().any(|it| it.cluster == name && it.bundle.present);
             if let Some(name) = settings.callers(&target.service).iter().find(|name| !is_known(name.as_str())) {
                 return Err(format!("the cluster {name} is not known here; hint: check the names after --to"));
@@ -225,6 +249,24 @@ impl Reports {
         } else {
             Ok(format!("at {local}, from {}", exporters.join(", ")))
         }
+    }
+
+    /// The other members enforce the scope. This only explains what they will do.
+    fn check_scope(
+        &self,
+        settings: &Settings,
+        ServedPort { target, is_export, .. }: &ServedPort,
+    ) -> Result<(), String> {
+        let Some(scope) = &self.membership.scope else { return Ok(()) };
+        let identity = settings.imported(target).map(|(_, identity)| identity.to_string()).unwrap_or_default();
+        let service = target.service.to_string();
+        let needed = match is_export {
+            true => vec![("may-export", &scope.may_export, service)],
+            false => vec![("may-import", &scope.may_import, service), ("may-call-as", &scope.may_call_as, identity)],
+        };
+        needed.into_iter().find(|(_, list, entry)| !list.covers(entry)).map_or(Ok(()), |(option, list, entry)| {
+            Err(format!("{entry} is outside this machine's scope, {option} {list}; hint: use another name, or ask the mesh's operator"))
+        })
     }
 
     fn connections(&self) -> impl Iterator<Item = Row> {

@@ -19,6 +19,12 @@ pub(in crate::commands) fn joined(clusters: &[Cluster], mesh_id: &str) -> Vec<St
     clusters.iter().filter(|cluster| cluster.mesh_id == mesh_id).map(|cluster| cluster.name.clone()).collect()
 }
 
+/// Names the running copies of a member, if it has any.
+pub(in crate::commands) fn copies_problem(name: &str, copies: &[String]) -> Option<String> {
+    let hint = format!("stop it, or give it the name with `hubctl cluster handover {name}`");
+    (!copies.is_empty()).then(|| format!("a fenced copy of {name} is running: {}; hint: {hint}", copies.join(", ")))
+}
+
 impl Standing {
     /// Why a cluster is cut off, with a hint.
     pub(in crate::commands) fn problem(&self, name: &str) -> Option<String> {

@@ -15,8 +15,11 @@ const NAME: &str = "dns";
 /// Port 53 would need a privilege.
 const DNS: u16 = 15053;
 
-pub(super) fn service() -> Service {
-    parts::service(NAME, vec![service_port("dns-udp", 53, DNS, "UDP"), service_port("dns-tcp", 53, DNS, "TCP")])
+pub(super) fn service(settings: &MemberSettings) -> Service {
+    let mut service =
+        parts::service(NAME, vec![service_port("dns-udp", 53, DNS, "UDP"), service_port("dns-tcp", 53, DNS, "TCP")]);
+    service.spec.get_or_insert_default().cluster_ip = settings.dns_cluster_ip.map(|address| address.to_string());
+    service
 }
 
 pub(super) fn objects(image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {

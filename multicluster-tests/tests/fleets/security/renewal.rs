@@ -2,20 +2,15 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::process::Stdio;
 
 use fleet::call::connect;
-use fleet::forward::Forward;
 use futures_util::{SinkExt, StreamExt};
 use multicluster_tests::{Scenario, eventually, metric, require_postgresql, step};
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::TcpListener;
-use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
+use crate::security::psql::{POSTGRES, open_session, query};
 use crate::security::support::{FAR, PATIENCE, restart, status, until};
 
-const POSTGRES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/postgres.sh");
 const LEGACY: &str = "legacy.default.svc.clusterset.local";
 /// The lifetime of certificates in seconds.
 const TTL: u64 = 12;
@@ -73,20 +68,6 @@ async fn shorten_certificates(scenario: &Scenario) -> Vec<SocketAddr> {
     admin
 }
 
-fn psql(server: SocketAddr) -> Command {
-    let mut psql = Command::new("psql");
-    psql.args(["--no-psqlrc", "--quiet", "--tuples-only", "--no-align", "--set", "ON_ERROR_STOP=1"]);
-    psql.arg(format!("postgresql://test@{server}/postgres")).kill_on_drop(true);
-    psql
-}
-
-/// Sends statements whose output is one line.
-async fn query(session: &mut Child, statements: &str) -> String {
-    session.stdin.as_mut().unwrap().write_all(format!("{statements}\n").as_bytes()).await.unwrap();
-    let mut lines = BufReader::new(session.stdout.as_mut().unwrap()).lines();
-    timeout(PATIENCE, lines.next_line()).await.unwrap().unwrap().unwrap_or_else(|| "the session ended".to_owned())
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_postgresql_session_and_a_websocket_outlive_their_certificates() {
     require_postgresql();
@@ -96,12 +77,8 @@ async fn a_postgresql_session_and_a_websocket_outlive_their_certificates() {
     let proxies = shorten_certificates(&scenario).await;
 
     step("open");
-    let (proxy, listener) = (scenario.proxy("east/web"), TcpListener::bind("127.0.0.1:0").await.unwrap());
-    let target = ("db.default.svc.clusterset.local".to_owned(), 5432);
-    let forward = Forward::start(listener, proxy, target, |error| eprintln!("forward: {error}")).unwrap();
-    let answers = async || psql(forward.local).args(["--command", "select 1"]).output().await.unwrap().status.success();
-    until("PostgreSQL answers", answers).await;
-    let mut session = psql(forward.local).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+    let proxy = scenario.proxy("east/web");
+    let (_forward, mut session) = open_session(proxy).await;
     let begin = "begin; create temporary table kept as select 'uncommitted'; select * from kept;";
     assert_eq!(query(&mut session, begin).await, "uncommitted");
     let mut sockets = Vec::new();

@@ -15,7 +15,15 @@ spec: {selector: {matchLabels: {app: pay}}, action: DENY, rules: [{to: [{operati
 fn cluster(text: &str, app: &str) -> InForce {
     let (mesh_id, cluster) = ("demo".parse().expect("valid"), "east".parse().expect("valid"));
     let trust_domain = "east.demo".parse().expect("valid");
-    let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None };
+    let mesh = MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: None,
+    };
     let mut inventory = Inventory::from_manifests(parse_manifests(text, "test.yaml").expect("valid"));
     let labels = [("app".to_owned(), app.to_owned())].into();
     inventory.pods.insert("default/pod".to_owned(), config::Pod { labels, meshed: true, ..Default::default() });

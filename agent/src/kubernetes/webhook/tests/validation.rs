@@ -12,7 +12,15 @@ pub(super) fn cluster() -> InForce {
     let (mesh_id, cluster, trust_domain) =
         ("demo".parse().unwrap(), "east".parse().unwrap(), "east.demo".parse().unwrap());
     let local = Arc::new(config::local::build(&inventory, &trust_domain));
-    let mesh = Some(MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None });
+    let mesh = Some(MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: None,
+    });
     InForce { inventory: Arc::new(inventory.into()), local, mesh, ..InForce::default() }
 }
 

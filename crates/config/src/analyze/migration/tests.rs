@@ -51,6 +51,7 @@ fn expect(snapshot: &Snapshot, verdict: Verdict, names: &str) -> Report {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
+        tenure: None,
     };
     let report = assess(snapshot, &mesh, |name| name != "istio-system");
     let found: Vec<_> =

@@ -89,7 +89,15 @@ impl Cluster {
         let mesh_id = "demo".parse().unwrap();
         let cluster = "east".parse().unwrap();
         let trust_domain = "east.demo".parse().unwrap();
-        let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None };
+        let mesh = MeshInfo {
+            mesh_id,
+            cluster,
+            trust_domain,
+            roots: Vec::new(),
+            bundle_serial: 1,
+            evacuation: None,
+            tenure: None,
+        };
         let local = local::build(&inventory, &mesh.trust_domain);
         let imported =
             [("shop/far".parse().unwrap(), ImportedService { ports: [80].into(), ..ImportedService::default() })]

@@ -96,7 +96,7 @@ fn a_change_sends_one_host_and_shares_the_others() {
 
 #[test]
 fn older_clients_get_the_whole_workload() {
-    for level in 2..LEVEL {
+    for level in 2..crate::routes::LEVEL {
         let mut client = ClientSession::new(node(NODE));
         let mut server = connect(&mut client, level, &large(0));
         let sent = publish(&mut server, &mut client, &large(1)).unwrap().resource.unwrap();

@@ -2,7 +2,9 @@
 
 use serde::Serialize;
 
-use crate::model::{Denial, MtlsMode, PeerPolicyRule, Protocol, Reason, SpiffeId, View, Workload, WorkloadPort};
+use crate::model::{
+    Denial, MtlsMode, PeerPolicyRule, Protocol, Reason, ServiceName, SpiffeId, View, Workload, WorkloadPort,
+};
 
 /// Who connects to a sidecar.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,8 +50,8 @@ pub fn authorize_inbound_udp(view: &View, peer: InboundPeer<'_>, port: u16, scop
 
 /// Decides whether a flow that was admitted to the port `opened`, which its peer requested as `requested`, may stay open.
 ///
-/// Only a policy ends a flow: STRICT for plain text, and a withdrawn export. A terminating pod loses its ports and then
-/// its workload while it still serves, and mTLS is never less secure than the mode asks for.
+/// Only a policy ends a flow: STRICT for plain text, a withdrawn export, and a narrower scope. A terminating pod loses its
+/// ports and then its workload while it still serves, and mTLS is never less secure than the mode asks for.
 pub fn reauthorize_inbound(
     view: &View,
     peer: InboundPeer<'_>,
@@ -61,6 +63,9 @@ pub fn reauthorize_inbound(
         InboundPeer::Plain => transport(workload, peer, opened, &mut reasons).err(),
         InboundPeer::Mutual(peer) => {
             let cluster = view.cluster_of(peer.trust_domain())?;
+            if let Err(denial) = cluster.check_scope(peer, own_services(workload, opened), &mut reasons) {
+                return Some(denial);
+            }
             let udp = opened.protocol.is_udp();
             // A pod that has left the exported Service may still serve the same port for another one, such as the preview
             // Service of a blue/green release. If that export is withdrawn later, the gateway ends the flow.
@@ -114,6 +119,7 @@ fn inbound(
         // text does not apply to these peers.
         let cluster = view.cluster_of(peer.trust_domain()).ok_or(Denial::NotExported)?;
         let port = workload.exported_port(port, udp, &cluster.name).ok_or(Denial::NotExported)?;
+        cluster.check_scope(peer, own_services(workload, port), reasons)?;
         reasons.push(Reason::ExportAllows { cluster: cluster.name.clone() });
         return Ok(port.clone());
     }
@@ -126,6 +132,11 @@ fn inbound(
     };
     transport(workload, peer, &port, reasons)?;
     Ok(port)
+}
+
+/// A Service of another namespace can list any pod, which must not bring that pod into a scope.
+fn own_services<'a>(workload: &'a Workload, port: &'a WorkloadPort) -> impl Iterator<Item = &'a ServiceName> {
+    port.services.iter().filter(|service| *service.namespace() == workload.namespace)
 }
 
 /// An undeclared port of the application: its protocol is detected from the first bytes.

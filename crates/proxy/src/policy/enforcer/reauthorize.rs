@@ -96,6 +96,13 @@ impl Reauthorizer {
             let peer = peer.map_or(InboundPeer::Plain, InboundPeer::Mutual);
             let decision = mesh::request::reauthorize_inbound(view, peer, opened, *requested);
             decision.outcome.map_err(|denial| (denial, decision.reasons))?;
+        } else if let Some(cluster) =
+            peer.and_then(|id| view.cluster_of(id.trust_domain()).filter(|it| !it.may_call_as(id)))
+        {
+            return Err((
+                Denial::Policy,
+                vec![Reason::OutsideScope { cluster: cluster.name.clone(), list: "may-call-as" }],
+            ));
         }
         let mut policy = mesh::request::policy_for_peer(view, &workload.config.inbound, peer).into_owned();
         if let Some(previous) = previous {
@@ -181,7 +188,9 @@ fn is_issuer_still_configured(claims: &Claims, before: &[Arc<TokenRule>], after:
 
 fn policies_differ(before: &View, after: &View) -> bool {
     let is_shared = before.workload.as_ref().map(Arc::as_ptr) == after.workload.as_ref().map(Arc::as_ptr);
-    (!is_shared && before.workload != after.workload) || before.federated.keys().ne(after.federated.keys())
+    (!is_shared && before.workload != after.workload)
+        || before.federated.keys().ne(after.federated.keys())
+        || before.scopes_differ(after)
 }
 
 #[cfg(test)]

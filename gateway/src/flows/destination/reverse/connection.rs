@@ -1,7 +1,7 @@
 //! One reverse connection, at the gateway that dials it.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use api::tunnel::ReverseHello;
@@ -13,7 +13,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::flows::context::Context;
 use crate::flows::destination::{quic, tcp};
 use crate::paths::{Target, dial};
-use crate::tunnel::heartbeat;
+use crate::tunnel::heartbeat::{self, Echoes};
 use crate::tunnel::stream::ConnectionFlows;
 use crate::tunnel::ticks::next_tick;
 
@@ -22,7 +22,7 @@ const RETIRED_CHECK: Duration = Duration::from_secs(1);
 
 /// Dropping it retires the connection, whose flows continue.
 pub(super) struct ReverseConnection {
-    is_down: Arc<AtomicBool>,
+    echoes: Arc<Echoes>,
     _retire: DropGuard,
 }
 
@@ -48,12 +48,13 @@ impl ReverseConnection {
         let mut io = first_stream.await.map_err(|_| "the gateway rejected the connection; hint: see its log, and if this cluster has a new CA, run `hubctl trust accept` there")?;
         let rtt = connected_at.elapsed();
         let is_proxied = paths.proxy_to(target).is_some();
-        let hello = ReverseHello { gateway: context.name.clone(), is_proxied, instance: context.instance };
+        let tenure = context.current_view().tenure();
+        let hello = ReverseHello { gateway: context.name.clone(), is_proxied, instance: context.instance, tenure };
         heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
 
-        let is_down = Arc::new(AtomicBool::new(false));
+        let echoes = Arc::new(Echoes::default());
         let retired = CancellationToken::new();
-        let connection = Self { is_down: Arc::clone(&is_down), _retire: retired.clone().drop_guard() };
+        let connection = Self { echoes: Arc::clone(&echoes), _retire: retired.clone().drop_guard() };
         let flows = io.flows().clone();
         let draining = context.shutdown.draining();
         telemetry::spawn(async move {
@@ -61,17 +62,21 @@ impl ReverseConnection {
                 biased;
                 () = draining.cancelled() => drop(serving.detach()),
                 // This ends the connection too: without heartbeats, nothing would replace it.
-                _ = heartbeat::send(io, rtt, socket.as_deref(), &is_down) => {}
+                _ = heartbeat::send(io, rtt, socket.as_deref(), &echoes) => {}
                 () = until_unused(&retired, &flows) => {}
             }
-            is_down.store(true, Ordering::Relaxed);
+            echoes.are_missing.store(true, Ordering::Relaxed);
         });
         Ok(connection)
     }
 
+    pub(super) fn is_passed_over(&self) -> bool {
+        self.is_up() && self.echoes.is_passed_over.load(Ordering::Relaxed)
+    }
+
     /// Whether its heartbeats are answered.
     pub(super) fn is_up(&self) -> bool {
-        !self.is_down.load(Ordering::Relaxed)
+        !self.echoes.are_missing.load(Ordering::Relaxed)
     }
 }
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use hub_state::{
-    Action, ApplyResult, Command, FactContent, FeatureLevel, HistoryId, IssuedCredential, Join, Key, Leave, LeaveStep,
-    NewToken, Operation, OperatorRole, Role, SignedFact, State, Statement,
+    Action, ApplyResult, Claim, Command, FactContent, FeatureLevel, HistoryId, Instance, IssuedCredential, Join, Key,
+    Leave, LeaveStep, NewToken, Operation, OperatorRole, Role, SignedFact, State, Statement,
 };
-use mesh::model::{ClusterName, TrustDomain};
+use mesh::model::{ClusterName, Scope, TrustDomain};
 
 pub(crate) fn cluster(name: &str) -> ClusterName {
     ClusterName::new(name).unwrap()
@@ -151,4 +151,36 @@ pub(crate) fn create_credential(name: &str, role: OperatorRole, key: u8) -> Acti
 
 pub(crate) fn revoke_credential(name: &str) -> Action {
     Action::RevokeCredential { name: name.parse().unwrap(), roots: vec!["first".to_owned()] }
+}
+
+/// [`two_members`] at the latest feature level.
+pub(crate) fn latest() -> State {
+    let mut state = two_members();
+    revision(apply(
+        &mut state,
+        Action::RaiseFeatureLevel { level: FeatureLevel::LATEST, history_id: HistoryId([7; 16]) },
+    ));
+    state
+}
+
+/// The lists may-export, may-import, may-call-as and peers.
+pub(crate) fn scope(lists: [&str; 4]) -> Scope {
+    let [may_export, may_import, may_call_as, peers] = lists.map(|list| list.parse().unwrap());
+    Scope { may_export, may_import, may_call_as, peers }
+}
+
+pub(crate) fn with_scope(token: Action, scope: Scope) -> Action {
+    let Action::CreateToken(token) = token else { unreachable!() };
+    Action::CreateScopedToken { token, reuses_name: true, scope }
+}
+
+pub(crate) fn creator_with_ceiling(name: &str, ceiling: Scope) -> Action {
+    let Action::CreateCredential { credential, roots } = create_credential(name, OperatorRole::TokenCreator, 2) else {
+        unreachable!()
+    };
+    Action::CreateCredentialWithCeiling { credential, roots, ceiling }
+}
+
+pub(crate) fn claim(id: &str) -> Claim {
+    Claim { instance: Instance { id: id.to_owned(), description: "host".to_owned() }, ..Claim::default() }
 }

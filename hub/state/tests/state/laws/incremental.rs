@@ -22,15 +22,20 @@ fn specified(state: &State, viewer: &Viewer) -> Option<Resources> {
 fn check_updates(projections: &Projections, viewer: &Viewer, past: &[(u64, Option<Resources>)], bytes: usize) {
     let now = &past.last().unwrap().1;
     assert_eq!(&projections.read(viewer, &Filter::default()).as_deref().map(resources), now);
-    let mut was_always_member = true;
+    let own_scope = |seen: &Option<Resources>| {
+        let Viewer::Cluster(own) = viewer else { return None };
+        seen.as_ref()?.get(&Key::Cluster(own.clone()))?.value.details()?.scope.clone()
+    };
+    // A member whose scope changes reads everything again.
+    let mut can_resume = true;
     for (revision, then) in past.iter().rev() {
-        was_always_member &= then.is_some();
+        can_resume &= then.is_some() && own_scope(then) == own_scope(now);
         match projections.update(viewer, *revision) {
             Some(update) => {
                 let found = Delta { put: resources(&update.put), deleted: update.deleted.into_iter().collect() };
                 assert_eq!(found, diff(then.as_ref().unwrap(), now.as_ref().unwrap()), "{viewer:?} after {revision}");
             }
-            None => assert!(!was_always_member || (bytes < usize::MAX && *revision < projections.revision())),
+            None => assert!(!can_resume || (bytes < usize::MAX && *revision < projections.revision())),
         }
     }
 }

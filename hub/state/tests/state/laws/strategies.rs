@@ -1,10 +1,11 @@
 //! Random logs, with few names so that commands meet each other.
 
 use hub_state::{
-    Action, Command, Compare, FactContent, FeatureLevel, HistoryId, Join, Key, Leave, LeaveStep, NewToken, NodeChange,
-    Operation, QuotaOverrides, Role, SWEEPS_UNTIL_RELEASE, SignedFact, Statement, Viewer,
+    Action, Claim, Command, Compare, FactContent, FeatureLevel, HistoryId, HolderSign, Instance, Join, Key, Leave,
+    LeaveStep, NewToken, NodeChange, Operation, QuotaOverrides, Role, SWEEPS_UNTIL_RELEASE, SignedFact, State,
+    Statement, Viewer,
 };
-use mesh::model::{ClusterName, ServiceName, TrustDomain};
+use mesh::model::{ClusterName, Scope, ServiceName, TrustDomain};
 use proptest::prelude::*;
 
 const CLUSTERS: [&str; 4] = ["east", "west", "north", "hub"];
@@ -123,7 +124,7 @@ fn actions() -> impl Strategy<Value = Action> {
 }
 
 /// A token, and the join that uses it.
-fn admission(id: String, of: usize, domain: usize, key: u8, create: fn(NewToken) -> Action) -> Vec<Action> {
+fn admission(id: String, of: usize, domain: usize, key: u8, create: impl FnOnce(NewToken) -> Action) -> Vec<Action> {
     let token = NewToken {
         id: id.clone(),
         secret_sha256: [7; 32],
@@ -143,6 +144,13 @@ fn admission(id: String, of: usize, domain: usize, key: u8, create: fn(NewToken)
     vec![create(token), Action::Join(join)]
 }
 
+fn scopes() -> impl Strategy<Value = Scope> {
+    let list = |texts: &'static [&str]| prop::sample::select(texts).prop_map(|text| text.parse().unwrap());
+    let services = || list(&["*", "*", "default", "shop/cart,default/web", ""]);
+    (services(), services(), list(&["*", "*", "east", "west,north", "east,west", ""]))
+        .prop_map(|(may_export, may_import, peers)| Scope { may_export, may_import, peers, ..Scope::default() })
+}
+
 /// Actions that are likely to be accepted, some only as a sequence.
 fn episodes() -> impl Strategy<Value = Vec<Action>> {
     let limit = |below: u64| proptest::option::of(0..below);
@@ -158,7 +166,17 @@ fn episodes() -> impl Strategy<Value = Vec<Action>> {
             let create = if id % 3 == 0 { Action::CreateTokenReusingName } else { Action::CreateToken };
             admission(id.to_string(), of, domain, key, create)
         }),
-        1 => Just(vec![Action::RaiseFeatureLevel { level: FeatureLevel::LATEST, history_id: HistoryId([1; 16]) }]),
+        4 => (0..3usize, scopes())
+            .prop_map(|(of, scope)| vec![Action::SetScope { cluster: cluster(of), scope, replaces_set_at_ms: 0 }]),
+        1 => (any::<u32>(), 0..3usize, scopes()).prop_map(|(id, of, scope)| {
+            admission(id.to_string(), of, of, 0, |token| Action::CreateScopedToken { token, reuses_name: true, scope })
+        }),
+        2 => (0..3usize, "[ab]").prop_map(|(of, id)| {
+            let claim = Claim { instance: Instance { id, ..Instance::default() }, ..Claim::default() };
+            vec![Action::ClaimName { cluster: cluster(of), claim, sign: HolderSign::Heard }]
+        }),
+        1 => (0..3usize, "[ab]").prop_map(|(of, instance)| vec![Action::HandOver { cluster: cluster(of), instance }]),
+        3 => Just(vec![Action::RaiseFeatureLevel { level: FeatureLevel::LATEST, history_id: HistoryId([1; 16]) }]),
         1 => (0..3usize, limit(3), limit(400), limit(3)).prop_map(|(of, exports, bytes, addresses)| {
             let overrides = QuotaOverrides { exports, bytes, addresses };
             vec![Action::SetQuota { cluster: cluster(of), overrides, reset: of == 0 }]
@@ -175,8 +193,16 @@ pub(crate) fn commands() -> impl Strategy<Value = Vec<Command>> {
     let steps = prop_oneof![actions().prop_map(|action| vec![action]), episodes()];
     proptest::collection::vec(steps, 1..80).prop_map(|steps| {
         let prologue = (0..3usize).flat_map(|of| admission(format!("p{of}"), of, of, 0, Action::CreateToken));
-        let actions = prologue.chain(steps.concat()).enumerate();
-        actions.map(|(at, action)| Command { actor: format!("actor-{}", at % 3), now_ms: at as u64, action }).collect()
+        let mut state = State::default();
+        let command = |(at, mut action): (usize, Action)| {
+            if let Action::SetScope { cluster, replaces_set_at_ms, .. } = &mut action {
+                *replaces_set_at_ms = state.scope_of_name(cluster).map_or(0, |it| it.set_at_ms);
+            }
+            let command = Command { actor: format!("actor-{}", at % 3), now_ms: at as u64, action };
+            state.apply(&command);
+            command
+        };
+        prologue.chain(steps.concat()).enumerate().map(command).collect()
     })
 }
 

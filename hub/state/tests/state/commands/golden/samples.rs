@@ -1,8 +1,8 @@
 //! What the golden files are made of. Every action is accepted, and together they write every kind of row.
 
 use hub_state::{
-    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, Key, NodeChange, Operation, OperatorRole,
-    QuotaOverrides, Refusal, Role, SignedFact, Statement,
+    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, NodeChange, Operation,
+    OperatorRole, QuotaOverrides, Refusal, Role, SignedFact, Statement,
 };
 
 use crate::commands::support::*;
@@ -23,12 +23,14 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
         actions.extend(["read-only", "operator"].map(revoke_credential));
         actions.push(Action::RecordRootRotation { root: "second".to_owned() });
     }
-    if level >= FeatureLevel::EVACUATION {
-        actions.push(Action::RaiseFeatureLevel { level: FeatureLevel::EVACUATION, history_id: HistoryId([7; 16]) });
+    if level >= FeatureLevel::MEMBER_CONTROLS {
+        actions
+            .push(Action::RaiseFeatureLevel { level: FeatureLevel::MEMBER_CONTROLS, history_id: HistoryId([7; 16]) });
         actions.extend([token("d", "north", "north.demo"), Action::Join(join("d", "north"))]);
         let options = DrainOptions { all: true, for_ms: Some(0) };
         actions.push(Action::DrainWithOptions { cluster: cluster("east"), role: east(), over_ms: 5, options });
         actions.push(Action::EndDrill { cluster: cluster("east") });
+        actions.extend(member_actions());
     }
     actions
 }
@@ -69,6 +71,23 @@ fn versioned_actions() -> Vec<Action> {
     ]
 }
 
+fn member_actions() -> Vec<Action> {
+    let (site, green, rights) = (|| cluster("site"), || "green".to_owned(), || scope(["a", "b/c", "", "*"]));
+    let [withdraw, remove] = departure("site");
+    vec![
+        creator_with_ceiling("ci", rights()),
+        with_scope(token("e", "site", "site.demo"), rights()),
+        Action::Join(join("e", "site")),
+        Action::SetScope { cluster: cluster("north"), scope: rights(), replaces_set_at_ms: 0 },
+        Action::ClaimName { cluster: site(), claim: claim("blue"), sign: HolderSign::Unheard },
+        Action::ClaimName { cluster: site(), claim: claim("green"), sign: HolderSign::Heard },
+        Action::NoteStoppedInstance { cluster: site(), instance: green() },
+        Action::HandOver { cluster: site(), instance: green() },
+        Action::OfInstance { cluster: site(), instance: green(), action: Box::new(withdraw) },
+        remove,
+    ]
+}
+
 pub(super) fn refusals(level: FeatureLevel) -> Vec<Refusal> {
     let key = || Key::Address("a/a".parse().unwrap());
     let (east, text) = (|| cluster("east"), || "text".to_owned());
@@ -102,6 +121,11 @@ pub(super) fn refusals(level: FeatureLevel) -> Vec<Refusal> {
         refusals.push(Refusal::CredentialUnknown { name: name() });
         refusals.push(Refusal::LastAdministrator { name: name() });
         refusals.push(Refusal::CredentialRevoked);
+    }
+    if level >= FeatureLevel::MEMBER_CONTROLS {
+        refusals.push(Refusal::OutsideScope { cluster: east(), service: "a/a".parse().unwrap() });
+        refusals.push(Refusal::AboveCeiling { excess: text(), ceiling: text() });
+        refusals.push(Refusal::Fenced { cluster: east() });
     }
     refusals
 }

@@ -1,0 +1,59 @@
+//! The agent's standing at the hub.
+
+use mesh::model::Scope;
+use serde::{Deserialize, Serialize};
+
+/// The answer to `GetMembership`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct Membership {
+    /// The id of this instance of the cluster.
+    pub instance: String,
+    /// Whether it has the cluster's name.
+    pub standing: Standing,
+    /// The instance that has the name, with its description.
+    pub holder: Option<String>,
+    /// The fenced instances that are running.
+    pub copies: Vec<String>,
+    /// The cluster's scope, if it has one.
+    pub scope: Option<Scope>,
+    /// Why the last call to the hub failed.
+    pub hub_error: Option<String>,
+}
+
+/// What the hub has said about an instance.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Standing {
+    /// It has the name.
+    Serving,
+    /// It gets the name if the holder has stopped.
+    Waiting,
+    /// Only a handover gives it the name.
+    Fenced,
+    /// The hub is below feature level 4.
+    Untracked,
+    /// Nothing yet.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+impl Membership {
+    /// Why this instance publishes nothing, with a hint.
+    pub fn problem(&self, cluster: &str) -> Option<String> {
+        let id = &self.instance;
+        let holder = self.holder.as_deref().unwrap_or("another instance");
+        match self.standing {
+            Standing::Waiting => Some(format!(
+                "instance {id} waits for the name {cluster}, which {holder} has; hint: if that has stopped, this takes a \
+                 few seconds once the hub is reachable"
+            )),
+            Standing::Fenced => Some(format!(
+                "instance {id} is fenced, because {holder} has the name {cluster}; hint: stop it, or run `hubctl cluster \
+                 handover {cluster} --to {id}`"
+            )),
+            Standing::Serving | Standing::Untracked | Standing::Unknown => None,
+        }
+    }
+}

@@ -1,0 +1,33 @@
+//! Tells an installation of a member from its copies, by what no backup and no disk image contains (ADR 42).
+
+use std::path::Path;
+
+use api::hub::Instance;
+
+/// The gRPC metadata in which a member's calls name its instance.
+pub const INSTANCE_HEADER: &str = "isthmus-instance";
+
+/// The instance whose agent has this data directory. It changes with each boot.
+pub fn instance_in_directory(data_dir: &Path) -> Instance {
+    let of_kernel = |name: &str| std::fs::read_to_string(Path::new("/proc/sys/kernel").join(name)).unwrap_or_default();
+    let path = data_dir.canonicalize().unwrap_or_else(|_| data_dir.to_owned());
+    // A container has another path for a directory than its host, and two containers can have the same for two.
+    #[cfg(unix)]
+    let place = {
+        use std::os::unix::fs::MetadataExt as _;
+        path.metadata().map(|it| format!("{}/{}", it.dev(), it.ino())).unwrap_or_default()
+    };
+    #[cfg(not(unix))]
+    let place = path.display().to_string();
+    let description = format!("{}:{}", of_kernel("hostname").trim(), path.display());
+    Instance { id: id_of(&(of_kernel("random/boot_id") + &place)), description }
+}
+
+/// The instance in the cluster whose namespace `kube-system` has this UID and time of creation.
+pub fn instance_on_kubernetes(uid: &str, created: &str) -> Instance {
+    Instance { id: id_of(uid), description: format!("Kubernetes cluster {uid}, created {created}") }
+}
+
+fn id_of(source: &str) -> String {
+    identity::hex(&identity::sha256(source.as_bytes())[..6])
+}

@@ -1,0 +1,93 @@
+//! Which instance of each cluster holds its name, as its gateways show it (ADR 42).
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+use api::tunnel::ReverseHello;
+use mesh::model::TrustDomain;
+use mesh::timers::HOLDER_WAIT;
+use mesh::transport::Rivals;
+
+/// A trust domain from TLS, and the name that a gateway claims.
+type GatewayName = (TrustDomain, String);
+
+#[derive(Debug)]
+pub(crate) struct Holders {
+    settled_at: Instant,
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    newest_tenures: BTreeMap<TrustDomain, u64>,
+    rivals: BTreeMap<GatewayName, Rivals>,
+}
+
+/// A reverse connection among those of its name, for as long as its heartbeats last.
+pub(super) struct Candidate<'a> {
+    holders: &'a Holders,
+    name: GatewayName,
+    process: u64,
+}
+
+impl Default for Holders {
+    fn default() -> Self {
+        Self { settled_at: Instant::now() + HOLDER_WAIT, state: Mutex::default() }
+    }
+}
+
+impl Holders {
+    pub(super) fn observe(&self, cluster: &TrustDomain, tenure: Option<u64>) {
+        let mut state = self.state();
+        let newest = state.newest_tenures.entry(cluster.clone()).or_default();
+        *newest = tenure.unwrap_or(0).max(*newest);
+    }
+
+    /// Whether the name has gone to another instance than the one with this tenure.
+    pub(super) fn is_superseded(&self, cluster: &TrustDomain, tenure: Option<u64>) -> bool {
+        tenure.is_some() && tenure < self.state().newest_tenures.get(cluster).copied()
+    }
+
+    /// Forgets the clusters that have left, whose names may be used again.
+    pub(super) fn retain(&self, is_member: impl Fn(&TrustDomain) -> bool) {
+        self.state().newest_tenures.retain(|cluster, _| is_member(cluster));
+    }
+
+    pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello) -> Candidate<'_> {
+        self.observe(cluster, hello.tenure);
+        let name = (cluster.clone(), hello.gateway.clone());
+        self.state().rivals.entry(name.clone()).or_default().arrive(hello.instance, hello.tenure, Instant::now());
+        Candidate { holders: self, name, process: hello.instance }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Candidate<'_> {
+    pub(super) fn try_choose(&self) -> bool {
+        let mut state = self.holders.state();
+        let newest = state.newest_tenures.get(&self.name.0).copied().unwrap_or(0);
+        let rivals = state.rivals.get_mut(&self.name);
+        rivals.is_some_and(|it| it.try_choose(self.process, newest, self.holders.settled_at, Instant::now()))
+    }
+
+    /// Notes a heartbeat, and returns whether the process gets flows.
+    pub(super) fn hear(&self) -> bool {
+        let mut state = self.holders.state();
+        let Some(rivals) = state.rivals.get_mut(&self.name) else { return false };
+        rivals.hear(self.process, Instant::now());
+        rivals.is_chosen(self.process)
+    }
+}
+
+impl Drop for Candidate<'_> {
+    fn drop(&mut self) {
+        let mut state = self.holders.state();
+        if state.rivals.get_mut(&self.name).is_some_and(|rivals| rivals.leave(self.process)) {
+            state.rivals.remove(&self.name);
+        }
+    }
+}

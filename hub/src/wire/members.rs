@@ -1,0 +1,61 @@
+//! The scopes and instances of members.
+
+use api::hub as pb;
+use hub_state::{Claim, FencedInstance, Instance, MemberDetails, Standing};
+use mesh::model::Scope;
+use tonic::Status;
+
+const ID_MAX: usize = 64;
+const TEXT_MAX: usize = 200;
+
+pub(crate) fn scope(scope: Option<&api::trust::Scope>) -> Result<Option<Scope>, Status> {
+    scope.map(Scope::try_from).transpose().map_err(|error| Status::invalid_argument(error.to_string()))
+}
+
+pub(crate) fn instance_id(id: &str) -> Result<String, Status> {
+    let is_valid = (1..=ID_MAX).contains(&id.len()) && id.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    let invalid = || Status::invalid_argument("instance: invalid id; hint: see `hubctl cluster instances`");
+    is_valid.then(|| id.to_owned()).ok_or_else(invalid)
+}
+
+pub(crate) fn claim(claim: pb::InstanceClaim) -> Result<Claim, Status> {
+    let instance = claim.instance.unwrap_or_default();
+    Ok(Claim {
+        instance: Instance { id: instance_id(&instance.id)?, description: printable(&instance.description) },
+        previous_id: printable(&claim.previous_id),
+        was_fenced: claim.was_fenced,
+        held_since_ms: claim.held_since_ms,
+        shortfall: printable(&claim.shortfall),
+        is_late: claim.is_late,
+    })
+}
+
+/// A member's text is stored, and shown on operators' terminals.
+fn printable(text: &str) -> String {
+    text.chars().take(TEXT_MAX).map(|it| if it == ' ' || it.is_ascii_graphic() { it } else { '?' }).collect()
+}
+
+pub(crate) fn to_standing(standing: Standing) -> pb::Standing {
+    match standing {
+        Standing::Serving => pb::Standing::Serving,
+        Standing::Waiting => pb::Standing::Waiting,
+        Standing::Fenced => pb::Standing::Fenced,
+    }
+}
+
+pub(super) fn to_details(MemberDetails { scope, instances }: &MemberDetails) -> pb::Cluster {
+    let instance = |it: &Instance| pb::Instance { id: it.id.clone(), description: it.description.clone() };
+    let fenced = |it: &FencedInstance| pb::FencedInstance {
+        instance: Some(instance(&it.instance)),
+        is_running: it.is_running,
+        was_replaced: it.was_replaced,
+        shortfall: it.shortfall.clone(),
+    };
+    pb::Cluster {
+        scope: scope.as_ref().map(|record| (&record.scope).into()),
+        scope_set_at_ms: scope.as_ref().map_or(0, |record| record.set_at_ms),
+        holder: instances.holder.as_ref().map(instance),
+        fenced: instances.fenced.iter().map(fenced).collect(),
+        ..pb::Cluster::default()
+    }
+}

@@ -1,0 +1,146 @@
+//! Which of the installations that have a member's keys holds its name (ADR 42).
+
+use serde::{Deserialize, Serialize};
+
+/// The most fenced instances that are listed. The others remember by themselves that they are fenced.
+const FENCED_MAX: usize = 16;
+
+/// One Kubernetes cluster, or one data directory during one boot.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Instance {
+    /// The same for all its agents.
+    pub id: String,
+    /// Helps an operator to find it.
+    pub description: String,
+}
+
+/// An instance that gets the name only by a handover.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FencedInstance {
+    /// Which one it is.
+    pub instance: Instance,
+    /// Its agent is in contact with the hub.
+    pub is_running: bool,
+    /// It had the name until a handover.
+    pub was_replaced: bool,
+    /// What callers would lose if it got the name.
+    pub shortfall: String,
+}
+
+/// The instances of one member.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Instances {
+    /// The only one that may write.
+    pub holder: Option<Instance>,
+    /// When the name last changed hands, in Unix milliseconds. It only grows.
+    pub held_since_ms: u64,
+    /// The oldest first.
+    pub fenced: Vec<FencedInstance>,
+}
+
+/// What an agent says when it renews the lease.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Claim {
+    /// Where it runs.
+    pub instance: Instance,
+    /// The instance that got the last answer in the agent's state. It differs after a reboot, and in a copy.
+    pub previous_id: String,
+    /// Whether that answer was [`Standing::Fenced`].
+    pub was_fenced: bool,
+    /// [`Instances::held_since_ms`] in that answer.
+    pub held_since_ms: u64,
+    /// See [`FencedInstance::shortfall`].
+    pub shortfall: String,
+    /// It did not reach the hub at once, so the holder may have been cut off too.
+    pub is_late: bool,
+}
+
+/// What the leader has heard of the holder since an instance first claimed the name.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HolderSign {
+    /// Both run at once.
+    Heard,
+    /// It may yet call.
+    Awaited,
+    /// Nothing. It is gone once its lease has ended.
+    Unheard,
+}
+
+/// The hub's answer to a claim.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Standing {
+    /// It has the name.
+    Serving,
+    /// It gets the name if the holder has stopped.
+    Waiting,
+    /// Only a handover gives it the name.
+    Fenced,
+}
+
+impl Instances {
+    /// Whether this instance has the name.
+    pub fn is_held_by(&self, id: &str) -> bool {
+        self.holder.as_ref().is_some_and(|holder| holder.id == id)
+    }
+
+    pub(crate) fn find_fenced(&self, id: &str) -> Option<&FencedInstance> {
+        self.fenced.iter().find(|it| it.instance.id == id)
+    }
+
+    /// Answers a claim, and records what follows from it.
+    pub fn claim(&mut self, claim: &Claim, is_lease_live: bool, sign: HolderSign, now_ms: u64) -> Standing {
+        let id = &claim.instance.id;
+        // A hub that was restored from a backup learns of a later handover from either of the two instances.
+        let is_hub_behind = claim.held_since_ms > self.held_since_ms;
+        if self.is_held_by(id) {
+            if !(is_hub_behind && claim.was_fenced) {
+                self.held_since_ms = self.held_since_ms.max(claim.held_since_ms);
+                return Standing::Serving;
+            }
+            self.holder = None;
+        } else if is_hub_behind && !claim.was_fenced && claim.previous_id == *id {
+            self.hand_over(claim.instance.clone(), claim.held_since_ms);
+            return Standing::Serving;
+        }
+        let listed = self.find_fenced(id).or_else(|| self.find_fenced(&claim.previous_id));
+        if listed.is_some() || claim.was_fenced || (sign == HolderSign::Heard && self.holder.is_some()) {
+            self.fence(FencedInstance {
+                instance: claim.instance.clone(),
+                is_running: true,
+                was_replaced: listed.is_some_and(|it| it.was_replaced),
+                shortfall: claim.shortfall.clone(),
+            });
+            return Standing::Fenced;
+        }
+        if self.holder.is_some() && (is_lease_live || sign == HolderSign::Awaited) {
+            return Standing::Waiting;
+        }
+        // The previous holder is not fenced, so that its backups can still replace a successor that is lost.
+        self.holder = None;
+        self.hand_over(claim.instance.clone(), now_ms.max(claim.held_since_ms.saturating_add(1)));
+        Standing::Serving
+    }
+
+    /// Gives the name to an instance, and fences its holder.
+    pub(crate) fn hand_over(&mut self, to: Instance, now_ms: u64) {
+        self.fenced.retain(|it| it.instance.id != to.id);
+        self.held_since_ms = now_ms.max(self.held_since_ms.saturating_add(1));
+        if let Some(instance) = self.holder.replace(to) {
+            self.fence(FencedInstance { instance, is_running: false, was_replaced: true, shortfall: String::new() });
+        }
+    }
+
+    fn fence(&mut self, new: FencedInstance) {
+        if let Some(known) = self.fenced.iter_mut().find(|it| it.instance.id == new.instance.id) {
+            *known = new;
+            return;
+        }
+        if self.fenced.len() >= FENCED_MAX {
+            // A replaced instance may not have heard of it, so it is forgotten last.
+            let stopped = self.fenced.iter().enumerate().filter(|(_, it)| !it.is_running);
+            let Some((oldest, _)) = stopped.min_by_key(|(_, it)| it.was_replaced) else { return };
+            self.fenced.remove(oldest);
+        }
+        self.fenced.push(new);
+    }
+}

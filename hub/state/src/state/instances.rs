@@ -1,0 +1,86 @@
+//! The commands that change which instance has a member's name.
+
+use mesh::model::ClusterName;
+
+use super::apply_context::{ApplyContext, CommandEffect};
+use super::leases;
+use crate::instances::{Claim, HolderSign, Instance, Instances, Standing};
+use crate::refusal::Refusal;
+use crate::state::State;
+
+pub(super) fn claim(
+    context: &mut ApplyContext<'_>,
+    cluster: &ClusterName,
+    claim: &Claim,
+    sign: HolderSign,
+    now_ms: u64,
+) -> Result<CommandEffect, Refusal> {
+    let before = context.state().instances(cluster);
+    let is_live = context.state().is_live(cluster);
+    let standing = context.change_details(cluster, |details| details.instances.claim(claim, is_live, sign, now_ms))?;
+    if context.state().instances(cluster) == before {
+        return Ok(CommandEffect::Replayed(context.revision() - 1));
+    }
+    if standing == Standing::Serving {
+        // A second claimant must not find the lease ended too.
+        leases::revive(context, cluster, now_ms)?;
+    }
+    let result = if standing == Standing::Serving { "has the name" } else { "is fenced" };
+    let Instance { id, description } = &claim.instance;
+    Ok(CommandEffect::Changed(format!("instance {id} ({description}) of cluster {cluster} {result}")))
+}
+
+pub(super) fn note_stopped(
+    context: &mut ApplyContext<'_>,
+    cluster: &ClusterName,
+    id: &str,
+) -> Result<CommandEffect, Refusal> {
+    let was_running = context.change_details(cluster, |details| {
+        let fenced = details.instances.fenced.iter_mut().find(|it| it.instance.id == id);
+        fenced.is_some_and(|it| std::mem::take(&mut it.is_running))
+    })?;
+    if !was_running {
+        return Ok(CommandEffect::Replayed(context.revision() - 1));
+    }
+    Ok(CommandEffect::Changed(format!("instance {id} of cluster {cluster} has stopped")))
+}
+
+pub(super) fn hand_over(
+    context: &mut ApplyContext<'_>,
+    cluster: &ClusterName,
+    id: &str,
+    now_ms: u64,
+) -> Result<CommandEffect, Refusal> {
+    context.require_member(cluster)?;
+    let instances = context.state().instances(cluster);
+    if instances.is_held_by(id) {
+        return Ok(CommandEffect::Replayed(context.revision() - 1));
+    }
+    let Some(fenced) = instances.find_fenced(id) else {
+        let why = format!("{cluster} has no such instance\nhint: see `hubctl cluster instances {cluster}`");
+        return Err(Refusal::Invalid { why });
+    };
+    context.change_details(cluster, |details| details.instances.hand_over(fenced.instance.clone(), now_ms))?;
+    Ok(CommandEffect::Changed(format!(
+        "hand over cluster {cluster} to instance {id} ({})",
+        fenced.instance.description
+    )))
+}
+
+impl State {
+    /// The instances of a member.
+    pub fn instances(&self, cluster: &ClusterName) -> Instances {
+        self.details(cluster).map(|details| details.instances.clone()).unwrap_or_default()
+    }
+
+    /// Whether an instance may act for a member. An unknown one may while no agent runs, so that a machine can leave
+    /// after a reboot.
+    pub fn check_instance(&self, cluster: &ClusterName, id: &str) -> Result<(), Refusal> {
+        let Some(instances) = self.details(cluster).map(|details| &details.instances) else { return Ok(()) };
+        let is_vacant = instances.holder.is_none() || !self.is_live(cluster);
+        if instances.is_held_by(id) || (is_vacant && instances.find_fenced(id).is_none()) {
+            return Ok(());
+        }
+        Err(Refusal::Fenced { cluster: cluster.clone() })
+    }
+}

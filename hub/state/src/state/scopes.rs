@@ -1,0 +1,104 @@
+//! Giving members their scopes (ADR 43).
+
+use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord};
+
+use super::apply_context::{ApplyContext, CommandEffect};
+use super::serials;
+use crate::command::Join;
+use crate::key::Key;
+use crate::key_range;
+use crate::record::{Record, RecordKey};
+use crate::refusal::Refusal;
+use crate::state::State;
+
+pub(super) fn set(
+    context: &mut ApplyContext<'_>,
+    cluster: &ClusterName,
+    scope: &Scope,
+    replaces_set_at_ms: u64,
+    now_ms: u64,
+) -> Result<CommandEffect, Refusal> {
+    context.require_member(cluster)?;
+    match context.state().scope_of_name(cluster).filter(|current| current.set_at_ms != replaces_set_at_ms) {
+        Some(current) if current.scope == *scope => Ok(CommandEffect::Replayed(context.revision() - 1)),
+        Some(_) => {
+            Err(Refusal::Invalid { why: "the scope has changed meanwhile\nhint: run the command again".to_owned() })
+        }
+        None => {
+            replace(context, cluster, scope.clone(), now_ms)?;
+            Ok(CommandEffect::Changed(format!("set the scope of cluster {cluster}: {scope}")))
+        }
+    }
+}
+
+/// A token gets what it does not say from the ceiling of its creator.
+pub(super) fn of_new_token(wanted: Option<&Scope>, ceiling: Option<&Scope>) -> Result<Option<Scope>, Refusal> {
+    let Some((wanted, ceiling)) = wanted.zip(ceiling) else { return Ok(wanted.or(ceiling).cloned()) };
+    let peers = if wanted.peers.is_everything() { &ceiling.peers } else { &wanted.peers };
+    let scope = Scope { peers: peers.clone(), ..wanted.clone() };
+    match scope.excess_over(ceiling) {
+        Some(excess) => Err(Refusal::AboveCeiling { excess, ceiling: ceiling.to_string() }),
+        None => Ok(Some(scope)),
+    }
+}
+
+/// A join only narrows the scope that its name has. Returns the result.
+pub(super) fn apply_join(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) -> Result<Option<Scope>, Refusal> {
+    let earlier = context.state().scope_of_name(&join.cluster).cloned();
+    let of_token = context.state().token_scope(&join.token_id).cloned();
+    context.delete_record(RecordKey::FormerScope(join.cluster.clone()));
+    if let Some(earlier) = &earlier {
+        context.change_details(&join.cluster, |details| details.scope = Some(earlier.clone()))?;
+    }
+    let earlier = earlier.map(|record| record.scope);
+    let Some(of_token) = of_token else { return Ok(earlier) };
+    let scope = of_token.intersection(&earlier.unwrap_or_else(Scope::unrestricted));
+    replace(context, &join.cluster, scope.clone(), now_ms)?;
+    Ok(Some(scope))
+}
+
+fn replace(context: &mut ApplyContext<'_>, cluster: &ClusterName, scope: Scope, now_ms: u64) -> Result<(), Refusal> {
+    context.change_details(cluster, |details| {
+        let after_previous = details.scope.as_ref().map_or(1, |previous| previous.set_at_ms + 1);
+        details.scope = Some(ScopeRecord { scope, set_at_ms: now_ms.max(after_previous) });
+    })?;
+    let exports = key_range::exports_of(&context.state().resources, cluster).map(|(key, _)| key);
+    let outside: Vec<Key> = exports.filter(|key| check_put(context.state(), key).is_err()).cloned().collect();
+    outside.iter().for_each(|key| serials::withdraw(context, key));
+    Ok(())
+}
+
+/// Refuses an export outside its member's scope.
+pub(super) fn check_put(state: &State, key: &Key) -> Result<(), Refusal> {
+    let Key::Export(cluster, service) = key else { return Ok(()) };
+    if service.is_marker() || state.scope_of_name(cluster).is_none_or(|record| record.scope.allows_export(service)) {
+        return Ok(());
+    }
+    Err(Refusal::OutsideScope { cluster: cluster.clone(), service: service.clone() })
+}
+
+impl State {
+    /// The scope of a member, or of a cluster that has left.
+    pub fn scope_of_name(&self, cluster: &ClusterName) -> Option<&ScopeRecord> {
+        match self.records.get(&RecordKey::FormerScope(cluster.clone())) {
+            Some(Record::FormerScope { scope, .. }) => Some(scope),
+            _ => self.details(cluster)?.scope.as_ref(),
+        }
+    }
+
+    /// The scope that a token gives.
+    pub fn token_scope(&self, id: &str) -> Option<&Scope> {
+        match self.records.get(&RecordKey::TokenScope(id.to_owned())) {
+            Some(Record::TokenScope { scope, .. }) => Some(scope),
+            _ => None,
+        }
+    }
+
+    /// The widest scope that the tokens of a credential may have.
+    pub fn ceiling(&self, name: &CredentialName) -> Option<&Scope> {
+        match self.records.get(&RecordKey::Ceiling(name.clone())) {
+            Some(Record::Ceiling { scope, .. }) => Some(scope),
+            _ => None,
+        }
+    }
+}

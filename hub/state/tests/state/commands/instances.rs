@@ -1,0 +1,67 @@
+//! One live instance for each name.
+
+use hub_state::HolderSign::{Awaited, Heard, Unheard};
+use hub_state::Standing::{Fenced, Serving, Waiting};
+use hub_state::{Action, ApplyResult, Claim, Instances, State};
+
+use super::support::*;
+
+fn held_by_blue() -> Instances {
+    let mut instances = Instances::default();
+    assert_eq!(instances.claim(&claim("blue"), true, Unheard, 10), Serving);
+    instances
+}
+
+#[test]
+fn a_newcomer_gets_the_name_only_if_its_holder_is_gone() {
+    for (is_live, sign, expected) in
+        [(true, Heard, Fenced), (true, Unheard, Waiting), (false, Awaited, Waiting), (false, Unheard, Serving)]
+    {
+        assert_eq!(held_by_blue().claim(&claim("green"), is_live, sign, 20), expected, "{is_live}, {sign:?}");
+    }
+}
+
+#[test]
+fn a_fence_outlasts_the_holder_a_reboot_and_a_flood_of_copies() {
+    let mut instances = held_by_blue();
+    for number in 0..10_000 {
+        assert_eq!(instances.claim(&claim(&number.to_string()), true, Heard, 20), Fenced);
+    }
+    assert_eq!(instances.fenced.len(), 16);
+    let rebooted = Claim { previous_id: "0".to_owned(), ..claim("rebooted") };
+    for copy in [claim("0"), rebooted, Claim { was_fenced: true, ..claim("9999") }] {
+        assert_eq!(instances.claim(&copy, false, Unheard, 30), Fenced);
+    }
+}
+
+#[test]
+fn a_restored_hub_learns_of_a_later_handover_in_either_order() {
+    let later = |id: &str, was_fenced| Claim { previous_id: id.to_owned(), was_fenced, held_since_ms: 50, ..claim(id) };
+    let [old, new] = [(later("blue", true), Fenced), (later("green", false), Serving)];
+    for order in [[&old, &new], [&new, &old]] {
+        let mut instances = held_by_blue();
+        for (claim, expected) in order.repeat(2) {
+            assert_eq!(instances.claim(claim, true, Unheard, 60), *expected);
+        }
+    }
+}
+
+#[test]
+fn only_the_holder_writes_before_and_after_a_handover() {
+    fn write_as(state: &mut State, id: &str) -> ApplyResult {
+        let action = Box::new(transact(east(), id, vec![export("east", "a/a", state.revision(), &[])]));
+        apply(state, Action::OfInstance { cluster: cluster("east"), instance: id.to_owned(), action })
+    }
+    let mut state = latest();
+    for id in ["blue", "green"] {
+        revision(apply(&mut state, Action::ClaimName { cluster: cluster("east"), claim: claim(id), sign: Heard }));
+    }
+    revision(write_as(&mut state, "blue"));
+    assert_eq!(refusal(write_as(&mut state, "green")), "fenced");
+    let hand_over = |id: &str| Action::HandOver { cluster: cluster("east"), instance: id.to_owned() };
+    assert_eq!(refusal(apply(&mut state, hand_over("typo"))), "invalid");
+    revision(apply(&mut state, hand_over("green")));
+    revision(write_as(&mut state, "green"));
+    revision(apply(&mut state, Action::ExpireLease { cluster: cluster("east"), epoch: 1 }));
+    assert_eq!(refusal(write_as(&mut state, "blue")), "fenced");
+}

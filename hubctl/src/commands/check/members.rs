@@ -1,0 +1,52 @@
+//! Copies of members, and whether scopes are enforced.
+
+use std::collections::BTreeMap;
+use std::future::ready;
+
+use admin_api::agent::GetMembership;
+use api::hub::Cluster as Record;
+use mesh::CollectTree as _;
+
+use super::probe::{Check, PROBE_TIMEOUT, Verdict};
+use crate::commands::mesh::standing::copies_problem;
+use crate::commands::scope::enforcement;
+use crate::context::Context;
+use crate::installation::{Cluster, Import};
+
+/// None if the hub does not answer, which has its own row.
+pub(super) async fn records(context: &Context) -> Vec<Record> {
+    let Ok(hub) = context.hub() else { return Vec::new() };
+    crate::commands::mesh::records(&hub.with_deadline(PROBE_TIMEOUT)).await.unwrap_or_default()
+}
+
+/// Only a mesh with copies or scopes has these rows.
+pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Check> {
+    let row = |hop: String, verdict: Verdict, seen: String| Check::judged(hop, ready((verdict, seen)));
+    let mut checks = Vec::new();
+    for record in records {
+        let problem = copies_problem(&record.name, &Vec::from_iter(record.copies().map(ToString::to_string)));
+        checks.extend(problem.map(|it| row(format!("{}: copies", record.name), Verdict::Warn, it)));
+    }
+    let asked = clusters.iter().map(|it| it.agent.get_document(&GetMembership, PROBE_TIMEOUT));
+    for (cluster, answer) in clusters.iter().zip(futures_util::future::join_all(asked).await) {
+        let problem = answer.ok().and_then(|it| it.problem(&cluster.name));
+        checks.extend(problem.map(|it| row(format!("{}: instance", cluster.name), Verdict::Fail, it)));
+    }
+    let peers = records.iter().filter_map(|it| Some(enforcement::peers(&it.name, &it.restriction()?, records)));
+    let peers: BTreeMap<_, _> = peers.flatten().map(|it| (&it.name, it)).collect_tree();
+    if !peers.is_empty() {
+        let gaps = enforcement::gaps(peers.into_values().collect(), clusters).await;
+        let found = gaps.problem().map(|it| (Verdict::Fail, it)).or(gaps.doubt().map(|it| (Verdict::Warn, it)));
+        let (verdict, seen) = found.unwrap_or((Verdict::Ok, "enforced by all connected proxies".to_owned()));
+        checks.push(row("clusters: scopes".to_owned(), verdict, seen));
+    }
+    checks
+}
+
+/// An import that a scope forbids is not meant to work.
+pub(super) fn is_in_scope(records: &[Record], import: &Import) -> bool {
+    let scope = |name: &str| records.iter().find(|it| it.name == name)?.restriction();
+    let service = format!("{}/{}", import.namespace, import.name);
+    scope(&import.from).is_none_or(|it| it.peers.covers(&import.to) && it.may_export.covers(&service))
+        && scope(&import.to).is_none_or(|it| it.peers.covers(&import.from) && it.may_import.covers(&service))
+}

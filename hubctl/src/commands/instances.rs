@@ -1,0 +1,101 @@
+//! `hubctl cluster instances` and `hubctl cluster handover`.
+
+use ::mesh::model::ClusterName;
+use ::mesh::timers::HANDOVER_DEADLINE;
+use anyhow::Result;
+use api::hub::{Cluster, FencedInstance, HandOverRequest, Instance};
+use hint::Hint;
+use serde::Serialize;
+use serde_json::json;
+
+use super::mesh::{record_of, records};
+use crate::cli::Handover;
+use crate::context::Context;
+use crate::failure::explain_old_node;
+use crate::installation::recorded;
+use crate::output::{self, Table, note};
+
+#[derive(Serialize)]
+struct Row<'a> {
+    instance: &'a str,
+    state: &'static str,
+    running: bool,
+    description: &'a str,
+    shortfall: &'a str,
+}
+
+pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
+    let hub = context.hub()?;
+    let records = records(&hub).await?;
+    let record = record_of(&records, name)?;
+    let is_live = super::mesh::lease_is_live(Ok(hub), name.as_str()).await.map_err(anyhow::Error::msg)?;
+    let mut rows = Vec::new();
+    if let Some(Instance { id, description }) = &record.holder {
+        rows.push(Row { instance: id, state: "serving", running: is_live, description, shortfall: "" });
+    }
+    for FencedInstance { instance, is_running, was_replaced, shortfall } in &record.fenced {
+        let Some(Instance { id, description }) = instance else { continue };
+        let state = if *was_replaced { "replaced" } else { "copy" };
+        rows.push(Row { instance: id, state, running: *is_running, description, shortfall });
+    }
+    let mut table = Table::new(&["INSTANCE", "STATE", "RUNNING", "WHERE", "NOT READY"]);
+    for Row { instance, state, running, description, shortfall } in &rows {
+        table.row([*instance, state, if *running { "yes" } else { "no" }, description, shortfall].map(str::to_owned));
+    }
+    output::print(context.output, &table, &rows)?;
+    if rows.is_empty() {
+        note(&format!(
+            "warning: nothing protects {name} from a copy\nhint: that needs a running agent of 0.5.0, and feature level 4"
+        ));
+    }
+    Ok(0)
+}
+
+pub(super) async fn hand_over(context: &Context, options: Handover) -> Result<u8> {
+    let hub = context.hub()?;
+    let name = &options.name;
+    let successor = successor(record_of(&records(&hub).await?, name)?, &options)?;
+    let request = HandOverRequest { cluster: name.to_string(), instance: successor.id.clone() };
+    let revision = hub.hand_over(request).await.map_err(explain_old_node)?.revision;
+    note(&format!("{successor} has the name {name}"));
+    note(&format!(
+        "calls move now, and connections to the previous instance end within {} s",
+        HANDOVER_DEADLINE.as_secs()
+    ));
+    recorded::switch_to(name.as_str(), &successor.id)?;
+    if context.output.is_document() {
+        output::document(context.output, &json!({"cluster": name, "instance": successor.id, "revision": revision}))?;
+    }
+    Ok(0)
+}
+
+/// Without `--to`, a replaced instance is no candidate, so that repeating the command does not undo it.
+fn successor(record: &Cluster, Handover { name, to, force }: &Handover) -> Result<Instance> {
+    let is_named = |instance: &Instance| Some(&instance.id) == to.as_ref();
+    if let Some(holder) = record.holder.clone().filter(is_named) {
+        return Ok(holder);
+    }
+    let is_meant = |it: &&FencedInstance| match to {
+        Some(_) => it.instance.as_ref().is_some_and(is_named),
+        None => it.is_running && !it.was_replaced,
+    };
+    let see = format!("pass an instance from `hubctl cluster instances {name}` to --to");
+    let found = match Vec::from_iter(record.fenced.iter().filter(is_meant))[..] {
+        [only] => only,
+        [] if to.is_some() => return Err(Hint::error(format!("--to: {name} has no such instance"), see)),
+        [] => {
+            let hint = format!("start the new instance and wait 10 seconds, or {see}");
+            return Err(Hint::error(format!("no new instance of {name} is running"), hint));
+        }
+        _ => return Err(Hint::error(format!("several copies of {name} are running"), see)),
+    };
+    let instance = found.instance.clone().unwrap_or_default();
+    let obstacle = if found.is_running { found.shortfall.as_str() } else { "it is not running" };
+    if obstacle.is_empty() || *force {
+        return Ok(instance);
+    }
+    Err(Hint::error(
+        format!("{instance} cannot take over yet: {obstacle}"),
+        "try again when it is ready, or pass --force",
+    ))
+}

@@ -1,0 +1,44 @@
+//! Whether a cluster that has just joined has its name, or runs beside another instance.
+
+use std::time::Duration;
+
+use admin_api::agent::{GetMembership, Membership, Standing};
+use anyhow::Result;
+use kube::Client;
+use mesh::model::SYSTEM_NAMESPACE;
+use tokio::time::{Instant, sleep};
+
+use crate::installation::recorded;
+use crate::kubernetes::manifests::NAME_LABEL;
+use crate::kubernetes::pod_admin;
+use crate::output::note;
+
+/// The hub decides within the time of one lease.
+const DECISION_TIMEOUT: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Records the context, and returns whether its cluster has the name. Later commands keep using the instance that serves.
+pub(super) async fn record(client: &Client, cluster: &str, context: &str) -> Result<bool> {
+    let deadline = Instant::now() + DECISION_TIMEOUT;
+    let mut membership = ask(client).await;
+    while membership.as_ref().is_some_and(|it| it.standing == Standing::Waiting) && Instant::now() < deadline {
+        sleep(POLL_INTERVAL).await;
+        membership = ask(client).await;
+    }
+    if let Some(membership) = membership {
+        recorded::add_instance(&membership.instance, context)?;
+        if let Some(problem) = membership.problem(cluster) {
+            note(&format!("warning: the cluster publishes nothing: {problem}"));
+            return Ok(false);
+        }
+    }
+    recorded::add(cluster, context)?;
+    Ok(true)
+}
+
+/// `None` for an agent that is older than 0.5.0, or cannot be asked.
+async fn ask(client: &Client) -> Option<Membership> {
+    let agents =
+        pod_admin::ready_pods(client, Some(SYSTEM_NAMESPACE), &format!("{NAME_LABEL}=isthmus-agent")).await.ok()?;
+    pod_admin::get(client, agents.first()?, &GetMembership).await.ok()?
+}

@@ -1,0 +1,78 @@
+//! Finds the agents and proxies that are too old to enforce a scope.
+
+use std::time::Duration;
+
+use admin_api::agent::GetClients;
+use api::hub::Cluster as Record;
+use futures_util::future::join_all;
+use mesh::model::Scope;
+use serde::Serialize;
+
+use crate::installation::Cluster;
+
+/// The discovery level of 0.5.0.
+const ENFORCING_LEVEL: u32 = 6;
+const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
+const NAMED_MAX: usize = 10;
+
+#[derive(Debug, Default, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(in crate::commands) struct Gaps {
+    /// The processes that ignore scopes.
+    ignored_by: Vec<String>,
+    /// The members whose proxies cannot be asked.
+    unchecked: Vec<String>,
+}
+
+impl Gaps {
+    pub(in crate::commands) fn problem(&self) -> Option<String> {
+        let names = some_of(&self.ignored_by);
+        (!names.is_empty())
+            .then(|| format!("scopes are not enforced by {names}; hint: upgrade them to 0.5.0, and restart old pods"))
+    }
+
+    pub(in crate::commands) fn doubt(&self) -> Option<String> {
+        let names = some_of(&self.unchecked);
+        (!names.is_empty())
+            .then(|| format!("cannot check that the proxies of {names} are of 0.5.0 or later, as scopes require"))
+    }
+}
+
+/// The members that must enforce a scope. None must if it forbids nothing.
+pub(in crate::commands) fn peers<'a>(name: &str, scope: &Scope, records: &'a [Record]) -> Vec<&'a Record> {
+    let sees =
+        |other: &&Record| scope.peers.covers(&other.name) && other.restriction().is_none_or(|it| it.peers.covers(name));
+    records.iter().filter(|other| scope.restricts() && other.name != name).filter(sees).collect()
+}
+
+pub(in crate::commands) async fn gaps(members: Vec<&Record>, clusters: &[Cluster]) -> Gaps {
+    let asked = members.iter().map(async |member| outdated(clusters.iter().find(|it| it.name == member.name)?).await);
+    let mut gaps = Gaps::default();
+    for (member, answer) in members.iter().zip(join_all(asked).await) {
+        match answer {
+            Some(processes) => gaps.ignored_by.extend(processes.iter().map(|it| format!("{}/{it}", member.name))),
+            // Every agent that knows scopes reports its instance.
+            None if member.holder.is_none() => gaps.ignored_by.push(format!("{}/agent", member.name)),
+            None => gaps.unchecked.push(member.name.clone()),
+        }
+    }
+    gaps
+}
+
+/// `None` unless every agent answers.
+async fn outdated(cluster: &Cluster) -> Option<Vec<String>> {
+    cluster.agents.first()?;
+    let mut names = Vec::new();
+    for agent in &cluster.agents {
+        let answer = agent.admin.get_document(&GetClients, AGENT_TIMEOUT).await.ok()?;
+        names.extend((answer.level < Some(ENFORCING_LEVEL)).then(|| agent.name.clone()));
+        let old = answer.clients.iter().filter(|it| it.level < Some(ENFORCING_LEVEL));
+        names.extend(old.filter_map(|it| it.node.split_once('~')).filter(|it| it.0 != "dns").map(|it| it.1.to_owned()));
+    }
+    Some(names)
+}
+
+pub(super) fn some_of(names: &[String]) -> String {
+    let (named, others) = names.split_at(names.len().min(NAMED_MAX));
+    named.join(", ") + &if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) }
+}

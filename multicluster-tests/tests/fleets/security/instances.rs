@@ -1,0 +1,111 @@
+//! Copies of a member, and what a machine says when the hub turns it away.
+
+use std::time::Duration;
+
+use fleet::load::summarize;
+use multicluster_tests::{Machine, SMALL, Scenario, eventually, step};
+use rustix::process::Signal;
+use tokio::time::Instant;
+
+use crate::security::support::{PATIENCE, restart, status, until};
+
+const HOST: &str = "app.default.svc.clusterset.local";
+const URL: &str = "http://app.default.svc.clusterset.local:9080/";
+/// The pods whose applications stand for the servers on the two machines.
+const ORIGINAL: &str = "secret-1";
+const COPY: &str = "reviews-1";
+
+async fn exporting_machine(scenario: &Scenario) -> Machine {
+    let machine = Machine::join(scenario, "vm", &[]).await;
+    let server = scenario.application(&format!("west/{ORIGINAL}")).to_string();
+    machine.hubctl(&["export", "app.default:9080", "--local", &server, "--protocol=http", "--to=east"]).await.unwrap();
+    until_served_by(scenario, ORIGINAL).await;
+    machine
+}
+
+async fn server(scenario: &Scenario) -> String {
+    scenario.get_from("east/web", URL, &[]).await.answer.whoami.pod
+}
+
+async fn until_served_by(scenario: &Scenario, pod: &str) {
+    until(pod, async || server(scenario).await == pod).await;
+}
+
+/// For long enough that the other instance dials again. A new sidecar has no pooled connection that could hide a change.
+async fn assert_only_served_by(scenario: &Scenario, pod: &str) {
+    let end = Instant::now() + Duration::from_secs(6);
+    while Instant::now() < end {
+        restart(scenario, "east/web-1/sidecar").await;
+        assert_eq!(server(scenario).await, pod);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_copy_gets_no_call_until_a_handover_which_fences_the_original() {
+    let scenario = &Scenario::up(SMALL).await;
+    let mut original = exporting_machine(scenario).await;
+    let [old, new] = [ORIGINAL, COPY].map(|pod| scenario.application(&format!("west/{pod}")).to_string());
+    let mut copy = original.copy("copy", |settings| settings.replace(&old, &new));
+    assert!(scenario.fails(&["cluster", "handover", "vm"]).await.contains("no new instance"));
+
+    step("it starts while the hub is down");
+    scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
+    copy.start(&["run"]);
+    assert!(!copy.until_status_shows("waits for the name").await);
+    assert_only_served_by(scenario, ORIGINAL).await;
+
+    step("the hub returns, and the tools name the copy");
+    scenario.fleet.start("hub-1", PATIENCE).await.unwrap();
+    assert!(!copy.until_status_shows("is fenced").await);
+    original.until_status_shows("cluster handover").await;
+    let checked = String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
+    assert!(checked.contains("vm: copies"), "{checked}");
+    assert!(copy.hubctl(&["leave"]).await.unwrap_err().contains("another instance"));
+
+    step("a crash of the original does not move the name");
+    original.kill();
+    until("its lease ends", async || scenario.cluster_row("vm").await["state"] != "live").await;
+    assert_ne!(status(scenario, "east/web", HOST).await, 200);
+    original.start(&["run"]);
+    until_served_by(scenario, ORIGINAL).await;
+
+    step("the handover");
+    let load = scenario.fleet.start_load("east/web", URL, 20).await.unwrap();
+    scenario.ok(&["cluster", "handover", "vm"]).await;
+    until_served_by(scenario, COPY).await;
+    assert!(!original.until_status_shows("is fenced").await);
+    tokio::time::sleep(mesh::timers::HANDOVER_DEADLINE).await;
+    let summary = summarize(&load.stop().await.unwrap());
+    assert!(summary.requests > 0 && summary.failed == 0, "{summary:?}");
+
+    step("the original returns while the hub is down");
+    original.kill();
+    scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
+    original.start(&["run"]);
+    assert!(!original.until_status_shows("is fenced").await);
+    assert_only_served_by(scenario, COPY).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_machine_says_why_the_hub_turns_it_away_and_a_new_token_repairs_it() {
+    let scenario = &Scenario::up(SMALL).await;
+    let mut machine = exporting_machine(scenario).await;
+    let repair = async |machine: &Machine| {
+        let line = scenario.ok(&["token", "create", "--cluster", "vm", "--machine"]).await;
+        machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
+        eventually("it is well", PATIENCE, async || machine.hubctl(&["status"]).await).await;
+        until_served_by(scenario, ORIGINAL).await;
+    };
+
+    step("it misses a rotation of the hub's root");
+    machine.kill();
+    scenario.ok(&["hub", "rotate-root", "--timeout=10s", "--force", "--dir", scenario.path().to_str().unwrap()]).await;
+    machine.start(&["run"]);
+    assert!(!machine.until_status_shows("join again with a new token").await);
+    repair(&machine).await;
+
+    step("it is removed");
+    scenario.ok(&["cluster", "leave", "vm", "--force"]).await;
+    assert!(!machine.until_status_shows("removed").await);
+    repair(&machine).await;
+}

@@ -1,0 +1,84 @@
+//! Members that are trusted only in part. `load/scopes.rs` compares random scopes with a model.
+
+use std::time::{Duration, Instant};
+
+use fleet::load::summarize;
+use multicluster_tests::scopes::{FLEET, assert_enforced};
+use multicluster_tests::{Scenario, check_latency, require_postgresql, step};
+use rustix::process::Signal;
+
+use crate::security::psql::{POSTGRES, open_session, query};
+use crate::security::support::{FAR, PATIENCE};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_other_members_enforce_a_scope() {
+    enforce(FLEET).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_relay_does_not_lift_a_scope() {
+    let site = "    outboundOnly: true\n    relays: [partner]\n";
+    let fleet = FLEET
+        .replace("name: partner\n", "name: partner\n    relayFor: [vendor, acme]\n")
+        .replace("name: vendor\n", &format!("name: vendor\n{site}"))
+        .replace("name: acme\n", &format!("name: acme\n{site}"));
+    enforce(&fleet).await;
+}
+
+async fn enforce(fleet: &str) {
+    let scenario = Scenario::up(fleet).await;
+    assert_enforced(&scenario, async |process| {
+        scenario.fleet.start(process, PATIENCE).await.unwrap();
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn narrowing_any_list_ends_a_session_without_the_help_of_the_member() {
+    require_postgresql();
+    let database = tempfile::tempdir().unwrap();
+    let fleet = format!(
+        "
+name: narrowing
+mesh: demo
+hub: {{nodes: 1}}
+clusters:
+  - {{name: east, workloads: [{{name: web}}]}}
+  - {{name: north, workloads: [{{name: web}}]}}
+  - name: west
+    workloads:
+      - {{name: far, export: true, ports: [{{name: http, port: 9080, protocol: http}}]}}
+      - name: db
+        export: true
+        command: [sh, {POSTGRES}, {}, '{{host}}', '{{port}}']
+        ports: [{{name: tcp, port: 5432, protocol: tcp}}]
+",
+        database.path().display()
+    );
+    let scenario = Scenario::up(&fleet).await;
+    let others = scenario.fleet.start_load("north/web", &format!("http://{FAR}:9080/"), 20).await.unwrap();
+    for (member, lists) in [
+        ("east", "--may-import=default/far --may-call-as=*"),
+        ("east", "--may-import=* --may-call-as=default/other"),
+        ("east", "--may-import=* --may-call-as=* --peers=north"),
+        ("west", "--may-export=default/far"),
+        ("west", "--may-export=* --peers=north"),
+    ] {
+        step(lists);
+        let (_forward, mut session) = open_session(scenario.proxy("east/web")).await;
+        assert_eq!(query(&mut session, "select 1;").await, "1");
+        let agent = format!("{member}/agent");
+        scenario.fleet.signal(&agent, Signal::KILL).await.unwrap();
+        let narrow = Vec::from_iter(["cluster", "scope", member].into_iter().chain(lists.split(' ')));
+        let began = Instant::now();
+        let ends = async {
+            assert_eq!(query(&mut session, "select pg_sleep(600);").await, "the session ended");
+            check_latency("the end of the session", began.elapsed(), Duration::from_secs(5));
+        };
+        tokio::join!(ends, scenario.ok(&narrow));
+        scenario.ok(&["cluster", "scope", member, "--unrestricted"]).await;
+        scenario.fleet.start(&agent, PATIENCE).await.unwrap();
+    }
+    let summary = summarize(&others.stop().await.unwrap());
+    assert!(summary.requests > 0 && summary.failed == 0, "{summary:?}");
+}
