@@ -152,7 +152,11 @@ pub(crate) enum Command {
     /// Show or change the log level of running proxies, agents and DNS shims
     LogLevel(live::LogLevel),
     /// Probe every hop from both ends and report which hop fails
-    Check,
+    Check {
+        /// Also check the settings that a mesh in production should have
+        #[arg(long)]
+        production: bool,
+    },
     /// Analyze configuration for problems: in files, in clusters, or in clusters with files applied on top
     Analyze(Analyze),
     /// Explain where a request would be routed, whether it would be allowed, and why

@@ -110,7 +110,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Links(options) => Box::pin(live::links::run(context, options)).await,
         Command::Tap(options) => Box::pin(live::tap::run(context, options)).await,
         Command::LogLevel(options) => Box::pin(live::log_level::run(context, options)).await,
-        Command::Check => check::run(context).await,
+        Command::Check { production } => check::run(context, production).await,
         Command::Analyze(options) => analyze::run(context, &options).await,
         Command::Explain(options) => explain::run(context, options).await,
         Command::Routes(options) => proxy::routes(context, &options.workload).await,

@@ -42,7 +42,7 @@ fn scope(command: &Command) -> Scope {
         Inject(_) | Sample { .. } | Completions { .. } => Scope::Nothing,
         Hub(_) | Credential(_) | Audit(_) | Quota(_) | Token(_) | Clusters | Cluster(_) | Trust(_) => Scope::Mesh,
         Drain(_) | Undrain(_) | ProxyStatus(_) | Services | Exports | Gateways { .. } | Dashboard(_) => Scope::Mesh,
-        Stat(_) | Top(_) | Links(_) | Tap(_) | LogLevel(_) | Check | Analyze(_) | Explain(_) => Scope::Mesh,
+        Stat(_) | Top(_) | Links(_) | Tap(_) | LogLevel(_) | Check { .. } | Analyze(_) | Explain(_) => Scope::Mesh,
         Routes(_) | Policies(_) | PlainText(_) | Endpoints(_) | Version { .. } => Scope::Mesh,
     }
 }

@@ -86,7 +86,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         | Command::Top(_)
         | Command::Links(_)
         | Command::Tap(_)
-        | Command::Check
+        | Command::Check { .. }
         | Command::Analyze(_)
         | Command::Explain(_)
         | Command::Routes(_)

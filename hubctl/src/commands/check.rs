@@ -9,6 +9,7 @@ mod judge;
 mod members;
 mod paths;
 mod probe;
+mod production;
 mod requests;
 mod source;
 mod states;
@@ -23,7 +24,7 @@ use crate::context::Context;
 use crate::installation::{Cluster, Installation};
 use crate::output::{self, Table, note};
 
-pub(super) async fn run(context: &Context) -> Result<u8> {
+pub(super) async fn run(context: &Context, is_production: bool) -> Result<u8> {
     let installation = match context.find_installation().await? {
         Some(installation) => installation,
         None if context.operator().is_ok() => {
@@ -32,7 +33,10 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
         }
         None => context.installation().await?,
     };
-    let findings = run_all(hops::checks(context, &installation).await).await;
+    let mut findings = run_all(hops::checks(context, &installation).await).await;
+    if is_production {
+        findings.extend(Box::pin(production::findings(context, &installation)).await);
+    }
     let mut table = Table::new(&["", "HOP", "SEEN"]);
     for finding in &findings {
         let mark = match finding.verdict {

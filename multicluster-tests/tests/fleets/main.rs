@@ -27,6 +27,7 @@ mod istio;
 mod listeners;
 mod observability;
 mod outbound_only;
+mod production;
 mod refusals;
 mod released_data;
 mod released_surface;

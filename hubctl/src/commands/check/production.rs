@@ -1,0 +1,128 @@
+//! `hubctl check --production`: the items of docs/install/production.md that can be seen from here.
+
+use anyhow::{Context as _, Result};
+use config::mesh_config::MeshConfig;
+use federation_crds::Manifest;
+use federation_crds::istio::peer_authentication::MutualTlsMode;
+use futures_util::future::join_all;
+use hub_client::HubClient;
+use hub_state::{CredentialState, SHARED_CREDENTIAL};
+use k8s_openapi::api::core::v1::Container;
+use mesh::model::SYSTEM_NAMESPACE;
+
+use super::probe::{Finding, PROBE_TIMEOUT, Verdict};
+use crate::commands::mesh::records;
+use crate::context::Context;
+use crate::installation::{Cluster, Installation};
+use crate::kubernetes::manifests::NAME_LABEL;
+use crate::kubernetes::pod_admin;
+
+type Judged = (Verdict, String);
+
+pub(super) async fn findings(context: &Context, installation: &Installation) -> Vec<Finding> {
+    let hub = || context.hub().map(|hub| hub.with_deadline(PROBE_TIMEOUT));
+    let (nodes, credentials, scopes) = tokio::join!(hub_nodes(hub()), credentials(hub()), scopes(hub(), installation));
+    let of_hub = [row("hub nodes", nodes), row("credentials", credentials), row("scopes", scopes)];
+    let of_clusters = join_all(installation.clusters.iter().map(|cluster| of_cluster(installation, cluster))).await;
+    of_hub.into_iter().chain(of_clusters.into_iter().flatten()).collect()
+}
+
+async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding; 4] {
+    let count = cluster.gateways.len();
+    let items = [
+        ("gateways", Ok(require(count >= 2, count.to_string(), "run at least two"))),
+        ("memory limits", memory_limits(installation, cluster).await),
+        ("socket buffers", socket_buffers(cluster).await),
+        ("mutual TLS", installation.manifests_of(cluster).await.map(|it| mutual_tls(&it.manifests))),
+    ];
+    items.map(|(item, judged)| row(&format!("{item} of {}", cluster.name), judged))
+}
+
+fn row(item: &str, judged: Result<Judged>) -> Finding {
+    let untested = |error| (Verdict::Warn, format!("not tested: {}", crate::failure::of(&error).error));
+    let (verdict, detail) = judged.unwrap_or_else(untested);
+    Finding { hop: format!("production: {item}"), verdict, detail }
+}
+
+fn require(is_met: bool, seen: String, hint: &str) -> Judged {
+    if is_met { (Verdict::Ok, seen) } else { (Verdict::Fail, format!("{seen}; hint: {hint}")) }
+}
+
+async fn hub_nodes(hub: Result<HubClient>) -> Result<Judged> {
+    let voters = hub?.probe_members().await?.members.iter().filter(|it| it.voter).count();
+    Ok(require(voters >= 3, format!("{voters} voting"), "run three; see `hubctl hub add`"))
+}
+
+async fn credentials(hub: Result<HubClient>) -> Result<Judged> {
+    let all = hub?.list_credentials().await?;
+    let is_revoked = all.iter().any(|it| it.name == SHARED_CREDENTIAL && it.state == CredentialState::Revoked.as_str());
+    let seen = format!("the shared credential is {}", if is_revoked { "revoked" } else { "valid" });
+    Ok(require(
+        is_revoked,
+        seen,
+        &format!("create named ones, then run `hubctl credential revoke {SHARED_CREDENTIAL}`"),
+    ))
+}
+
+/// Only the operator knows whom to trust, so this is a warning at most.
+async fn scopes(hub: Result<HubClient>, installation: &Installation) -> Result<Judged> {
+    let foreign = records(&hub?).await?.into_iter().filter(|it| installation.cluster(&it.name).is_err());
+    let open: Vec<_> = foreign.filter(|it| it.restriction().is_none()).map(|it| it.name).collect();
+    Ok(match open.is_empty() {
+        true => (Verdict::Ok, "only the checked clusters can have all rights".to_owned()),
+        false => (
+            Verdict::Warn,
+            format!("other members have all rights: {}; hint: see `hubctl cluster scope`", open.join(", ")),
+        ),
+    })
+}
+
+async fn memory_limits(installation: &Installation, cluster: &Cluster) -> Result<Judged> {
+    let client = installation.client(cluster).context("the cluster does not run on Kubernetes")?;
+    let pods = pod_admin::ready_pods(client, Some(SYSTEM_NAMESPACE), &format!("{NAME_LABEL}=isthmus-gateway")).await?;
+    pods.first().context("no gateway is ready")?;
+    let limited =
+        pods.iter().filter_map(|pod| pod.spec.as_ref()?.containers.first()).filter(|it| has_limit(it)).count();
+    let seen = format!("set for {limited} of {} gateways", pods.len());
+    Ok(require(limited == pods.len(), seen, "set gatewayPods.resources.limits.memory"))
+}
+
+fn has_limit(container: &Container) -> bool {
+    container.resources.iter().flat_map(|it| &it.limits).any(|limits| limits.contains_key("memory"))
+        || container.env.iter().flatten().any(|it| it.name == "ISTHMUS_MEMORY_LIMIT")
+}
+
+async fn socket_buffers(cluster: &Cluster) -> Result<Judged> {
+    let mut granted = 0;
+    for gateway in &cluster.gateways {
+        let (_, page) = gateway.admin.get("/metrics", PROBE_TIMEOUT).await?;
+        let page = String::from_utf8_lossy(&page);
+        let refused = page.lines().find_map(|line| line.strip_prefix("isthmus_gateway_udp_socket_buffer_refused "));
+        granted += usize::from(refused.with_context(|| format!("{} does not report them", gateway.name))? == "0");
+    }
+    let seen = format!("granted to {granted} of {} gateways", cluster.gateways.len());
+    let hint = "raise net.core.rmem_max and net.core.wmem_max on their nodes, and restart them";
+    Ok(require(granted == cluster.gateways.len(), seen, hint))
+}
+
+fn mutual_tls(manifests: &[Manifest]) -> Judged {
+    let root = MeshConfig::read(manifests, &mut Vec::new()).root_namespace;
+    let (mut defaults, mut exceptions) = (Vec::new(), Vec::new());
+    for manifest in manifests {
+        let Manifest::PeerAuthentication(policy) = manifest else { continue };
+        let (spec, name) = (&policy.spec, manifest.key());
+        let mut modes = spec.mtls.iter().chain(spec.port_level_mtls.iter().flat_map(|ports| ports.values()));
+        if name.namespace == root && spec.selector.iter().all(|it| it.match_labels.is_empty()) {
+            defaults.push(spec.mtls.is_some_and(|it| it.mode == MutualTlsMode::Strict));
+        } else if modes.any(|it| matches!(it.mode, MutualTlsMode::Permissive | MutualTlsMode::Disable)) {
+            exceptions.push(format!("{}/{}", name.namespace, name.name));
+        }
+    }
+    if defaults.is_empty() || defaults.contains(&false) {
+        (Verdict::Fail, format!("STRICT is not the default; hint: set it with one PeerAuthentication in {root}"))
+    } else if exceptions.is_empty() {
+        (Verdict::Ok, "STRICT".to_owned())
+    } else {
+        (Verdict::Warn, format!("STRICT, except where these policies apply: {}", exceptions.join(", ")))
+    }
+}
