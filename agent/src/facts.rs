@@ -103,9 +103,10 @@ pub(crate) fn import(
 
 fn follow_scopes(facts: &mut RemoteFacts, previous: &AcceptedFacts, policy: &AcceptancePolicy, mirror: &HubMirror) {
     for (cluster, member) in &mut facts.accepted.members {
-        let known = previous.members.get(cluster).and_then(|it| it.scope.as_ref());
-        let offered = mirror.member(cluster).map_or_else(|| known.cloned(), |record| record.scope_record());
-        let (scope, reason) = scope::follow(policy, cluster, known, offered);
+        let before = previous.members.get(cluster);
+        let offered = mirror.member(cluster).map_or_else(|| before?.scope.clone(), |record| record.scope_record());
+        let known = before.and_then(|it| scope::last_known(it, offered.as_ref()));
+        let (scope, reason) = scope::follow(policy, cluster, known.as_ref(), offered);
         if member.scope != scope {
             Arc::make_mut(member).scope = scope;
         }

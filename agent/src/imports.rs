@@ -107,7 +107,11 @@ impl FactKind {
 
 /// A rejected fact; the one that was accepted before stays.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the {} {name:?} of cluster {cluster:?} was rejected: {reason}", kind.as_str())]
+#[error(
+    "the {}{} of cluster {cluster:?} was rejected: {reason}",
+    kind.as_str(),
+    if name.is_empty() { String::new() } else { format!(" {name:?}") }
+)]
 pub struct FactRefusal {
     /// The kind of the fact.
     pub kind: FactKind,

@@ -67,6 +67,7 @@ impl Exporter {
         // The timer runs only while something is left to do: a round costs as much as there are exports.
         let mut is_settled = false;
         let mut was_copy = false;
+        let mut signed_under = None;
         loop {
             tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -86,14 +87,20 @@ impl Exporter {
             self.mirror.mark_unchanged();
             let is_copy = matches!(self.own.borrow().standing, Standing::Waiting | Standing::Fenced);
             was_copy |= is_copy;
+            let record = self.mirror.borrow().as_ref().and_then(|it| it.member(self.signed_exports.borrow().cluster()));
+            let scope_time = record.map(|it| it.scope_set_at_ms);
             let round = async {
                 let leads = self.leadership.leads();
                 self.reload().await?;
                 if !leads {
                     return Ok(true);
                 }
-                let unsigned = self.sign(&mut published, quota.as_ref(), &mut saver, was_copy && !is_copy).await?;
+                // After a restore of the hub, importers expect a new serial for an export that a scope had withdrawn.
+                let has_new_scope = signed_under.zip(scope_time).is_some_and(|(old, new)| old != new);
+                let renews_all = has_new_scope || (was_copy && !is_copy);
+                let unsigned = self.sign(&mut published, quota.as_ref(), &mut saver, renews_all).await?;
                 was_copy = is_copy;
+                signed_under = scope_time.or(signed_under);
                 if is_copy {
                     return Ok(published.is_empty());
                 }
@@ -134,7 +141,7 @@ impl Exporter {
         published: &mut BTreeMap<ServiceName, Instant>,
         quota: Option<&ClusterQuota>,
         saver: &mut Saver,
-        has_taken_over: bool,
+        renews_all: bool,
     ) -> Result<Reasons, ReconcileError> {
         let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
@@ -161,7 +168,7 @@ impl Exporter {
         signed_exports
             .set_gateways(&ca, &content.gateways, &self.connectivity, revoked, now_ms())
             .map_err(SignedExportsError::Sign)?;
-        signed_exports.sign_anew(&ca, has_taken_over, now_ms()).map_err(SignedExportsError::Sign)?;
+        signed_exports.sign_anew(&ca, renews_all, now_ms()).map_err(SignedExportsError::Sign)?;
         if !signed_exports.is_unstored && signed_exports == **self.signed_exports.borrow() {
             return Ok(unsigned);
         }

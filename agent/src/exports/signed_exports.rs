@@ -177,16 +177,16 @@ impl SignedExports {
         Ok(())
     }
 
-    /// Signs what an earlier CA has signed under new serials, and what was signed before this instance got the cluster's name.
-    /// Another instance may have used higher serials until then.
-    pub(crate) fn sign_anew(&mut self, ca: &ClusterCa, has_taken_over: bool, now_ms: u64) -> Result<(), IssueError> {
+    /// Signs what an earlier CA has signed under new serials, or everything. An instance that gets the cluster's name
+    /// needs that, because another one may have used higher serials until then.
+    pub(crate) fn sign_anew(&mut self, ca: &ClusterCa, renews_all: bool, now_ms: u64) -> Result<(), IssueError> {
         let signer = identity::sha256(ca.root_der());
-        if let Some(old) = self.gateways.take_if(|entry| has_taken_over || entry.signed.signer != signer) {
+        if let Some(old) = self.gateways.take_if(|entry| renews_all || entry.signed.signer != signer) {
             self.advance_serial(now_ms);
             let value = GatewaySet { serial: self.serial, ..old.value };
             self.gateways = Some(SignedFact { signed: sign(ca, FactKind::Gateways, value.encode_to_vec())?, value });
         }
-        let old = self.exports.values().filter(|entry| has_taken_over || entry.signed.signer != signer);
+        let old = self.exports.values().filter(|entry| renews_all || entry.signed.signer != signer);
         let changes =
             old.map(|entry| ExportChange::Publish { export: entry.value.clone(), only_counts: false }).collect();
         self.apply_changes(ca, changes, now_ms)

@@ -2,7 +2,16 @@
 
 use mesh::model::{ClusterName, Scope, ScopeRecord};
 
-use super::{AcceptancePolicy, Reason};
+use super::{AcceptancePolicy, AcceptedMember, Reason};
+
+/// A narrower scope can hide its member, and then never arrives. A member that returns with an older one gets no rights.
+pub(crate) fn last_known(member: &AcceptedMember, offered: Option<&ScopeRecord>) -> Option<ScopeRecord> {
+    let mut known = member.scope.clone()?;
+    if !member.bundle.present && offered.is_none_or(|it| it.set_at_ms < known.set_at_ms) {
+        known.scope = Scope::default();
+    }
+    Some(known)
+}
 
 /// The scope that follows the known one, and why it is not the offered one.
 pub(crate) fn follow(

@@ -3,7 +3,7 @@
 
 use std::io;
 
-use identity::{PeerPolicy, TlsError};
+use identity::{PeerError, PeerPolicy, TlsError};
 use mesh::model::{MeshId, NameError, TrustDomain};
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
@@ -46,6 +46,9 @@ pub(crate) enum PinnedConnectError {
     /// The peer is not the hub.
     #[error("{0}")]
     NotTheHub(String),
+    /// Its certificate is not valid at the local time.
+    #[error("{0}")]
+    Untimely(String),
 }
 
 /// Connects to a join listener and verifies that it is a node of the hub with this root hash.
@@ -59,6 +62,9 @@ pub(crate) async fn connect_pinned(address: &str, ca_hash: &str) -> Result<HubCo
         return Err(PinnedConnectError::NotTheHub(description));
     }
     let (io, peer) = connected.map_err(|error| match error {
+        TlsError::Peer(reason @ (PeerError::Expired { .. } | PeerError::NotYetValid { .. })) => {
+            PinnedConnectError::Untimely(reason.to_string())
+        }
         TlsError::Peer(reason) => PinnedConnectError::NotTheHub(reason.to_string()),
         TlsError::NoProtocol => PinnedConnectError::NotTheHub("it does not support HTTP/2".to_owned()),
         transient => PinnedConnectError::Transient(transient.to_string()),

@@ -103,7 +103,10 @@ impl Instances {
             return Standing::Serving;
         }
         let listed = self.find_fenced(id).or_else(|| self.find_fenced(&claim.previous_id));
-        if listed.is_some() || claim.was_fenced || (sign == HolderSign::Heard && self.holder.is_some()) {
+        // Another instance has served since this one did, so their data has diverged.
+        let is_superseded = claim.previous_id == *id && claim.held_since_ms < self.held_since_ms;
+        if listed.is_some() || claim.was_fenced || is_superseded || (sign == HolderSign::Heard && self.holder.is_some())
+        {
             self.fence(FencedInstance {
                 instance: claim.instance.clone(),
                 is_running: true,

@@ -74,5 +74,6 @@ pub use resource::{ClusterRecord, FactContent, MemberDetails, Resource, Resource
 pub use row::RowError;
 pub use state::State;
 pub use state::former_members::Lineage;
+pub use state::scopes::RESTORED_SCOPE_MS;
 pub use token::{PresentedToken, Token, TokenState, TokenUse};
 pub use validate::InvariantViolation;

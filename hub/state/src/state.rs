@@ -13,7 +13,7 @@ mod nodes;
 mod quotas;
 mod raise;
 mod restore;
-mod scopes;
+pub(crate) mod scopes;
 mod serials;
 mod tokens;
 mod transact;

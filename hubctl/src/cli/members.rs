@@ -23,6 +23,12 @@ pub(crate) struct ScopeArgs {
 }
 
 impl ScopeArgs {
+    /// Whether some lists are given, but not all.
+    pub(crate) fn is_partial(&self) -> bool {
+        *self != Self::default()
+            && [&self.may_export, &self.may_import, &self.may_call_as, &self.peers].into_iter().any(Vec::is_empty)
+    }
+
     /// A scope with the given lists in place of the current ones; `None` if no list is given.
     pub(crate) fn over(&self, current: Option<Scope>) -> anyhow::Result<Option<Scope>> {
         if *self == Self::default() {

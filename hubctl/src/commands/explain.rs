@@ -52,6 +52,8 @@ pub(super) struct Explained {
     gateways: GatewayPaths,
     /// The scope of the caller's cluster, which hides the services outside it.
     scope: Option<mesh::model::Scope>,
+    /// Other clusters deny this caller, even those whose proxies cannot be asked.
+    is_outside_scope: bool,
 }
 
 impl Explained {
@@ -62,12 +64,15 @@ impl Explained {
             json!({"from": caller, "to": to, "decision": answer, "servers": servers, "gateways": gateways});
         if let Some(scope) = &self.scope {
             document["scope"] = json!(scope);
+            document["callerOutsideScope"] = json!(self.is_outside_scope);
         }
         document
     }
 
     pub(super) fn text(&self) -> Result<String> {
-        let scope = self.scope.as_ref().map(|scope| format!("scope     {scope}\n")).unwrap_or_default();
+        let verdict =
+            if self.is_outside_scope { "other clusters deny this caller, which is outside may-call-as: " } else { "" };
+        let scope = self.scope.as_ref().map(|scope| format!("scope     {verdict}{scope}\n")).unwrap_or_default();
         Ok(report::render(&self.caller, &self.explanation, &self.servers, &self.gateways)? + &scope)
     }
 }
@@ -109,7 +114,9 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
     let (gateways, membership) =
         tokio::join!(gateways(from.cluster), from.cluster.agent.get_document(&GetMembership, ADMIN_TIMEOUT));
     let scope = membership.ok().and_then(|it| it.scope);
-    Ok(Explained { caller, to, answer, explanation: explained, servers, gateways, scope })
+    let is_outside_scope =
+        scope.as_ref().zip(from.identity.parse().ok()).is_some_and(|(it, id)| !it.allows_caller(&id));
+    Ok(Explained { caller, to, answer, explanation: explained, servers, gateways, scope, is_outside_scope })
 }
 
 /// The request that the options describe.

@@ -184,7 +184,8 @@ async fn leave(context: &Context, directory: &Directory, is_offline: bool) -> Re
     }
     if is_offline {
         note(&format!(
-            "the hub was not told; unless an operator has done so, run `hubctl cluster leave {name} --force`"
+            "the hub was not told; if this was a copy of {name}, nothing is left to do; otherwise an operator must run \
+             `hubctl cluster leave {name} --force`, which removes all its instances"
         ));
     } else {
         let options = Leave { name, force: true, credential: CredentialArgs { data: Some(directory.agent()) } };

@@ -9,7 +9,9 @@ use ::mesh::model::{ClusterName, Scope};
 use admin_api::live::HISTORY_SECONDS;
 use anyhow::Result;
 use api::hub::{Cluster, Kind, ReadRequest, SetScopeRequest};
+use hint::Hint;
 use hub_client::HubClient;
+use hub_state::RESTORED_SCOPE_MS;
 use serde_json::json;
 
 use super::mesh::{record_of, records};
@@ -29,6 +31,12 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
     let name = &options.name;
     let records = records(&hub).await?;
     let record = record_of(&records, name)?;
+    if record.scope_set_at_ms == RESTORED_SCOPE_MS && options.scope.is_partial() {
+        return Err(Hint::error(
+            format!("the scope of {name} comes from a backup of the hub, and may have rights that were removed since"),
+            "pass all of --may-export, --may-import, --may-call-as and --peers this time",
+        ));
+    }
     let wanted =
         if options.unrestricted { Some(Scope::unrestricted()) } else { options.scope.over(record.restriction())? };
     let scope = wanted.clone().or_else(|| record.restriction()).unwrap_or_else(Scope::unrestricted);
@@ -44,12 +52,15 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
     let installation = reachable(context).await?;
     if options.dry_run {
         let measured = Box::pin(live::measure(&installation, Duration::from_secs(HISTORY_SECONDS))).await;
-        impact.add_calls(name, &scope, &measured);
         let is_covered = |it: &&Cluster| {
             installation.cluster(&it.name).is_ok() && measured.problems.iter().all(|problem| problem.cluster != it.name)
         };
         let others = records.iter().filter(|it| it.name != name.as_str() && !is_covered(it));
         impact.uncovered = others.map(|it| it.name.clone()).collect();
+        impact.add_calls(name, &scope, &measured);
+        if is_covered(&record) {
+            impact.uncovered.clear();
+        }
     }
     let gaps = warn(name, &scope, &records, &installation).await;
     if context.output.is_document() {

@@ -151,7 +151,7 @@ fn lifetime(seconds: u64) -> String {
 
 async fn list(context: &Context) -> Result<u8> {
     let tokens = context.hub()?.list_tokens().await?.tokens;
-    let mut table = Table::new(&["ID", "CLUSTER", "TRUST DOMAIN", "STATE", "EXPIRES"]);
+    let mut table = Table::new(&["ID", "CLUSTER", "TRUST DOMAIN", "STATE", "EXPIRES", "SCOPE"]);
     let mut rows = Vec::new();
     for token in tokens {
         let expires = super::mesh::format_relative_time(token.expires_at_ms);
@@ -159,7 +159,8 @@ async fn list(context: &Context) -> Result<u8> {
             "id": token.id, "cluster": token.cluster, "trustDomain": token.trust_domain, "state": token.state,
             "expiresAtMs": token.expires_at_ms, "scope": token.scope.as_ref().map(api::trust::Scope::rights),
         }));
-        table.row([token.id, token.cluster, token.trust_domain, token.state, expires]);
+        let scope = token.scope.map(|it| it.rights().to_string()).unwrap_or_default();
+        table.row([token.id, token.cluster, token.trust_domain, token.state, expires, scope]);
     }
     output::print(context.output, &table, &rows)?;
     Ok(0)

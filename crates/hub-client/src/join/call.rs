@@ -123,6 +123,7 @@ impl<'a> Nodes<'a> {
 async fn connect(config: &JoinConfig, address: &str) -> Result<HubConnection, JoinAttemptError> {
     pinned::connect_pinned(address, &config.ca_hash).await.map_err(|error| match error {
         PinnedConnectError::Transient(why) => JoinAttemptError::Transient(why),
+        PinnedConnectError::Untimely(why) => JoinAttemptError::Permanent(JoinError::Untimely(why)),
         PinnedConnectError::NotTheHub(why) => {
             JoinAttemptError::Permanent(JoinError::NotTheHub { address: address.to_owned(), why })
         }

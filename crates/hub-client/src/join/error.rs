@@ -45,6 +45,9 @@ pub enum JoinError {
     /// `hub.json` could not be written.
     #[error(transparent)]
     Member(#[from] MemberFileError),
+    /// The hub's certificate is not valid at the local time.
+    #[error("{0}\nhint: compare this clock with the hub's, and then use the same token again")]
+    Untimely(String),
     /// The peer is not the hub that the token line names.
     #[error(
         "{address} is not the hub that issued this token: {why}\nhint: if the hub was recreated or its root was \

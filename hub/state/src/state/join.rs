@@ -38,6 +38,7 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
         check_second_join(context.state(), join)?;
         former_members::claim_names(context, join)?;
     }
+    scopes::check_join(context.state(), join)?;
     context.put_token(&join.token_id, Token { used_by: Some(used_by(context, join)), ..token });
     admit(context, join, now_ms);
     let scope = scopes::apply_join(context, join, now_ms)?.map(|it| format!(", scope: {it}")).unwrap_or_default();

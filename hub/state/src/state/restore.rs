@@ -1,7 +1,7 @@
 //! A backup becomes the beginning of a new history.
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::raise;
+use super::{raise, scopes};
 use crate::address::ADDRESSES_MAX;
 use crate::command::{Action, Command};
 use crate::feature_level::{FeatureLevel, HistoryId};
@@ -32,6 +32,7 @@ impl State {
         let mut context = ApplyContext::begin(&mut self);
         nodes.into_iter().for_each(|id| context.delete_record(RecordKey::Node(id)));
         raise::migrate(&mut context, level, history_id);
+        scopes::mark_restored(&mut context);
         context.end(&command, Ok(CommandEffect::Changed(description)));
         self
     }

@@ -5,11 +5,31 @@ use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord};
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::serials;
 use crate::command::Join;
-use crate::key::Key;
+use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::state::State;
+
+/// The time of a scope that comes from a backup. It is older than any that agents know, so they let it widen nothing.
+pub const RESTORED_SCOPE_MS: u64 = 1;
+
+/// Any scope may have been narrowed since the backup.
+pub(super) fn mark_restored(context: &mut ApplyContext<'_>) {
+    let restored = |record: &ScopeRecord| ScopeRecord { set_at_ms: RESTORED_SCOPE_MS, ..record.clone() };
+    let members = context.state().of_kind(Kind::Cluster).filter_map(|(key, _)| key.cluster());
+    let scoped = members.filter_map(|name| Some((name.clone(), restored(context.state().scope_of_name(name)?))));
+    for (cluster, scope) in Vec::from_iter(scoped) {
+        let _is_a_member = context.change_details(&cluster, |details| details.scope = Some(scope));
+    }
+    let former = context.state().records.values().filter_map(|record| match record {
+        Record::FormerScope { cluster, scope } => {
+            Some(Record::FormerScope { cluster: cluster.clone(), scope: restored(scope) })
+        }
+        _ => None,
+    });
+    Vec::from_iter(former).into_iter().for_each(|record| context.put_record(record));
+}
 
 pub(super) fn set(
     context: &mut ApplyContext<'_>,
@@ -25,7 +45,11 @@ pub(super) fn set(
             Err(Refusal::Invalid { why: "the scope has changed meanwhile\nhint: run the command again".to_owned() })
         }
         None => {
-            replace(context, cluster, scope.clone(), now_ms)?;
+            replace(
+                context,
+                cluster,
+                ScopeRecord { scope: scope.clone(), set_at_ms: next_time(context.state(), cluster, now_ms) },
+            )?;
             Ok(CommandEffect::Changed(format!("set the scope of cluster {cluster}: {scope}")))
         }
     }
@@ -42,6 +66,18 @@ pub(super) fn of_new_token(wanted: Option<&Scope>, ceiling: Option<&Scope>) -> R
     }
 }
 
+/// The join of a copy must not take rights from the instance that serves.
+pub(super) fn check_join(state: &State, Join { cluster, token_id, .. }: &Join) -> Result<(), Refusal> {
+    let current = state.scope_of_name(cluster).map_or_else(Scope::unrestricted, |it| it.scope.clone());
+    let of_token = state.token_scope(token_id).filter(|_| state.is_live(cluster));
+    let Some(lost) = of_token.and_then(|it| current.excess_over(it)) else { return Ok(()) };
+    let hint =
+        format!("use a token with its current scope, or narrow that first with `hubctl cluster scope {cluster}`");
+    Err(Refusal::Invalid {
+        why: format!("the token would take {lost} from the running member {cluster}\nhint: {hint}"),
+    })
+}
+
 /// A join only narrows the scope that its name has. Returns the result.
 pub(super) fn apply_join(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) -> Result<Option<Scope>, Refusal> {
     let earlier = context.state().scope_of_name(&join.cluster).cloned();
@@ -50,18 +86,21 @@ pub(super) fn apply_join(context: &mut ApplyContext<'_>, join: &Join, now_ms: u6
     if let Some(earlier) = &earlier {
         context.change_details(&join.cluster, |details| details.scope = Some(earlier.clone()))?;
     }
+    let is_restored = earlier.as_ref().is_some_and(|it| it.set_at_ms == RESTORED_SCOPE_MS);
+    let set_at_ms = if is_restored { RESTORED_SCOPE_MS } else { next_time(context.state(), &join.cluster, now_ms) };
     let earlier = earlier.map(|record| record.scope);
     let Some(of_token) = of_token else { return Ok(earlier) };
     let scope = of_token.intersection(&earlier.unwrap_or_else(Scope::unrestricted));
-    replace(context, &join.cluster, scope.clone(), now_ms)?;
+    replace(context, &join.cluster, ScopeRecord { scope: scope.clone(), set_at_ms })?;
     Ok(Some(scope))
 }
 
-fn replace(context: &mut ApplyContext<'_>, cluster: &ClusterName, scope: Scope, now_ms: u64) -> Result<(), Refusal> {
-    context.change_details(cluster, |details| {
-        let after_previous = details.scope.as_ref().map_or(1, |previous| previous.set_at_ms + 1);
-        details.scope = Some(ScopeRecord { scope, set_at_ms: now_ms.max(after_previous) });
-    })?;
+fn next_time(state: &State, cluster: &ClusterName, now_ms: u64) -> u64 {
+    now_ms.max(state.scope_of_name(cluster).map_or(RESTORED_SCOPE_MS, |it| it.set_at_ms) + 1)
+}
+
+fn replace(context: &mut ApplyContext<'_>, cluster: &ClusterName, scope: ScopeRecord) -> Result<(), Refusal> {
+    context.change_details(cluster, |details| details.scope = Some(scope))?;
     let exports = key_range::exports_of(&context.state().resources, cluster).map(|(key, _)| key);
     let outside: Vec<Key> = exports.filter(|key| check_put(context.state(), key).is_err()).cloned().collect();
     outside.iter().for_each(|key| serials::withdraw(context, key));

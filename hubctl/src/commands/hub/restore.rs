@@ -58,7 +58,9 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
         );
     }
     note(&format!("the clusters of the restored hub: {}", backup::clusters(&restored.state).join(", ")));
-    note("repeat any changes made since the backup: joins, leaves, evictions, drains, quotas and token revocations");
+    note(
+        "repeat any changes made since the backup: joins, leaves, evictions, drains, scopes, quotas and token revocations",
+    );
     warn_about_credentials(&restored);
     Box::pin(warn_about_clusters(context, &restored)).await;
     members::print(context, &nodes)

@@ -1,8 +1,8 @@
-//! Finds the agents and proxies that are too old to enforce a scope.
+//! Finds the agents and proxies that do not enforce a scope.
 
 use std::time::Duration;
 
-use admin_api::agent::GetClients;
+use admin_api::agent::{GetClients, GetMembership};
 use api::hub::Cluster as Record;
 use futures_util::future::join_all;
 use mesh::model::Scope;
@@ -22,6 +22,8 @@ pub(in crate::commands) struct Gaps {
     ignored_by: Vec<String>,
     /// The members whose proxies cannot be asked.
     unchecked: Vec<String>,
+    /// The members with an agent that does not answer, or does not reach the hub.
+    disconnected: Vec<String>,
 }
 
 impl Gaps {
@@ -32,9 +34,16 @@ impl Gaps {
     }
 
     pub(in crate::commands) fn doubt(&self) -> Option<String> {
-        let names = some_of(&self.unchecked);
-        (!names.is_empty())
-            .then(|| format!("cannot check that the proxies of {names} are of 0.5.0 or later, as scopes require"))
+        let [unchecked, disconnected] = [&self.unchecked, &self.disconnected].map(|names| some_of(names));
+        if !disconnected.is_empty() {
+            let why = "an agent does not answer, or does not reach the hub; hint: run `hubctl check`";
+            return Some(format!("changes of scopes may not be in effect in {disconnected}: {why}"));
+        }
+        (!unchecked.is_empty()).then(|| {
+            format!(
+                "cannot check that scopes are in effect in {unchecked}, which needs 0.5.0 and a connection to the hub"
+            )
+        })
     }
 }
 
@@ -53,18 +62,22 @@ pub(in crate::commands) async fn gaps(members: Vec<&Record>, clusters: &[Cluster
             Some(processes) => gaps.ignored_by.extend(processes.iter().map(|it| format!("{}/{it}", member.name))),
             // Every agent that knows scopes reports its instance.
             None if member.holder.is_none() => gaps.ignored_by.push(format!("{}/agent", member.name)),
+            None if clusters.iter().any(|it| it.name == member.name) => gaps.disconnected.push(member.name.clone()),
             None => gaps.unchecked.push(member.name.clone()),
         }
     }
     gaps
 }
 
-/// `None` unless every agent answers.
+/// `None` unless every agent answers, and reaches the hub.
 async fn outdated(cluster: &Cluster) -> Option<Vec<String>> {
     cluster.agents.first()?;
     let mut names = Vec::new();
     for agent in &cluster.agents {
         let answer = agent.admin.get_document(&GetClients, AGENT_TIMEOUT).await.ok()?;
+        if agent.admin.get_document(&GetMembership, AGENT_TIMEOUT).await.is_ok_and(|it| it.hub_error.is_some()) {
+            return None;
+        }
         names.extend((answer.level < Some(ENFORCING_LEVEL)).then(|| agent.name.clone()));
         let old = answer.clients.iter().filter(|it| it.level < Some(ENFORCING_LEVEL));
         names.extend(old.filter_map(|it| it.node.split_once('~')).filter(|it| it.0 != "dns").map(|it| it.1.to_owned()));

@@ -38,7 +38,13 @@ impl Impact {
         let mut counts = BTreeMap::new();
         for report in &measured.reports {
             let Some(outside) = violated_list(member.as_str(), scope, &report.edge) else { continue };
-            let EdgeKey { source, destination, service, .. } = &report.edge;
+            let EdgeKey { source, destination, service, observer, .. } = &report.edge;
+            let (reporter, other) =
+                if *observer == Observer::Client { (source, destination) } else { (destination, source) };
+            // The member's own reports count only where the other end has none.
+            if reporter.cluster == member.as_str() && !self.uncovered.contains(&other.cluster) {
+                continue;
+            }
             let caller = format!("{}/{}/{}", source.cluster, source.namespace, source.workload);
             let count: &mut u64 =
                 counts.entry((caller, format!("{}/{service}", destination.cluster), outside)).or_default();
@@ -76,14 +82,13 @@ impl Impact {
     }
 }
 
-/// Only the reports of the other members count.
 fn violated_list(member: &str, scope: &Scope, edge: &EdgeKey) -> Option<&'static str> {
     let EdgeKey { source, destination, service, observer, .. } = edge;
     let lacks = |is_allowed: bool, list| (!is_allowed).then_some(list);
     match (observer, source.cluster == member, destination.cluster == member) {
-        (Observer::Client, false, true) => lacks(scope.peers.covers(&source.cluster), "peers")
+        (Observer::Client | Observer::Server, false, true) => lacks(scope.peers.covers(&source.cluster), "peers")
             .or(lacks(scope.may_export.covers(service), "may-export")),
-        (Observer::Server, true, false) => {
+        (Observer::Client | Observer::Server, true, false) => {
             // Reports name workloads, and not their service accounts.
             let names_accounts = scope.may_call_as.entries().any(|it| it.split('/').next() == Some(&source.namespace));
             let list = if names_accounts { "may-call-as, depending on its service account" } else { "may-call-as" };

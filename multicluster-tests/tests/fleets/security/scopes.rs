@@ -4,11 +4,11 @@ use std::time::{Duration, Instant};
 
 use fleet::load::summarize;
 use multicluster_tests::scopes::{FLEET, assert_enforced};
-use multicluster_tests::{Scenario, check_latency, require_postgresql, step};
+use multicluster_tests::{REVIEWS, SMALL, Scenario, check_latency, require_postgresql, step};
 use rustix::process::Signal;
 
 use crate::security::psql::{POSTGRES, open_session, query};
-use crate::security::support::{FAR, PATIENCE};
+use crate::security::support::{FAR, PATIENCE, status, until};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_other_members_enforce_a_scope() {
@@ -81,4 +81,36 @@ clusters:
     }
     let summary = summarize(&others.stop().await.unwrap());
     assert!(summary.requests > 0 && summary.failed == 0, "{summary:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
+    let scenario = &Scenario::up(SMALL).await;
+    let run = async |line: &str| {
+        let output = scenario.hubctl(&Vec::from_iter(line.split(' '))).await;
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    let is_served = async || status(scenario, "east/web", REVIEWS).await == 200;
+    let shows_call =
+        async || run("cluster scope west --may-export=shop --dry-run").await.contains("west/default/reviews");
+    until("the dry run lists the call", async || is_served().await && shows_call().await).await;
+
+    let backup = scenario.test_file("backup").display().to_string();
+    scenario.ok(&["cluster", "scope", "west", "--may-export=default"]).await;
+    scenario.ok(&["hub", "backup", &backup]).await;
+    scenario.ok(&["cluster", "scope", "west", "--may-export="]).await;
+    until("it is withdrawn", async || !is_served().await).await;
+    scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
+    scenario.ok(&["hub", "restore", &backup]).await;
+    until("check reports it", async || run("check").await.contains("older and wider")).await;
+    assert!(scenario.fails(&["cluster", "scope", "west", "--may-import=shop"]).await.contains("from a backup"));
+    assert!(!is_served().await);
+    run("cluster scope west --may-export=default --may-import= --may-call-as= --peers=east").await;
+    let returns = until("it returns", is_served);
+    tokio::time::timeout(Duration::from_secs(30), returns).await.expect("importers do not wait for their deadline");
+
+    scenario.fleet.signal("west/agent", Signal::KILL).await.unwrap();
+    assert!(run("cluster scope east --may-import=*").await.contains("may not be in effect in west"));
+    let explain = format!("explain --from east/web --to {REVIEWS}:9080");
+    until("explain says why", async || run(&explain).await.contains("outside may-call-as")).await;
 }

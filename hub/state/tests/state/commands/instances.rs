@@ -35,6 +35,17 @@ fn a_fence_outlasts_the_holder_a_reboot_and_a_flood_of_copies() {
 }
 
 #[test]
+fn an_original_that_counted_as_lost_is_fenced_but_its_backup_is_not() {
+    let mut instances = held_by_blue();
+    assert_eq!(instances.claim(&claim("green"), false, Unheard, 20), Serving);
+    let of_blue = |id| Claim { previous_id: "blue".to_owned(), held_since_ms: 10, ..claim(id) };
+    assert_eq!(
+        ["blue", "restored"].map(|id| instances.clone().claim(&of_blue(id), false, Unheard, 30)),
+        [Fenced, Serving]
+    );
+}
+
+#[test]
 fn a_restored_hub_learns_of_a_later_handover_in_either_order() {
     let later = |id: &str, was_fenced| Claim { previous_id: id.to_owned(), was_fenced, held_since_ms: 50, ..claim(id) };
     let [old, new] = [(later("blue", true), Fenced), (later("green", false), Serving)];

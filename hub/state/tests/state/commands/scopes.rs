@@ -53,6 +53,19 @@ fn joining_again_only_narrows_a_scope() {
 }
 
 #[test]
+fn a_join_neither_narrows_a_running_member_nor_confirms_a_restored_scope() {
+    let mut state = latest();
+    revision(set(&mut state, "east", ["a,b", "", "", "*"]));
+    let mut state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator");
+    revision(apply(&mut state, with_scope(token("1", "east", "east.demo"), scope(["a", "", "", "*"]))));
+    let again = Action::Join(Join { key_fingerprint: [4; 32], ..join("1", "east") });
+    assert!(apply(&mut state, again.clone()).outcome.unwrap_err().to_string().contains("would take may-export b"));
+    revision(apply(&mut state, Action::ExpireLease { cluster: cluster("east"), epoch: 1 }));
+    revision(apply(&mut state, again));
+    assert_eq!(state.scope_of_name(&cluster("east")).unwrap().set_at_ms, hub_state::RESTORED_SCOPE_MS);
+}
+
+#[test]
 fn every_token_of_a_creator_stays_under_its_ceiling() {
     let mut state = latest();
     let ceiling = scope(["a", "b/api", "a", "east"]);
