@@ -1,4 +1,4 @@
-//! docs/concepts/security.md names at least one test for each attack that it lists as prevented.
+//! docs/development/security-tests.md names at least one test for each attack that it lists as prevented.
 
 use std::collections::BTreeSet;
 use std::fs::read_to_string;
@@ -19,7 +19,7 @@ fn test_functions() -> BTreeSet<String> {
 
 #[test]
 fn every_prevented_attack_names_tests_that_exist() {
-    let page = read_to_string(root().join("docs/concepts/security.md")).unwrap();
+    let page = read_to_string(root().join("docs/development/security-tests.md")).unwrap();
     let tables: Vec<&str> = page.split("\n\n").filter(|block| block.starts_with(TABLE_HEADER)).collect();
     assert!(!tables.is_empty());
     assert_eq!(tables.len(), page.matches("\n### ").count(), "each compromised part needs a table");
@@ -33,5 +33,5 @@ fn every_prevented_attack_names_tests_that_exist() {
         assert!(!named.is_empty(), "no test is named: {row}");
         missing.extend(named.into_iter().filter(|name| !existing.contains(*name)));
     }
-    assert!(missing.is_empty(), "docs/concepts/security.md names tests that do not exist: {missing:#?}");
+    assert!(missing.is_empty(), "docs/development/security-tests.md names tests that do not exist: {missing:#?}");
 }
