@@ -81,7 +81,10 @@ pub struct Endpoint {
     #[prost(string, tag = "4")]
     pub identity: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "5")]
-    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub labels: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     #[prost(string, tag = "6")]
     pub locality: ::prost::alloc::string::String,
     #[prost(bool, tag = "7")]
@@ -204,7 +207,10 @@ pub struct Workload {
     #[prost(string, tag = "3")]
     pub service_account: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "4")]
-    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub labels: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     #[prost(message, repeated, tag = "5")]
     pub ports: ::prost::alloc::vec::Vec<WorkloadPort>,
     /// "permissive", "strict" or "disable".

@@ -115,10 +115,15 @@ pub struct Export {
     pub session_affinity_seconds: u32,
     /// spec.exportedLabels and spec.exportedAnnotations of the ServiceExport, at most 64 of each.
     #[prost(btree_map = "string, string", tag = "12")]
-    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub labels: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     #[prost(btree_map = "string, string", tag = "13")]
-    pub annotations:
-        ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub annotations: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     /// internalTrafficPolicy is Local.
     #[prost(bool, tag = "14")]
     pub node_local: bool,
@@ -165,7 +170,10 @@ pub struct Split {
     pub weight: u32,
     /// Selects groups; empty = all.
     #[prost(btree_map = "string, string", tag = "3")]
-    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub labels: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     /// It has only the groups that no other split selects.
     #[prost(bool, tag = "4")]
     pub is_remainder: bool,
@@ -206,7 +214,10 @@ pub struct Group {
     #[prost(string, tag = "1")]
     pub service_account: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "2")]
-    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub labels: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     #[prost(string, tag = "3")]
     pub locality: ::prost::alloc::string::String,
     #[prost(bool, tag = "4")]
