@@ -151,6 +151,7 @@ step "checksums, SBOM, notices, archive, charts, image"
 (cd "$dist" && sha256sum --check --quiet --strict SHA256SUMS)
 diff <(cut -c 67- "$dist/SHA256SUMS" | sort) <(find "$dist" -mindepth 1 ! -name SHA256SUMS -printf '%P\n' | sort)
 python3 deploy/release/check.py "$dist"
+deploy/release/start-image.sh "$dist"
 mkdir "$work/unpacked"
 tar --extract --file "$dist"/isthmus-[0-9]*.tar.gz --directory "$work/unpacked" --strip-components 1
 for program in hubctl isthmus-{hub,agent,gateway,sidecar,dns,playground}; do

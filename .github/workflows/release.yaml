@@ -4,6 +4,8 @@ name: Release
 on:
   push:
     tags: ["v[0-9]*"]
+  # A dry run, which builds everything and publishes nothing.
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -29,6 +31,7 @@ jobs:
         with:
           persist-credentials: false
       - name: Check the tag
+        if: github.ref_type == 'tag'
         run: |
           version=${GITHUB_REF_NAME#v}
           if ! grep -qFx "version = \"$version\"" Cargo.toml || ! grep -qx "## $version ([0-9-]*)" CHANGELOG.md; then
@@ -51,6 +54,7 @@ jobs:
           rustup target add aarch64-unknown-linux-gnu
       # Image names must be lower-case.
       - run: deploy/release.sh --repository "ghcr.io/${GITHUB_REPOSITORY,,}"
+      - run: deploy/release/start-image.sh target/dist
       - uses: actions/upload-artifact@v4
         with:
           name: dist
@@ -58,6 +62,7 @@ jobs:
 
   # A separate job, so that the build scripts of dependencies have no credentials to push or sign.
   publish:
+    if: github.event_name == 'push'
     needs: [test, advisories, hubctl, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
