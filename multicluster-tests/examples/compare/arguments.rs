@@ -139,6 +139,11 @@ impl Arguments {
         self.only.is_empty() || self.only.iter().any(|text| case.contains(text))
     }
 
+    /// The training of a release runs as root before the build that gets signed, so it must not start Envoy's wheel.
+    pub(crate) fn needs_peers(&self) -> bool {
+        self.only != ["Isthmus"] || !self.parts.iter().all(|it| matches!(it, Part::Pair | Part::Fast | Part::Ingress))
+    }
+
     pub(crate) fn output(&self) -> PathBuf {
         self.output.clone().unwrap_or_else(|| crate::programs::target().join("compare"))
     }

@@ -76,7 +76,7 @@ pub(crate) async fn measure(arguments: &Arguments) -> Report {
     let scenario = Scenario::up(FLEET).await;
     let backend = scenario.unused_address(1, 9080);
     let server = start_nginx(&scenario, backend).await;
-    let all = proxies::start(&scenario, backend, arguments.workers).await;
+    let all = proxies::start(&scenario, backend, arguments).await;
     if !arguments.unpinned {
         // The clients inherit the CPU of this process.
         let load = [("clients".to_owned(), std::process::id().cast_signed()), ("server".to_owned(), server.pid())];

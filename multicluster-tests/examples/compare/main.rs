@@ -100,14 +100,12 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
     let fleet = if part == Part::Agent { agent_load::FLEET.to_owned() } else { setup::fleet(files.path(), part) };
     let measure = async |scenario: &Scenario| {
         let report = match part {
-            Part::Pair => pair::measure(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await,
-            Part::Wan => wan_link::measure(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await,
-            Part::Fast => fast_link::measure(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await,
-            Part::Zones => {
-                delayed_links::measure_zones(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await
-            }
+            Part::Pair => pair::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
+            Part::Wan => wan_link::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
+            Part::Fast => fast_link::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
+            Part::Zones => delayed_links::measure_zones(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Long => {
-                delayed_links::measure_long_link(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await
+                delayed_links::measure_long_link(&EnvoySetup::new(scenario, arguments).await, arguments).await
             }
             Part::Dns => dns_shim::measure(scenario, arguments).await,
             Part::Agent => agent_load::measure(scenario, arguments).await,

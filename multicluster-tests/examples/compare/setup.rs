@@ -68,7 +68,7 @@ pub(crate) fn prepare(arguments: &Arguments) {
             require_tool(name);
         }
     }
-    if arguments.parts.contains(&Part::Ingress) {
+    if arguments.parts.contains(&Part::Ingress) && arguments.needs_peers() {
         require_tool("haproxy");
     }
     if arguments.parts.contains(&Part::Wan) {
@@ -88,7 +88,9 @@ pub(crate) fn prepare(arguments: &Arguments) {
     for name in ["wrk", "h2load", "nginx", "curl"] {
         require_tool(name);
     }
-    python();
+    if arguments.needs_peers() {
+        python();
+    }
 }
 
 /// The files of the servers, and their configuration.
@@ -197,7 +199,7 @@ pub(crate) fn in_pod(scenario: &Scenario, pod: &str) -> Command {
 }
 
 impl<'a> EnvoySetup<'a> {
-    pub(crate) async fn new(scenario: &'a Scenario, workers: u8) -> Self {
+    pub(crate) async fn new(scenario: &'a Scenario, arguments: &Arguments) -> Self {
         let certificates = Certificates::new(&["envoy=envoy.example"]);
         let mut setup = Self { scenario, envoys: Vec::new(), certificates };
         // Istio's topology needs sidecars that reach the other cluster's gateway themselves.
@@ -216,8 +218,8 @@ impl<'a> EnvoySetup<'a> {
             ("west/efar", envoy::server(certificates, collector), Some(far)),
             ("west/egateway", envoy::gateway(far), Some(gateway)),
         ];
-        for (name, resources, listens) in configs {
-            let child = setup.start(name, &resources, workers);
+        for (name, resources, listens) in configs.into_iter().filter(|_| arguments.needs_peers()) {
+            let child = setup.start(name, &resources, arguments.workers);
             setup.envoys.push((name, KilledOnDrop(child)));
             if let Some(address) = listens {
                 let port = if name == "west/egateway" { envoy::GATEWAY } else { envoy::SERVER };
@@ -232,13 +234,12 @@ impl<'a> EnvoySetup<'a> {
             scenario.ok(&["fleet", "exec", pod, "--", "sysctl", "-qw", "net.ipv4.tcp_congestion_control=bbr"]).await;
         }
         scenario.ok(&["fleet", "apply", "east", "-f", &scenario.write_test_file("policy.yaml", POLICY)]).await;
-        let guarded = format!("127.0.0.1:{}", envoy::GUARDED.client_port);
-        for (client, authority) in [(OUR_CLIENT, FAR), (ENVOY_CLIENT, &format!("127.0.0.1:{}", envoy::FAR_PORT))] {
-            setup.answers(client, "GET", authority, "200").await;
-        }
-        for (client, authority) in [(OUR_CLIENT, "guarded:9080"), (ENVOY_CLIENT, &guarded)] {
-            setup.answers(client, "GET", authority, "200").await;
-            setup.answers(client, "PUT", authority, "403").await;
+        let [far, guarded] = [envoy::FAR_PORT, envoy::GUARDED.client_port].map(|port| format!("127.0.0.1:{port}"));
+        let theirs = arguments.needs_peers().then_some((ENVOY_CLIENT, far.as_str(), guarded.as_str()));
+        for (client, far, guarded) in [(OUR_CLIENT, FAR, "guarded:9080")].into_iter().chain(theirs) {
+            setup.answers(client, "GET", far, "200").await;
+            setup.answers(client, "GET", guarded, "200").await;
+            setup.answers(client, "PUT", guarded, "403").await;
         }
         setup
     }
@@ -301,10 +302,11 @@ impl<'a> EnvoySetup<'a> {
         names.iter().map(|name| ((*name).to_owned(), self.scenario.fleet.record(name).expect("it runs").pid)).collect()
     }
 
-    /// The Envoys of these pods.
+    /// The Envoys of these pods; none in a run without peers.
     pub(crate) fn envoys(&self, pods: &[&str]) -> Vec<Proxy> {
         let child = |pod: &&str| &self.envoys.iter().find(|(known, _)| known == pod).expect("it runs").1;
-        pods.iter().map(|pod| (format!("Envoy of {pod}"), child(pod).0.id().cast_signed())).collect()
+        let pods = pods.iter().filter(|_| !self.envoys.is_empty());
+        pods.map(|pod| (format!("Envoy of {pod}"), child(pod).0.id().cast_signed())).collect()
     }
 
     /// Restarts our gateways with this section `tunnel`.

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use multicluster_tests::{Certificates, ExternalServer, Scenario};
 use serde_json::json;
 
+use crate::arguments::Arguments;
 use crate::envoy;
 use crate::usage::Proxy;
 
@@ -33,7 +34,8 @@ struct Settings<'a> {
 }
 
 /// Configures our gateways and starts the peers.
-pub(super) async fn start(scenario: &Scenario, backend: SocketAddr, workers: u8) -> Vec<Ingress> {
+pub(super) async fn start(scenario: &Scenario, backend: SocketAddr, arguments: &Arguments) -> Vec<Ingress> {
+    let workers = arguments.workers;
     let certificates = &configure_gateways(scenario, backend).await;
     // HAProxy looks for the key under the certificate's name.
     std::fs::copy(certificates.file("envoy.key"), certificates.file("envoy.crt.key")).expect("copied");
@@ -50,7 +52,8 @@ pub(super) async fn start(scenario: &Scenario, backend: SocketAddr, workers: u8)
             _server: None,
         });
         // The workers of nginx are processes, and only one process is measured.
-        for (peer, host) in PEERS.into_iter().filter(|peer| workers == 1 || *peer != "nginx").zip(&mut hosts) {
+        let peers = PEERS.into_iter().filter(|peer| arguments.needs_peers() && (workers == 1 || *peer != "nginx"));
+        for (peer, host) in peers.zip(&mut hosts) {
             let address = scenario.unused_address(host, 8443);
             let settings = Settings { certificates, address, backend, workers, has_access_log };
             all.push(start_peer(scenario, peer, &format!("{peer}-{gateway}"), &settings).await);
