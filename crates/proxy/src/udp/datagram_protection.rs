@@ -6,7 +6,7 @@
 //! construction is that of DTLS 1.3 and QUIC packets without what those need for handshakes.
 //!
 //! **Invariant:** a number is used once with a key. **Invariant:** a datagram is delivered once; numbers that are
-//! [`REPLAY_WINDOW`] or more behind the highest are rejected. docs/reference/datagram-protection.md is the specification.
+//! [`REPLAY_WINDOW`] or more behind the highest are rejected. docs/adr/datagram-protection.md is the specification.
 
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use bytes::{BufMut, Bytes, BytesMut};
@@ -242,7 +242,7 @@ mod tests {
     #[test]
     fn the_test_vector_of_the_documentation_holds() {
         let field = |name: &str| {
-            let mut lines = include_str!("../../../../docs/reference/datagram-protection.md").lines();
+            let mut lines = include_str!("../../../../docs/adr/datagram-protection.md").lines();
             lines.find_map(|line| line.strip_prefix(name)?.trim_start().strip_prefix("= ")).unwrap()
         };
         let bytes = |name: &str| -> Vec<u8> {
