@@ -85,6 +85,19 @@ pub struct ExternalServer {
 impl ExternalServer {
     /// Starts a program and waits until it accepts connections; its output goes to a file next to the fleet.
     pub async fn start(scenario: &Scenario, name: &str, command: &[&str], listens: SocketAddr) -> Self {
+        let mut server = Self::spawn(scenario, name, command);
+        eventually(&format!("{name} listens on {listens}"), LISTEN_TIMEOUT, async || {
+            let ended = server.child.try_wait().ok().flatten();
+            assert!(ended.is_none(), "{name} ended: {}", server.log());
+            let connected = tokio::net::TcpStream::connect(listens).await;
+            connected.map(drop).map_err(|error| format!("{error}: {}", server.log()))
+        })
+        .await;
+        server
+    }
+
+    /// Starts a program without waiting for it.
+    pub fn spawn(scenario: &Scenario, name: &str, command: &[&str]) -> Self {
         let (program, arguments) = command.split_first().expect("a program");
         let log = scenario.test_file(&format!("{name}.log"));
         let file = std::fs::File::create(&log).expect("a log");
@@ -95,15 +108,7 @@ impl ExternalServer {
             command.env_remove(variable);
         }
         let child = command.spawn().unwrap_or_else(|error| panic!("{program}: {error}"));
-        let mut server = Self { child, log };
-        eventually(&format!("{name} listens on {listens}"), LISTEN_TIMEOUT, async || {
-            let ended = server.child.try_wait().ok().flatten();
-            assert!(ended.is_none(), "{name} ended: {}", server.log());
-            let connected = tokio::net::TcpStream::connect(listens).await;
-            connected.map(drop).map_err(|error| format!("{error}: {}", server.log()))
-        })
-        .await;
-        server
+        Self { child, log }
     }
 
     /// Its process id.

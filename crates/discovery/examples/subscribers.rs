@@ -1,13 +1,15 @@
-//! `subscribers CREDENTIAL DIRECTORY CLIENTS SERVICES`: the discovery clients of many sidecars in one process, for
+//! `subscribers DIRECTORY CLIENTS SERVICES CREDENTIAL...`: the discovery clients of many sidecars in one process, for
 //! `cargo compare agent`. Each has its own connection, certificate and cache, and subscribes to `load/s0` and to 20 more of
-//! the services `load/s1` and so on.
+//! the services `load/s1` and so on. The clients take the credentials in turn.
 //!
-//! It prints `ready`, and then a line whenever a client sees a new first endpoint of `load/s0`: its address, and the Unix
-//! time in microseconds.
+//! It prints `ready`, and then a line whenever a client sees a new marker, with the Unix time in microseconds. A marker is
+//! an endpoint of `load/s0` in 10.200.0.0/16, or `change-` and six digits in the configuration of `load/s0` or of the
+//! client's workload.
 //!
 //! After a line on standard input, the clients also report traffic: four of them are one workload, which calls ten
 //! workloads and is called by ten. With 0 services they subscribe to nothing, so that any agent can serve them.
 
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::io::Write;
 use std::path::Path;
@@ -29,20 +31,20 @@ const NEIGHBORS: usize = 10;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
-    let [_, credential, directory, clients, services] = &std::env::args().collect::<Vec<_>>()[..] else {
-        return Err("usage: subscribers CREDENTIAL DIRECTORY CLIENTS SERVICES".into());
+    let [_, directory, clients, services, credentials @ ..] = &std::env::args().collect::<Vec<_>>()[..] else {
+        return Err("usage: subscribers DIRECTORY CLIENTS SERVICES CREDENTIAL...".into());
     };
     telemetry::raise_descriptor_limit();
     identity::install_crypto();
-    let (credential, services) = (Credential::load(Path::new(credential))?, services.parse::<usize>()?);
+    let services = services.parse::<usize>()?;
     let name = |number| format!("load/s{number}").parse::<ServiceName>();
     let (lines, mut to_print) = mpsc::unbounded_channel();
     let mut started = Vec::new();
-    for number in 0..clients.parse::<usize>()? {
+    for (number, credential) in credentials.iter().cycle().take(clients.parse()?).enumerate() {
         let cache_dir = Path::new(directory).join(number.to_string());
         let config = ClientConfig {
             role: Role::Sidecar,
-            credential: credential.clone(),
+            credential: Credential::load(Path::new(credential))?,
             cache_dir,
             dialer: dial::Dialer::unmarked(),
         };
@@ -70,13 +72,24 @@ async fn main() -> Result<(), Box<dyn Error>> {
 }
 
 async fn report(client: Client, service: ServiceName, lines: mpsc::UnboundedSender<String>) -> Option<()> {
-    let first = |view: &View| view.services.get(&service)?.endpoints.first()?.addresses().next();
     let mut views = client.view();
-    let mut known = first(&views.borrow());
+    let mut known = BTreeSet::new();
     loop {
-        known = first(&views.wait_for(|view| first(view) != known).await.ok()?.clone());
-        lines.send(format!("{} {}\n", known?, UNIX_EPOCH.elapsed().ok()?.as_micros())).ok()?;
+        views.changed().await.ok()?;
+        let Some(current) = markers(&views.borrow_and_update(), &service) else { continue };
+        for marker in current.difference(&known) {
+            lines.send(format!("{marker} {}\n", UNIX_EPOCH.elapsed().ok()?.as_micros())).ok()?;
+        }
+        known = current;
     }
+}
+
+fn markers(view: &View, service: &ServiceName) -> Option<BTreeSet<String>> {
+    let service = view.services.get(service)?;
+    let addresses = service.endpoints.iter().flat_map(|it| it.addresses()).map(|address| address.to_string());
+    let config = serde_json::to_string(&(&service.config, &view.workload.as_ref()?.config.inbound)).ok()?;
+    let values = config.split('"').filter(|value| value.starts_with("change-")).map(str::to_owned);
+    Some(addresses.filter(|address| address.starts_with("10.200.")).chain(values).collect())
 }
 
 async fn report_traffic(clients: Vec<Client>) {

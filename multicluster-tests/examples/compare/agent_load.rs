@@ -1,9 +1,14 @@
-//! The agent in a large cluster whose endpoints change: what it uses, and how soon sidecars know.
+//! The agent in a large cluster that changes: what it uses, and how soon sidecars know.
+
+mod ads;
+mod cluster;
+mod control_plane;
+mod costs;
+mod subscribers;
 
 use std::collections::BTreeMap;
-use std::io::Write;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::net::SocketAddr;
+use std::path::PathBuf;
 use std::time::{Duration, UNIX_EPOCH};
 
 use admin_api::live::{GetTraffic, REPORT_SECONDS, STEP_SECONDS};
@@ -11,18 +16,19 @@ use fleet::plan::port;
 use multicluster_tests::{ExternalServer, Scenario, binaries, eventually, step};
 use serde_json::{Value, json};
 
-use super::api_server::{ApiServer, create};
+use self::cluster::{Change, Cluster};
+use self::subscribers::Subscribers;
+use super::api_server::{ApiServer, DEFINITIONS, create};
 use super::arguments::Arguments;
 use super::report::{Report, Table, repository};
-use super::setup::{KilledOnDrop, example};
+use super::setup::start_loopback;
 use super::usage::{self, Profile, Proxy};
 
-pub(crate) const FLEET: &str =
-    "{name: compare, mesh: demo, hub: {nodes: 1}, clusters: [{name: east, workloads: [{name: web}]}]}";
-const SERVICES: usize = 1000;
-const REPLICAS: usize = 5;
+const FLEET: &str = "{name: compare, mesh: demo, hub: {nodes: 1}, clusters: [{name: east, workloads: [{name: web}]}]}";
+const CLUSTER: Cluster = Cluster { services: 1000, namespaces: 1 };
 const SIDECARS: usize = 1000;
-const SLICES: &str = "/apis/discovery.k8s.io/v1/namespaces/load/endpointslices";
+/// The limit of every wait. The largest cluster needs minutes on a small machine.
+const PATIENCE: Duration = Duration::from_secs(600);
 
 /// A name, and which service changes at the n-th time.
 type Case = (&'static str, fn(usize) -> Option<usize>);
@@ -35,7 +41,7 @@ const SUBSCRIBED: [Case; 3] = [
 const REPORTING: [Case; 1] = [("1,000 sidecars, no change, traffic reports", |_| None)];
 
 fn another(number: usize) -> Option<usize> {
-    Some(1 + number % (SERVICES - 1))
+    Some(1 + number % (CLUSTER.services - 1))
 }
 
 struct Measurement<'a> {
@@ -47,25 +53,34 @@ struct Measurement<'a> {
     table: Table,
 }
 
-pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Report {
+/// It must run in a network namespace of its own.
+pub(crate) async fn measure(arguments: &Arguments) -> Report {
+    start_loopback(&[]);
+    let mut tables = costs::measure(arguments).await;
+    if ALONE.iter().chain(&SUBSCRIBED).chain(&REPORTING).any(|(name, _)| arguments.wants(name)) {
+        tables.push(many_sidecars(&Scenario::up(FLEET).await, arguments).await);
+    }
+    Report { tables, svg: None }
+}
+
+async fn many_sidecars(scenario: &Scenario, arguments: &Arguments) -> Table {
     step("an API server with 1,000 Services and 5,000 pods");
     let server = ApiServer::start(scenario).await;
-    populate(&server);
+    prepare(&server);
+    CLUSTER.populate(&server);
     let (agent, arrivals) = (restart_agent(scenario, &server).await, scenario.test_file("arrivals"));
     let mut all = Measurement { server, agent, arrivals, changes: 0, table: Table::new("load on the agent") };
     all.rounds(&ALONE, arguments).await;
     step("1,000 sidecars subscribe");
-    // In memory: real sidecars do not share one disk.
-    let caches = tempfile::tempdir_in("/dev/shm").expect("a directory");
-    let mut subscribers = subscribe(&credential(scenario, &all.server), caches.path(), &all.arrivals).await;
+    let mut subscribers = Subscribers::start(scenario, &all.server, SIDECARS, CLUSTER.services).await;
     all.rounds(&SUBSCRIBED, arguments).await;
     step("they report traffic");
-    subscribers.0.stdin.as_mut().expect("a pipe").write_all(b"\n").expect("the clients run");
+    subscribers.report_traffic();
     wait_for_reports(scenario).await;
     // A warm-up: the agent chooses the interval of reports after the first whole step.
     tokio::time::sleep(Duration::from_secs(2 * STEP_SECONDS)).await;
     all.rounds(&REPORTING, arguments).await;
-    Report { tables: vec![all.table], svg: None }
+    all.table
 }
 
 impl Measurement<'_> {
@@ -87,11 +102,9 @@ impl Measurement<'_> {
         for _ in 0..seconds {
             self.changes += 1;
             if let Some(service) = changed(self.changes) {
-                let address = format!("10.200.{}.{}", self.changes / 250, self.changes % 250 + 1);
+                let address = Change::Endpoint.marker(self.changes);
                 sent.extend((service == 0).then(|| (address.clone(), micros())));
-                let patch =
-                    json!([{"op": "replace", "path": "/endpoints/0/addresses/0", "value": address}]).to_string();
-                self.server.send([("PATCH", format!("{SLICES}/s{service}"), "application/json-patch+json", patch)]);
+                self.server.send([CLUSTER.change(Change::Endpoint, service, &address)]);
             }
             ticks.tick().await;
         }
@@ -123,57 +136,22 @@ fn delays(arrivals: &str, sent: &BTreeMap<String, f64>) -> Vec<f64> {
     all
 }
 
-/// Creates what the agent needs: its CRDs and its namespace.
+/// Creates what the agent needs: its CRDs, its namespace, and the pod from which its webhook reads the image.
 pub(crate) fn prepare(server: &ApiServer<'_>) {
     let definitions = std::fs::read_dir(repository().join("federation-crds/crds")).expect("the CRDs").flatten();
     server.send(definitions.map(|file| {
         let object = serde_saphyr::from_str(&std::fs::read_to_string(file.path()).expect("a CRD")).expect("YAML");
-        create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &object)
+        create(DEFINITIONS, &object)
     }));
     server.send([create("/api/v1/namespaces", &json!({"metadata": {"name": "isthmus-system"}}))]);
-}
-
-fn populate(server: &ApiServer<'_>) {
-    prepare(server);
-    server.send([create("/api/v1/namespaces", &json!({"metadata": {"name": "load"}}))]);
-    let objects = |number: usize| {
-        let name = format!("s{number}");
-        let pods = (0..REPLICAS).map(|replica| {
-            let metadata =
-                json!({"name": format!("{name}-{replica}"), "labels": {"app": name, "isthmus.dev/meshed": "true"}});
-            let pod = json!({"metadata": metadata, "spec": {"serviceAccountName": "app", "containers": [{"name": "app", "image": "app"}]}});
-            create("/api/v1/namespaces/load/pods", &pod)
-        });
-        let endpoints = (0..REPLICAS).map(|replica| {
-            let pod = json!({"kind": "Pod", "namespace": "load", "name": format!("{name}-{replica}")});
-            json!({"addresses": [format!("10.{replica}.{}.{}", number / 250, number % 250 + 1)], "targetRef": pod})
-        });
-        let slice = json!({
-            "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}},
-            "addressType": "IPv4",
-            "ports": [{"name": "http", "port": 8080}],
-            "endpoints": endpoints.collect::<Vec<_>>(),
-        });
-        let service = json!({"metadata": {"name": name}, "spec": {"ports": [{"name": "http", "port": 80}]}});
-        pods.chain([create("/api/v1/namespaces/load/services", &service), create(SLICES, &slice)]).collect::<Vec<_>>()
-    };
-    server.send((0..SERVICES).flat_map(objects));
+    let pod = json!({"metadata": {"name": "agent"}, "spec": {"containers": [{"name": "agent", "image": "isthmus"}]}});
+    server.send([create("/api/v1/namespaces/isthmus-system/pods", &pod)]);
 }
 
 /// The fleet's agent, with the API server as its source.
 pub(crate) async fn restart_agent(scenario: &Scenario, server: &ApiServer<'_>) -> ExternalServer {
     scenario.ok(&["fleet", "kill", "east/agent"]).await;
-    let text =
-        std::fs::read_to_string(scenario.fleet.layout.agent("east").join("agent.yaml")).expect("its configuration");
-    let mut config: Value = serde_saphyr::from_str(&text).expect("YAML");
-    config["source"] = json!({"kubernetes": {}});
-    config.as_object_mut().expect("a map").remove("gateways");
-    let (config, program) =
-        (scenario.write_test_file("agent.yaml", &config.to_string()), binaries().join("isthmus-agent"));
-    let command =
-        ["env", &format!("KUBECONFIG={}", server.kubeconfig()), &program.display().to_string(), "--config", &config];
-    let admin = (scenario.fleet.cluster("east").expect("east").agent, port::ADMIN).into();
-    let agent = ExternalServer::start(scenario, "agent", &command, admin).await;
+    let (agent, admin) = (start_agent(scenario, server).await, agent_admin(scenario));
     eventually("the agent has read the cluster", Duration::from_secs(60), async || {
         let clients = fleet::http::get_json(admin, "/debug/clients", Duration::from_secs(5)).await;
         // The fleet's own proxies come back.
@@ -183,25 +161,37 @@ pub(crate) async fn restart_agent(scenario: &Scenario, server: &ApiServer<'_>) -
     agent
 }
 
-/// The path of a credential with the token of one of the pods.
-fn credential(scenario: &Scenario, server: &ApiServer<'_>) -> String {
-    const ACCOUNTS: &str = "/api/v1/namespaces/load/serviceaccounts";
-    server.send([create(ACCOUNTS, &json!({"metadata": {"name": "app"}}))]);
-    let pod = json!({"apiVersion": "v1", "kind": "Pod", "name": "s0-0"});
-    let wanted = json!({"spec": {"audiences": [identity::bootstrap::TOKEN_AUDIENCE], "boundObjectRef": pod}});
-    let issued = server.ask(create(&format!("{ACCOUNTS}/app/token"), &wanted));
-    let of_fleet =
-        std::fs::read(scenario.fleet.layout.pod("east", "web-1").join("credential.json")).expect("a credential");
-    let mut credential: Value = serde_json::from_slice(&of_fleet).expect("JSON");
-    credential["token_file"] =
-        scenario.write_test_file("token", issued["status"]["token"].as_str().expect("a token")).into();
-    (credential["workload"], credential["secret"]) = ("load/s0-0".into(), Value::Null);
-    scenario.write_test_file("credential.json", &credential.to_string())
+async fn start_agent(scenario: &Scenario, server: &ApiServer<'_>) -> ExternalServer {
+    let text =
+        std::fs::read_to_string(scenario.fleet.layout.agent("east").join("agent.yaml")).expect("its configuration");
+    let mut config: Value = serde_saphyr::from_str(&text).expect("YAML");
+    config["source"] = json!({"kubernetes": {}});
+    config["listen"]["webhook"] = agent_webhook(scenario).to_string().into();
+    config.as_object_mut().expect("a map").remove("gateways");
+    let (config, program) =
+        (scenario.write_test_file("agent.yaml", &config.to_string()), binaries().join("isthmus-agent"));
+    let command = [
+        "env",
+        "POD_NAME=agent",
+        &format!("KUBECONFIG={}", server.kubeconfig()),
+        &program.display().to_string(),
+        "--config",
+        &config,
+    ];
+    ExternalServer::start(scenario, "agent", &command, agent_admin(scenario)).await
+}
+
+fn agent_admin(scenario: &Scenario) -> SocketAddr {
+    (scenario.fleet.cluster("east").expect("east").agent, port::ADMIN).into()
+}
+
+fn agent_webhook(scenario: &Scenario) -> SocketAddr {
+    scenario.unused_address(1, 15017)
 }
 
 /// Waits until the agent has a report from every client: 20 edges with 100 requests each.
 async fn wait_for_reports(scenario: &Scenario) {
-    let admin = (scenario.fleet.cluster("east").expect("east").agent, port::ADMIN).into();
+    let admin = agent_admin(scenario);
     eventually("all have reported", Duration::from_secs(60), async || {
         tokio::time::sleep(Duration::from_secs(REPORT_SECONDS)).await;
         let traffic = fleet::http::get_document(admin, &GetTraffic { window: 60 }, Duration::from_secs(10)).await;
@@ -210,22 +200,6 @@ async fn wait_for_reports(scenario: &Scenario) {
         if reports >= SIDECARS as u64 { Ok(()) } else { Err(format!("{reports} reports")) }
     })
     .await;
-}
-
-/// Starts the clients.
-async fn subscribe(credential: &str, caches: &Path, arrivals: &Path) -> KilledOnDrop {
-    let mut command = Command::new(example("subscribers"));
-    command.arg(credential).arg(caches);
-    command.args([SIDECARS, SERVICES].map(|number| number.to_string()));
-    command.stdin(Stdio::piped()).stdout(std::fs::File::create(arrivals).expect("a file"));
-    let mut clients = KilledOnDrop(command.spawn().expect("it starts"));
-    eventually("all have subscribed", Duration::from_secs(300), async || {
-        assert!(clients.0.try_wait().is_ok_and(|ended| ended.is_none()), "the clients ended");
-        let printed = std::fs::read_to_string(arrivals).unwrap_or_default();
-        if printed.starts_with("ready") { Ok(()) } else { Err(printed) }
-    })
-    .await;
-    clients
 }
 
 #[cfg(test)]

@@ -4,9 +4,12 @@ use std::net::SocketAddr;
 use std::process::Command;
 use std::time::Duration;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use multicluster_tests::{Certificates, ExternalServer, Scenario, eventually, require_tool};
 use serde_json::{Value, json};
 
+pub(crate) const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const TOKEN: &str = "measurement";
 
 /// A request: method, path, content type and body.
@@ -17,15 +20,38 @@ pub(crate) fn create(path: &str, object: &Value) -> Request {
     ("POST", path.to_owned(), "application/json", object.to_string())
 }
 
+/// A CRD that accepts any fields.
+pub(crate) fn definition_without_schema(group: &str, kind: &str) -> Value {
+    let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
+    let version =
+        json!({"name": "v1", "served": true, "storage": true, "schema": schema, "subresources": {"status": {}}});
+    json!({
+        "metadata": {"name": format!("{}.{group}", plural(kind))},
+        "spec": {"group": group, "scope": "Namespaced", "names": {"kind": kind, "plural": plural(kind)}, "versions": [version]},
+    })
+}
+
+/// The name of a kind in paths.
+pub(crate) fn plural(kind: &str) -> String {
+    format!("{}s", kind.to_lowercase().replace("policy", "policie"))
+}
+
 /// An open connection, for requests that are timed: starting curl and its handshake would take as long as a write.
 pub(crate) struct Connection(kube::Client);
 
 impl Connection {
-    /// Sends a request, which must succeed.
-    pub(crate) async fn send(&self, (method, path, content_type, body): Request) {
-        let request = http::Request::builder().method(method).uri(path).header("content-type", content_type);
+    /// Connects with the first request, and does not verify the webhook's certificate.
+    pub(crate) fn to_webhook(address: SocketAddr) -> Self {
+        let mut config = kube::Config::new(format!("https://{address}").parse().expect("a URL"));
+        config.accept_invalid_certs = true;
+        Self(config.try_into().expect("a client"))
+    }
+
+    /// Sends a request, which must succeed, and returns the body of the response.
+    pub(crate) async fn send(&self, (method, path, content_type, body): Request) -> String {
+        let request = http::Request::builder().method(method).uri(&path).header("content-type", content_type);
         let response = self.0.request_text(request.body(body.into_bytes()).expect("a request")).await;
-        response.unwrap_or_else(|error| panic!("the API server: {error}"));
+        response.unwrap_or_else(|error| panic!("{method} {path}: {error}"))
     }
 }
 
@@ -33,6 +59,7 @@ impl Connection {
 pub(crate) struct ApiServer<'a> {
     scenario: &'a Scenario,
     address: SocketAddr,
+    etcd: SocketAddr,
     _servers: [ExternalServer; 2],
 }
 
@@ -60,7 +87,7 @@ impl<'a> ApiServer<'a> {
         );
         let server =
             ExternalServer::start(scenario, "api-server", &server.split(' ').collect::<Vec<_>>(), address).await;
-        let started = Self { scenario, address, _servers: [server, etcd] };
+        let started = Self { scenario, address, etcd: clients, _servers: [server, etcd] };
         eventually("the API server is ready", Duration::from_secs(90), async || {
             started.try_send([("GET", "/readyz".to_owned(), "text/plain", String::new())])
         })
@@ -102,7 +129,34 @@ impl<'a> ApiServer<'a> {
         serde_json::from_slice(&std::fs::read(self.scenario.test_file("response")).expect("a response")).expect("JSON")
     }
 
+    /// Writes objects of built-in kinds directly to etcd. Through the API, each pod would take two slow requests.
+    pub(crate) fn store(&self, objects: impl Iterator<Item = Value>) {
+        let put = |mut object: Value| {
+            let text = |pointer| object.pointer(pointer).and_then(Value::as_str).expect("a complete object");
+            let (namespace, name) = (text("/metadata/namespace"), text("/metadata/name"));
+            let key = format!("/registry/{}/{namespace}/{name}", plural(text("/kind")));
+            object["metadata"]["uid"] = format!("{:032x}", rand::random::<u128>()).into();
+            object["metadata"]["creationTimestamp"] = "2025-01-01T00:00:00Z".into();
+            json!({"requestPut": {"key": STANDARD.encode(key), "value": STANDARD.encode(object.to_string())}})
+        };
+        let puts: Vec<_> = objects.map(put).collect();
+        // etcd allows 128 operations in a transaction.
+        let transactions = puts.chunks(128).map(|puts| create("/v3/kv/txn", &json!({"success": puts})));
+        self.try_send_to(&format!("http://{}", self.etcd), "", transactions)
+            .unwrap_or_else(|error| panic!("etcd: {error}"));
+    }
+
     fn try_send(&self, requests: impl IntoIterator<Item = Request>) -> Result<(), String> {
+        self.try_send_to(&format!("https://{}", self.address), &format!("oauth2-bearer = {TOKEN}"), requests)
+    }
+
+    /// `options` are lines of curl's configuration.
+    fn try_send_to(
+        &self,
+        origin: &str,
+        options: &str,
+        requests: impl IntoIterator<Item = Request>,
+    ) -> Result<(), String> {
         let section = |(number, (method, path, content_type, body)): (usize, Request)| {
             // curl limits the length of a line to 100 KiB, and some CRDs are larger.
             let data = match body.len() < 50_000 {
@@ -110,9 +164,8 @@ impl<'a> ApiServer<'a> {
                 false => format!("data-binary = @{}", self.scenario.write_test_file(&format!("body-{number}"), &body)),
             };
             format!(
-                "url = https://{}{path}\nrequest = {method}\ninsecure\nnoproxy = *\noauth2-bearer = {TOKEN}\n\
+                "url = {origin}{path}\nrequest = {method}\ninsecure\nnoproxy = *\n{options}\n\
                  header = \"content-type: {content_type}\"\n{data}\noutput = {}\nwrite-out = \"%{{http_code}} %{{url}}\\n\"\n",
-                self.address,
                 self.scenario.test_file("response").display()
             )
         };

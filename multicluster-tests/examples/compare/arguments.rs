@@ -58,6 +58,12 @@ pub(crate) struct Arguments {
     /// For `instructions`: fail if a count exceeds the published one by more than 3%.
     #[arg(long, conflicts_with_all = ["write_docs", "quick"])]
     pub(crate) check: bool,
+    /// For `agent`: the path of Istio's `pilot-discovery`, which is then measured on the same API server.
+    #[arg(long, value_name = "PATH")]
+    pub(crate) istiod: Option<PathBuf>,
+    /// For `agent`: the number of Services in the smaller layouts. The larger layouts have ten times as many.
+    #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u16).range(125..=5000))]
+    pub(crate) services: u16,
     /// Where results and profiles go [default: target/compare].
     #[arg(long, value_name = "DIR")]
     output: Option<PathBuf>,
@@ -81,7 +87,7 @@ pub(crate) enum Part {
     Long,
     /// The DNS shim, beside unbound and a bare loop on hickory.
     Dns,
-    /// The agent on an API server with 1,000 Services, and 1,000 clients.
+    /// The agent on an API server: the cost of a change, compared with istiod, and the load of 1,000 clients.
     Agent,
     /// An ingress gateway that terminates TLS, beside nginx and HAProxy too.
     Ingress,
@@ -122,6 +128,10 @@ impl Part {
             self,
             Self::Pair | Self::Wan | Self::Zones | Self::Long | Self::Ingress | Self::Incidents | Self::Instructions
         )
+    }
+
+    pub(crate) fn runs_on_loopback(self) -> bool {
+        matches!(self, Self::Agent | Self::Ingress | Self::Routes | Self::Incidents | Self::Limits)
     }
 
     /// The page that shows the part's tables, relative to the repository.

@@ -64,7 +64,7 @@ fn main() -> ExitCode {
         // A process of its own, whose environment the fleet inherits. Fleets on loopback get a network without the machine's
         // firewall rules.
         let status = Command::new("unshare")
-            .args(matches!(part, Part::Ingress | Part::Routes | Part::Incidents | Part::Limits).then_some("--net"))
+            .args(part.runs_on_loopback().then_some("--net"))
             .arg(std::env::current_exe().expect("the path of this"))
             .args(std::env::args_os().skip(1))
             .env(PART_VARIABLE, part.name())
@@ -83,6 +83,7 @@ fn measure(part: Part, arguments: &Arguments) {
     std::fs::create_dir_all(arguments.output()).expect("the directory for the results");
     let runtime = || tokio::runtime::Runtime::new().expect("a runtime");
     match part {
+        Part::Agent => runtime().block_on(agent_load::measure(arguments)).publish(part, arguments),
         Part::Ingress => runtime().block_on(ingress::measure(arguments)).publish(part, arguments),
         Part::Routes => runtime().block_on(routes::measure(arguments)).publish(part, arguments),
         Part::Limits => runtime().block_on(limits::measure(arguments)).publish(part, arguments),
@@ -97,7 +98,7 @@ fn measure(part: Part, arguments: &Arguments) {
 
 fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
     let files = setup::files();
-    let fleet = if part == Part::Agent { agent_load::FLEET.to_owned() } else { setup::fleet(files.path(), part) };
+    let fleet = setup::fleet(files.path(), part);
     let measure = async |scenario: &Scenario| {
         let report = match part {
             Part::Pair => pair::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
@@ -108,17 +109,12 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
                 delayed_links::measure_long_link(&EnvoySetup::new(scenario, arguments).await, arguments).await
             }
             Part::Dns => dns_shim::measure(scenario, arguments).await,
-            Part::Agent => agent_load::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
-            Part::Ingress | Part::Routes | Part::Incidents | Part::Limits | Part::Sites => {
+            Part::Agent | Part::Ingress | Part::Routes | Part::Incidents | Part::Limits | Part::Sites => {
                 unreachable!("they start their own fleets")
             }
         };
         report.publish(part, arguments);
     };
-    if part == Part::Agent {
-        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-        return runtime.block_on(async { measure(&Scenario::up(&fleet).await).await });
-    }
     with_netns_fleet(&fleet, measure);
 }

@@ -6,7 +6,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::api_server::{Request, create};
+use super::api_server::{DEFINITIONS, Request, create, definition_without_schema, plural};
 use super::report::repository;
 
 /// The label by which both kinds of Gateway select their pod.
@@ -16,7 +16,6 @@ pub(crate) const PORT: u16 = 8080;
 /// The response header with the version of the route.
 pub(crate) const VERSION: &str = "x-version";
 const NAMESPACE: &str = "istio-system";
-const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 
 /// The API in which Gateways and routes are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -73,7 +72,9 @@ impl Api {
         };
         let definitions: Vec<Value> = match self {
             Self::Kubernetes => ["gatewayclasses", "gateways", "httproutes"].map(upstream).into(),
-            Self::Istio => ["Gateway", "VirtualService"].map(|kind| self.without_schema(kind)).into(),
+            Self::Istio => {
+                ["Gateway", "VirtualService"].map(|kind| definition_without_schema(self.group(), kind)).into()
+            }
         };
         let namespace = create("/api/v1/namespaces", &json!({"metadata": {"name": NAMESPACE}}));
         definitions.iter().map(|it| create(DEFINITIONS, it)).chain([namespace]).collect()
@@ -125,18 +126,4 @@ impl Api {
     fn group(self) -> &'static str {
         if self == Self::Istio { "networking.istio.io" } else { "gateway.networking.k8s.io" }
     }
-
-    fn without_schema(self, kind: &str) -> Value {
-        let schema = json!({"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}});
-        let version =
-            json!({"name": "v1", "served": true, "storage": true, "schema": schema, "subresources": {"status": {}}});
-        json!({
-            "metadata": {"name": format!("{}.{}", plural(kind), self.group())},
-            "spec": {"group": self.group(), "scope": "Namespaced", "names": {"kind": kind, "plural": plural(kind)}, "versions": [version]},
-        })
-    }
-}
-
-fn plural(kind: &str) -> String {
-    format!("{}s", kind.to_lowercase())
 }
