@@ -1,5 +1,6 @@
 //! Errors in manifests, with location and hint.
 
+use std::borrow::Borrow;
 use std::fmt;
 
 /// One error in a manifest.
@@ -93,7 +94,7 @@ impl FieldError {
 
 /// What is wrong with a value, and what to write instead.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ValidationError {
+pub struct ValidationError {
     pub(crate) message: String,
     pub(crate) hint: String,
 }
@@ -105,6 +106,15 @@ impl ValidationError {
         Self { message, hint }
     }
 }
+
+impl fmt::Display for ValidationError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+/// A check of one value. What it returns for a valid value is not used.
+type Rule<V, T> = fn(&V) -> Result<T, ValidationError>;
 
 /// Collects the errors of one object.
 #[derive(Debug, Default)]
@@ -122,10 +132,37 @@ impl FieldErrors {
     }
 
     /// Adds the error of a failed check.
-    pub(crate) fn check(&mut self, path: impl Into<String>, result: Result<(), ValidationError>) {
+    pub(crate) fn check<T>(&mut self, path: impl Into<String>, result: Result<T, ValidationError>) {
         if let Err(error) = result {
             self.note(path, error);
         }
+    }
+
+    /// Checks an optional field, if it is set.
+    pub(crate) fn check_some<V: ?Sized, T>(&mut self, path: &str, field: &Option<impl Borrow<V>>, rule: Rule<V, T>) {
+        if let Some(value) = field {
+            self.check(path, rule(value.borrow()));
+        }
+    }
+
+    /// Checks each item of a list.
+    pub(crate) fn check_each<V: ?Sized, T>(&mut self, path: &str, list: &[impl Borrow<V>], rule: Rule<V, T>) {
+        for (index, item) in list.iter().enumerate() {
+            self.check(format!("{path}[{index}]"), rule(item.borrow()));
+        }
+    }
+
+    /// Adds the same error for each field below `path` whose condition holds.
+    pub(crate) fn add_where(&mut self, path: &str, fields: &[(&str, bool)], message: &str, hint: &str) {
+        for (field, _) in fields.iter().filter(|(_, holds)| *holds) {
+            self.add(format!("{path}.{field}"), message, hint);
+        }
+    }
+
+    /// Rejects the second of two fields below `path` that exclude each other.
+    pub(crate) fn add_conflict(&mut self, path: &str, first: &str, second: &str) {
+        let hint = format!("keep either {first} or {second}");
+        self.add(format!("{path}.{second}"), format!("cannot be set together with {first}"), hint);
     }
 
     /// Checks admission rules: an object that breaks one is not let in, and stays in effect where it is already. Every rule

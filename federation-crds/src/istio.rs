@@ -5,7 +5,6 @@
 pub mod authorization_policy;
 pub mod destination_rule;
 mod duration;
-pub(crate) mod fields;
 pub mod gateway;
 pub mod peer_authentication;
 pub mod request_authentication;

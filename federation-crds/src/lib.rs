@@ -8,6 +8,7 @@
 //!   Objects of other kinds are handed back apart.
 //! * What a release accepted stays in effect ([`Purpose::Run`]).
 //! * All errors of a text are reported at once. A text with an error is rejected as a whole, so nothing is partly applied.
+//! * Validation and compilation read the same value of a [`Parsed`] field, so they agree on what its text means.
 //! * `crds/*.yaml` is generated from the types here; a test fails when it is out of date.
 //!
 //! Start reading at [`parse_manifests`], then [`Manifest`]; the kinds of the Multi-Cluster Services API are in [`mcs`].
@@ -23,7 +24,9 @@ pub mod gateway_api;
 pub mod istio;
 mod manifest;
 pub mod mcs;
+mod message;
 mod parse;
+mod parsed;
 mod patterns;
 pub mod pem;
 pub mod rate_limit_policy;
@@ -34,7 +37,7 @@ mod unsupported_kinds;
 mod validate;
 
 pub use credentials::{Credential, credentials, is_secret_name, secret_name};
-pub use error::{ManifestError, ManifestErrors};
+pub use error::{ManifestError, ManifestErrors, ValidationError};
 pub use fields::fields;
 pub use manifest::{Kind, Manifest, ManifestKey};
 pub use mcs::{
@@ -45,6 +48,7 @@ pub use parse::{
     FILE_MAX, Purpose, Reading, TlsTarget, admit_served, decode, is_of_other_kind, parse_manifests, parse_served,
     parse_served_or_closed, parse_untyped, read_manifests, split_json, too_large, yaml_options,
 };
+pub use parsed::{OptionalField, Parsed, Syntax, texts};
 pub use patterns::{CostlyPattern, costly_pattern};
 pub use suggest::nearest;
 pub use unsupported_kinds::advice as advice_for_kind;

@@ -9,6 +9,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
 
+use crate::message::message;
+
 /// The annotation of a ServiceExport with the clusters that may see it, separated by commas; absent = every member.
 pub const EXPORT_TO_ANNOTATION: &str = "isthmus.dev/export-to";
 
@@ -103,16 +105,45 @@ pub struct ServiceExportFields {
     pub spec: Option<ServiceExportSpec>,
 }
 
-/// Labels and annotations to export. The Service's own labels and annotations are not exported.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct ServiceExportSpec {
-    /// Labels of the imported service.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub exported_labels: BTreeMap<String, String>,
-    /// Annotations of the imported service.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub exported_annotations: BTreeMap<String, String>,
+message! {
+    /// Labels and annotations to export. The Service's own labels and annotations are not exported.
+    struct ServiceExportSpec {
+        /// Labels of the imported service.
+        exported_labels: BTreeMap<String, String>,
+        /// Annotations of the imported service.
+        exported_annotations: BTreeMap<String, String>,
+    }
+
+    /// A port of an import.
+    struct ImportPort {
+        /// Port name. Optional if the service has only one port.
+        name: Option<String>,
+        /// `TCP` (the default), `UDP` or `SCTP`.
+        protocol: Option<String>,
+        /// The application protocol, such as `http` or `kubernetes.io/h2c`.
+        app_protocol: Option<String>,
+        /// Port number.
+        required port: i32,
+    }
+
+    /// Session affinity settings.
+    struct SessionAffinityConfig {
+        /// Settings for session affinity by client IP address.
+        #[serde(rename = "clientIP")]
+        client_ip: Option<ClientIpConfig>,
+    }
+
+    /// Affinity by client address.
+    struct ClientIpConfig {
+        /// Duration of the affinity in seconds, from 1 to 86400. Defaults to 10800.
+        timeout_seconds: Option<i32>,
+    }
+
+    /// One exporting cluster.
+    struct ClusterStatus {
+        /// Cluster name.
+        required cluster: String,
+    }
 }
 
 /// The status of an export.
@@ -172,23 +203,6 @@ pub struct ServiceImportSpec {
     pub traffic_distribution: Option<String>,
 }
 
-/// A port of an import.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct ImportPort {
-    /// Port name. Optional if the service has only one port.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// `TCP` (the default), `UDP` or `SCTP`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub protocol: Option<String>,
-    /// The application protocol, such as `http` or `kubernetes.io/h2c`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub app_protocol: Option<String>,
-    /// Port number.
-    pub port: i32,
-}
-
 /// Whether an import has an address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum ImportType {
@@ -205,23 +219,6 @@ pub enum IpFamily {
     IPv4,
     /// AAAA records.
     IPv6,
-}
-
-/// Session affinity settings.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-pub struct SessionAffinityConfig {
-    /// Settings for session affinity by client IP address.
-    #[serde(default, rename = "clientIP", skip_serializing_if = "Option::is_none")]
-    pub client_ip: Option<ClientIpConfig>,
-}
-
-/// Affinity by client address.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct ClientIpConfig {
-    /// Duration of the affinity in seconds, from 1 to 86400. Defaults to 10800.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub timeout_seconds: Option<i32>,
 }
 
 /// The source clusters and the conditions of an import.
@@ -247,11 +244,4 @@ pub enum EndpointSliceObjects {
     Present,
     /// Endpoints are kept elsewhere.
     Absent,
-}
-
-/// One exporting cluster.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ClusterStatus {
-    /// Cluster name.
-    pub cluster: String,
 }

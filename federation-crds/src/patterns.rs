@@ -8,6 +8,7 @@ use crate::gateway_api::{GrpcRouteRule, HttpRouteRule, ValueMatch};
 use crate::istio::telemetry::TelemetrySpec;
 use crate::istio::virtual_service::{HttpRoute, StringMatch, VirtualServiceSpec};
 use crate::manifest::Manifest;
+use crate::parsed::Parsed;
 use crate::rate_limit_policy::{Limit, RateLimitPolicySpec};
 
 /// The highest total cost of the regular expressions of one object with rules.
@@ -100,7 +101,7 @@ impl Budget {
             self.conditions(&fields, maps, || format!("spec.http[{rule}].match[{index}]"))?;
         }
         if let Some(rewrite) = route.rewrite.as_ref().and_then(|rewrite| rewrite.uri_regex_rewrite.as_ref()) {
-            let cost = Pattern::new(rewrite.pattern.as_str()).and_then(|pattern| pattern.rewrite_cost());
+            let cost = rewrite.pattern.get().map_err(Clone::clone).and_then(Pattern::rewrite_cost);
             self.add(cost, || format!("spec.http[{rule}].rewrite.uriRegexRewrite.match"))?;
         }
         for (index, origin) in route.cors_policy.iter().flat_map(|cors| &cors.allow_origins).enumerate() {
@@ -128,7 +129,7 @@ impl Budget {
             for (index, it) in written.matches.iter().enumerate() {
                 let path = || format!("spec.rules[{rule}].matches[{index}]");
                 let of_path = it.path.as_ref().filter(|path| is_expression(path.kind.as_deref()));
-                self.charge(of_path.and_then(|path| path.value.as_ref()), path)?;
+                self.charge_text(of_path.and_then(|path| path.value.as_ref()), path)?;
                 self.values(it.headers.iter().chain(&it.query_params), path)?;
             }
         }
@@ -140,8 +141,8 @@ impl Budget {
             for (index, it) in written.matches.iter().enumerate() {
                 let path = || format!("spec.rules[{rule}].matches[{index}]");
                 if let Some(method) = it.method.as_ref().filter(|method| is_expression(method.kind.as_deref())) {
-                    self.charge(method.service.as_ref(), path)?;
-                    self.charge(method.method.as_ref(), path)?;
+                    self.charge_text(method.service.as_ref(), path)?;
+                    self.charge_text(method.method.as_ref(), path)?;
                 }
                 self.values(it.headers.iter(), path)?;
             }
@@ -150,7 +151,9 @@ impl Budget {
     }
 
     fn values<'a>(&mut self, values: impl Iterator<Item = &'a ValueMatch>, path: impl Fn() -> String) -> Checked {
-        values.filter(|it| is_expression(it.kind.as_deref())).try_for_each(|it| self.charge(Some(&it.value), &path))
+        values
+            .filter(|it| is_expression(it.kind.as_deref()))
+            .try_for_each(|it| self.charge_text(Some(&it.value), &path))
     }
 
     fn conditions(
@@ -170,8 +173,13 @@ impl Budget {
         Ok(())
     }
 
-    fn charge(&mut self, source: Option<&String>, path: impl FnOnce() -> String) -> Checked {
-        source.map_or(Ok(()), |source| self.add(Pattern::new(source.as_str()).map(|pattern| pattern.cost()), path))
+    /// In the Gateway API, another field says whether a text is a regular expression.
+    fn charge_text(&mut self, source: Option<&String>, path: impl FnOnce() -> String) -> Checked {
+        self.charge(source.map(Parsed::new).as_ref(), path)
+    }
+
+    fn charge(&mut self, source: Option<&Parsed<Pattern>>, path: impl FnOnce() -> String) -> Checked {
+        source.map_or(Ok(()), |source| self.add(source.get().map(Pattern::cost).map_err(Clone::clone), path))
     }
 
     fn add(&mut self, cost: Result<PatternCost, PatternError>, path: impl FnOnce() -> String) -> Checked {

@@ -56,8 +56,7 @@ fn labels(text: &[u8]) -> Result<Vec<String>, String> {
             labels.extend(open.take());
         } else if let Some(open) = &open {
             // Headers such as `Proc-Type:` belong to the legacy form of encrypted keys.
-            let base64 = line.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'+' | b'/' | b'='));
-            if !base64 {
+            if !is_base64(line) {
                 return Err(format!("has a line that is not base64 in the {open:?} block"));
             }
         }
@@ -67,6 +66,11 @@ fn labels(text: &[u8]) -> Result<Vec<String>, String> {
         None if labels.is_empty() => Err("is not PEM: there is no -----BEGIN line".to_owned()),
         None => Ok(labels),
     }
+}
+
+/// Whether a text has only the characters of base64.
+pub(crate) fn is_base64(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte))
 }
 
 #[cfg(test)]

@@ -2,80 +2,82 @@
 //!
 //! A request that exceeds a limit gets a 429, whose header fields `RateLimit` and `RateLimit-Policy` tell when to retry.
 
-#![expect(unreachable_pub, reason = "the derive of KubeSchema copies every struct into the body of a function")]
-
 mod descriptor;
 
 use std::collections::BTreeMap;
-
-use kube::{CustomResource, KubeSchema};
-use serde::{Deserialize, Serialize};
+use std::time::Duration;
 
 use crate::istio::virtual_service::StringMatch;
-use crate::istio::{IstioStatus, PolicyTargetReference, WorkloadSelector};
+use crate::istio::{PolicyTargetReference, WorkloadSelector};
+use crate::message::message;
+use crate::parsed::Parsed;
 
-pub use descriptor::{Descriptor, DescriptorKey};
+pub use descriptor::Descriptor;
 
-/// The specification of a RateLimitPolicy.
-#[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-#[kube(
-    group = "isthmus.dev",
-    version = "v1alpha1",
-    kind = "RateLimitPolicy",
-    namespaced,
-    status = "IstioStatus",
-    shortname = "rlp",
-    derive = "PartialEq",
-    doc = "RateLimitPolicy limits the rate of requests that workloads and gateways accept."
-)]
-pub struct RateLimitPolicySpec {
-    /// Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
-    /// it is in the root namespace.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub selector: Option<WorkloadSelector>,
-    /// Services, Gateways, HTTPRoutes and GRPCRoutes in the policy's namespace to target instead of workloads.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub target_refs: Vec<PolicyTargetReference>,
-    /// The rate limits. A request counts against every limit that it matches, and is rejected if any of them is
-    /// exceeded. Optional if `maxBodyBytes` is set.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub limits: Vec<Limit>,
-    /// Maximum size of a request body in bytes, from 1 to 2^53. A larger request gets 413, immediately if it declares
-    /// its length. If omitted, bodies of any size are streamed in bounded memory.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub max_body_bytes: Option<i64>,
-}
+message! {
+    /// The specification of a RateLimitPolicy.
+    kube(
+        group = "isthmus.dev",
+        version = "v1alpha1",
+        kind = "RateLimitPolicy",
+        shortname = "rlp",
+        doc = "RateLimitPolicy limits the rate of requests that workloads and gateways accept."
+    )
+    struct RateLimitPolicySpec {
+        /// Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
+        /// it is in the root namespace.
+        selector: Option<WorkloadSelector>,
+        /// Services, Gateways, HTTPRoutes and GRPCRoutes in the policy's namespace to target instead of workloads.
+        target_refs: Vec<PolicyTargetReference>,
+        /// The rate limits. A request counts against every limit that it matches, and is rejected if any of them is
+        /// exceeded. Optional if `maxBodyBytes` is set.
+        limits: Vec<Limit>,
+        /// Maximum size of a request body in bytes, from 1 to 2^53. A larger request gets 413, immediately if it declares
+        /// its length. If omitted, bodies of any size are streamed in bounded memory.
+        max_body_bytes: Option<i64>,
+    }
 
-/// One rate limit: a token bucket that refills at a steady rate, for each combination of the values in `by`.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Limit {
-    /// Name of the limit in response headers and logs. Defaults to the policy's name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// The limit applies to requests that match any of these conditions. Defaults to all requests.
-    #[serde(default, rename = "match", skip_serializing_if = "Vec::is_empty")]
-    pub matches: Vec<LimitMatch>,
-    /// Request attributes whose values each get a separate bucket: `path`, `method`, `host`, `identity`, `remoteIp`,
-    /// `{header: name}`, `{queryParameter: name}` or `{claim: name}`. If omitted, all requests share one bucket.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub by: Vec<Descriptor>,
-    /// Number of requests allowed in each `per` interval.
-    pub requests: i64,
-    /// Length of the interval, from `1s` to `24h`.
-    pub per: String,
-    /// Maximum burst of requests. Defaults to `requests`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub burst: Option<i64>,
-    /// Who shares the buckets. With `proxy`, the default, each sidecar or gateway pod counts separately. With
-    /// `cluster`, all selected pods of the cluster count together.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub scope: Option<String>,
-    /// With `scope: cluster`, how long a request waits for the agent before the proxy decides with a local bucket,
-    /// from `1ms` to `10s`. Defaults to `20ms`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub timeout: Option<String>,
+    /// One rate limit: a token bucket that refills at a steady rate, for each combination of the values in `by`.
+    struct Limit {
+        /// Name of the limit in response headers and logs. Defaults to the policy's name.
+        name: Option<String>,
+        /// The limit applies to requests that match any of these conditions. Defaults to all requests.
+        #[serde(rename = "match")]
+        matches: Vec<LimitMatch>,
+        /// Request attributes whose values each get a separate bucket: `path`, `method`, `host`, `identity`, `remoteIp`,
+        /// `{header: name}`, `{queryParameter: name}` or `{claim: name}`. If omitted, all requests share one bucket.
+        by: Vec<Descriptor>,
+        /// Number of requests allowed in each `per` interval.
+        required requests: i64,
+        /// Length of the interval, from `1s` to `24h`.
+        required per: Parsed<Duration>,
+        /// Maximum burst of requests. Defaults to `requests`.
+        burst: Option<i64>,
+        /// Who shares the buckets. With `proxy`, the default, each sidecar or gateway pod counts separately. With
+        /// `cluster`, all selected pods of the cluster count together.
+        scope: Option<String>,
+        /// With `scope: cluster`, how long a request waits for the agent before the proxy decides with a local bucket,
+        /// from `1ms` to `10s`. Defaults to `20ms`.
+        timeout: Option<Parsed<Duration>>,
+    }
+
+    /// Conditions that must all match, as in a VirtualService.
+    struct LimitMatch {
+        /// Match on the path.
+        uri: Option<StringMatch>,
+        /// Makes `exact` and `prefix` matches on `uri` case-insensitive.
+        ignore_uri_case: Option<bool>,
+        /// Match on the HTTP method.
+        method: Option<StringMatch>,
+        /// Match on the host that the client requested, including the port if the client sent one.
+        authority: Option<StringMatch>,
+        /// Headers that must match, by name.
+        headers: BTreeMap<String, StringMatch>,
+        /// Headers that must not match.
+        without_headers: BTreeMap<String, StringMatch>,
+        /// Query parameters that must match, by name.
+        query_params: BTreeMap<String, StringMatch>,
+    }
 }
 
 impl Limit {
@@ -88,30 +90,3 @@ impl Limit {
 /// The groups and kinds of the routes that a RateLimitPolicy can target.
 pub const ROUTE_TARGETS: [(&str, &str); 2] =
     [("gateway.networking.k8s.io", "HTTPRoute"), ("gateway.networking.k8s.io", "GRPCRoute")];
-
-/// Conditions that must all match, as in a VirtualService.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct LimitMatch {
-    /// Match on the path.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub uri: Option<StringMatch>,
-    /// Makes `exact` and `prefix` matches on `uri` case-insensitive.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ignore_uri_case: Option<bool>,
-    /// Match on the HTTP method.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub method: Option<StringMatch>,
-    /// Match on the host that the client requested, including the port if the client sent one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub authority: Option<StringMatch>,
-    /// Headers that must match, by name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub headers: BTreeMap<String, StringMatch>,
-    /// Headers that must not match.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub without_headers: BTreeMap<String, StringMatch>,
-    /// Query parameters that must match, by name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub query_params: BTreeMap<String, StringMatch>,
-}

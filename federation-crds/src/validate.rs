@@ -26,7 +26,7 @@ mod workload_entry;
 
 use std::collections::BTreeMap;
 
-use crate::error::{FieldErrors, ManifestError, ManifestErrors};
+use crate::error::{FieldError, FieldErrors, ManifestErrors, ValidationError};
 use crate::manifest::{Kind, Manifest};
 
 pub(crate) use rules::{is_label, is_subdomain};
@@ -53,15 +53,9 @@ pub fn validate_manifest_set<'a>(
         for manifest in manifests.iter().filter(|manifest| manifest.kind() != Kind::Namespace) {
             let key = manifest.key();
             let Some(first) = seen.insert(key.clone(), origin) else { continue };
-            errors.push(ManifestError {
-                origin: origin.to_owned(),
-                document: 0,
-                line: 0,
-                object: key.to_string(),
-                path: "metadata.name".to_owned(),
-                message: format!("the same object is already defined in {first}"),
-                hint: "remove one of the two".to_owned(),
-            });
+            let error =
+                ValidationError::new(format!("the same object is already defined in {first}"), "remove one of the two");
+            errors.push(FieldError::new("metadata.name", error).of_object(origin, &key.to_string()));
         }
     }
     if errors.is_empty() { Ok(()) } else { Err(ManifestErrors(errors)) }

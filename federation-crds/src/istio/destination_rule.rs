@@ -6,14 +6,15 @@
 )]
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use super::IstioStatus;
-use super::fields::{message, words};
 use super::virtual_service::PortSelector;
+use crate::message::{message, words};
+use crate::parsed::Parsed;
 
 message! {
     /// The specification of a DestinationRule.
-    kube(kind = "DestinationRule", shortname = "dr")
+    kube(group = "networking.istio.io", version = "v1", kind = "DestinationRule", shortname = "dr")
     struct DestinationRuleSpec {
         host: String,
         traffic_policy: Option<TrafficPolicy>,
@@ -64,7 +65,7 @@ message! {
         zone_aware_lb_setting: Option<ZoneAwareSetting>,
         warmup: Option<Warmup>,
         /// Deprecated: use `warmup.duration`.
-        warmup_duration_secs: Option<String>,
+        warmup_duration_secs: Option<Parsed<Duration>>,
     }
 
     /// Load balancing by the load that endpoints report.
@@ -92,7 +93,7 @@ message! {
     struct HttpCookie {
         name: String,
         path: String,
-        ttl: Option<String>,
+        ttl: Option<Parsed<Duration>>,
         attributes: Vec<CookieAttribute>,
     }
 
@@ -142,7 +143,7 @@ message! {
 
     /// Slow start for new endpoints.
     struct Warmup {
-        duration: Option<String>,
+        duration: Option<Parsed<Duration>>,
         minimum_percent: Option<f64>,
         aggression: Option<f64>,
     }
@@ -156,17 +157,17 @@ message! {
     /// TCP connection settings and limits.
     struct TcpPool {
         max_connections: i64,
-        connect_timeout: Option<String>,
+        connect_timeout: Option<Parsed<Duration>>,
         tcp_keepalive: Option<TcpKeepalive>,
-        max_connection_duration: Option<String>,
-        idle_timeout: Option<String>,
+        max_connection_duration: Option<Parsed<Duration>>,
+        idle_timeout: Option<Parsed<Duration>>,
     }
 
     /// TCP keep-alive.
     struct TcpKeepalive {
         probes: i64,
-        time: Option<String>,
-        interval: Option<String>,
+        time: Option<Parsed<Duration>>,
+        interval: Option<Parsed<Duration>>,
     }
 
     /// HTTP request settings and limits.
@@ -175,7 +176,7 @@ message! {
         http2_max_requests: i64,
         max_requests_per_connection: i64,
         max_retries: i64,
-        idle_timeout: Option<String>,
+        idle_timeout: Option<Parsed<Duration>>,
         h2_upgrade_policy: UpgradePolicy,
         use_client_protocol: bool,
         max_concurrent_streams: i64,
@@ -184,8 +185,8 @@ message! {
 
     /// HTTP/2 pings.
     struct Http2KeepAlive {
-        interval: Option<String>,
-        timeout: Option<String>,
+        interval: Option<Parsed<Duration>>,
+        timeout: Option<Parsed<Duration>>,
     }
 
     /// Ejection of failing endpoints.
@@ -197,8 +198,8 @@ message! {
         consecutive_5xx_errors: Option<i64>,
         /// Deprecated: use `consecutive5xxErrors` or `consecutiveGatewayErrors`.
         consecutive_errors: i64,
-        interval: Option<String>,
-        base_ejection_time: Option<String>,
+        interval: Option<Parsed<Duration>>,
+        base_ejection_time: Option<Parsed<Duration>>,
         max_ejection_percent: Option<i64>,
         min_health_percent: i64,
         failure_percentage_threshold: Option<i64>,
@@ -235,7 +236,7 @@ message! {
     struct RetryBudget {
         percent: Option<f64>,
         min_retry_concurrency: i64,
-        budget_interval: Option<String>,
+        budget_interval: Option<Parsed<Duration>>,
     }
 }
 

@@ -2,147 +2,101 @@
 
 use std::collections::BTreeMap;
 
-use kube::{CustomResource, KubeSchema};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::IstioStatus;
+use crate::message::message;
 
-/// The specification of a Gateway.
-#[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-#[kube(
-    group = "networking.istio.io",
-    version = "v1",
-    kind = "Gateway",
-    namespaced,
-    status = "IstioStatus",
-    shortname = "gw",
-    derive = "PartialEq"
-)]
-pub struct GatewaySpec {
-    /// Labels of the gateway workloads, in any namespace, that this Gateway configures. If empty, selects every gateway
-    /// workload.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub selector: BTreeMap<String, String>,
-    /// The ports and hosts that the gateway serves.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub servers: Vec<Server>,
-}
+message! {
+    /// The specification of a Gateway.
+    kube(group = "networking.istio.io", version = "v1", kind = "Gateway", shortname = "gw")
+    struct GatewaySpec {
+        /// Labels of the gateway workloads, in any namespace, that this Gateway configures. If empty, selects every
+        /// gateway workload.
+        selector: BTreeMap<String, String>,
+        /// The ports and hosts that the gateway serves.
+        servers: Vec<Server>,
+    }
 
-/// One port and the hosts that it serves.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Server {
-    /// Name of the server, used in logs.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// The port that the server listens on.
-    pub port: Port,
-    /// An address to listen on.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub bind: Option<String>,
-    /// Hosts to serve, as `host` or `namespace/host`.
-    pub hosts: Vec<String>,
+    /// One port and the hosts that it serves.
+    struct Server {
+        /// Name of the server, used in logs.
+        name: Option<String>,
+        /// The port that the server listens on.
+        required port: Port,
+        /// An address to listen on.
+        bind: Option<String>,
+        /// Hosts to serve, as `host` or `namespace/host`.
+        required hosts: Vec<String>,
+        /// TLS settings of the server.
+        tls: Option<ServerTlsSettings>,
+        /// Not supported: an object that sets it is rejected. The field has no effect in Istio either.
+        default_endpoint: Option<String>,
+    }
+
+    /// A port of a gateway or of a sidecar's listener.
+    struct Port {
+        /// Port number.
+        defaulted number: i64,
+        /// Protocol of the port.
+        defaulted protocol: String,
+        /// Port name.
+        defaulted name: String,
+        /// Port number on the endpoints. Applies only to ServiceEntry ports.
+        target_port: Option<i64>,
+    }
+
     /// TLS settings of the server.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tls: Option<ServerTlsSettings>,
-    /// Not supported: an object that sets it is rejected. The field has no effect in Istio either.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub default_endpoint: Option<String>,
-}
+    struct ServerTlsSettings {
+        /// Redirects plain HTTP requests to HTTPS.
+        https_redirect: Option<bool>,
+        /// How TLS connections are handled.
+        defaulted mode: TlsMode,
+        /// Name of the Secret with the certificate and key, in the gateway's namespace.
+        credential_name: Option<String>,
+        /// Names of several Secrets, for different key types.
+        credential_names: Vec<String>,
+        /// Name of the Secret with the CA certificates that verify client certificates.
+        ca_cert_credential_name: Option<String>,
+        /// Path of the certificate file.
+        server_certificate: Option<String>,
+        /// Path of the private key file.
+        private_key: Option<String>,
+        /// Path of the file with the CA certificates that verify client certificates.
+        ca_certificates: Option<String>,
+        /// Path of the certificate revocation list file.
+        ca_crl: Option<String>,
+        /// Several certificate and key files, for different key types.
+        tls_certificates: Vec<TlsCertificate>,
+        /// A client certificate must have one of these subject alternative names.
+        subject_alt_names: Vec<String>,
+        /// Base64-encoded SHA-256 hashes of the public keys of accepted client certificates.
+        verify_certificate_spki: Vec<String>,
+        /// Hex-encoded SHA-256 hashes of accepted client certificates.
+        verify_certificate_hash: Vec<String>,
+        /// Minimum TLS version.
+        defaulted min_protocol_version: TlsProtocol,
+        /// Maximum TLS version.
+        defaulted max_protocol_version: TlsProtocol,
+        /// Cipher suites for TLS 1.2.
+        cipher_suites: Vec<String>,
+        /// Groups for the key exchange.
+        ecdh_curves: Vec<String>,
+        /// Protocols to offer in the handshake; has no effect.
+        alpn_protocols: Vec<String>,
+        /// Not supported on a server: client certificates are always verified.
+        insecure_skip_verify: Option<bool>,
+    }
 
-/// A port of a gateway or of a sidecar's listener.
-#[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub struct Port {
-    /// Port number.
-    #[serde(default)]
-    pub number: i64,
-    /// Protocol of the port.
-    #[serde(default)]
-    pub protocol: String,
-    /// Port name.
-    #[serde(default)]
-    pub name: String,
-    /// Port number on the endpoints. Applies only to ServiceEntry ports.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub target_port: Option<i64>,
-}
-
-/// TLS settings of the server.
-#[derive(JsonSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct ServerTlsSettings {
-    /// Redirects plain HTTP requests to HTTPS.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub https_redirect: Option<bool>,
-    /// How TLS connections are handled.
-    pub mode: TlsMode,
-    /// Name of the Secret with the certificate and key, in the gateway's namespace.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub credential_name: Option<String>,
-    /// Names of several Secrets, for different key types.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub credential_names: Vec<String>,
-    /// Name of the Secret with the CA certificates that verify client certificates.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ca_cert_credential_name: Option<String>,
-    /// Path of the certificate file.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub server_certificate: Option<String>,
-    /// Path of the private key file.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub private_key: Option<String>,
-    /// Path of the file with the CA certificates that verify client certificates.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ca_certificates: Option<String>,
-    /// Path of the certificate revocation list file.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ca_crl: Option<String>,
-    /// Several certificate and key files, for different key types.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub tls_certificates: Vec<TlsCertificate>,
-    /// A client certificate must have one of these subject alternative names.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub subject_alt_names: Vec<String>,
-    /// Base64-encoded SHA-256 hashes of the public keys of accepted client certificates.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub verify_certificate_spki: Vec<String>,
-    /// Hex-encoded SHA-256 hashes of accepted client certificates.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub verify_certificate_hash: Vec<String>,
-    /// Minimum TLS version.
-    pub min_protocol_version: TlsProtocol,
-    /// Maximum TLS version.
-    pub max_protocol_version: TlsProtocol,
-    /// Cipher suites for TLS 1.2.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub cipher_suites: Vec<String>,
-    /// Groups for the key exchange.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub ecdh_curves: Vec<String>,
-    /// Protocols to offer in the handshake; has no effect.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub alpn_protocols: Vec<String>,
-    /// Not supported on a server: client certificates are always verified.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub insecure_skip_verify: Option<bool>,
-}
-
-/// A certificate and its key as files.
-#[derive(JsonSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct TlsCertificate {
-    /// Path of the certificate file.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub server_certificate: Option<String>,
-    /// Path of the private key file.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub private_key: Option<String>,
-    /// Path of the file with the CA certificates that verify client certificates.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ca_certificates: Option<String>,
+    /// A certificate and its key as files.
+    struct TlsCertificate {
+        /// Path of the certificate file.
+        server_certificate: Option<String>,
+        /// Path of the private key file.
+        private_key: Option<String>,
+        /// Path of the file with the CA certificates that verify client certificates.
+        ca_certificates: Option<String>,
+    }
 }
 
 /// How TLS connections are handled.

@@ -7,16 +7,18 @@
 
 use std::collections::BTreeMap;
 
-use super::IstioStatus;
-use super::fields::{message, words};
+use ipnet::IpNet;
+
 use super::workload_entry::WorkloadEntrySpec;
+use crate::message::{message, words};
+use crate::parsed::Parsed;
 
 message! {
     /// The specification of a ServiceEntry.
-    kube(kind = "ServiceEntry", shortname = "se")
+    kube(group = "networking.istio.io", version = "v1", kind = "ServiceEntry", shortname = "se")
     struct ServiceEntrySpec {
         hosts: Vec<String>,
-        addresses: Vec<String>,
+        addresses: Vec<Parsed<IpNet>>,
         ports: Vec<EntryPort>,
         location: Location,
         resolution: Resolution,

@@ -5,15 +5,17 @@
     reason = "the fields are those of https://istio.io/latest/docs/reference/config/networking/sidecar/"
 )]
 
-use super::IstioStatus;
+use mesh::model::AppEndpoint;
+
 use super::destination_rule::ConnectionPool;
-use super::fields::{message, words};
 use super::service_entry::{EntryPort, LabelSelector};
 use super::virtual_service::Destination;
+use crate::message::{message, words};
+use crate::parsed::Parsed;
 
 message! {
     /// The specification of a Sidecar.
-    kube(kind = "Sidecar", shortname = "sdc")
+    kube(group = "networking.istio.io", version = "v1", kind = "Sidecar", shortname = "sdc")
     struct SidecarSpec {
         workload_selector: Option<LabelSelector>,
         ingress: Vec<IngressListener>,
@@ -27,7 +29,7 @@ message! {
         port: Option<EntryPort>,
         bind: String,
         capture_mode: CaptureMode,
-        default_endpoint: String,
+        default_endpoint: Parsed<Option<AppEndpoint>>,
         tls: Option<ListenerTls>,
         connection_pool: Option<ConnectionPool>,
     }

@@ -6,50 +6,37 @@
 )]
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use kube::{CustomResource, KubeSchema};
-use serde::{Deserialize, Serialize};
-
-use super::IstioStatus;
-use super::fields::{message, words};
 use super::target::{PolicyTargetReference, WorkloadSelector};
-
-/// The specification of a Telemetry.
-#[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-#[kube(
-    group = "telemetry.istio.io",
-    version = "v1",
-    kind = "Telemetry",
-    plural = "telemetries",
-    namespaced,
-    status = "IstioStatus",
-    shortname = "telemetry",
-    derive = "PartialEq"
-)]
-pub struct TelemetrySpec {
-    /// Selects workloads in the object's namespace. If omitted, the object applies to all workloads in the namespace, or
-    /// to the whole mesh if it is in the root namespace.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub selector: Option<WorkloadSelector>,
-    /// A single object to target instead of selecting workloads.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub target_ref: Option<PolicyTargetReference>,
-    /// Objects to target instead of selecting workloads.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub target_refs: Vec<PolicyTargetReference>,
-    /// Tracing rules, applied in order.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub tracing: Vec<TracingRule>,
-    /// Changes to the standard metrics, applied in order.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub metrics: Vec<MetricsRule>,
-    /// Access logging rules, applied in order.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub access_logging: Vec<AccessLoggingRule>,
-}
+use crate::message::{message, words};
+use crate::parsed::Parsed;
 
 message! {
+    /// The specification of a Telemetry.
+    kube(
+        group = "telemetry.istio.io",
+        version = "v1",
+        kind = "Telemetry",
+        plural = "telemetries",
+        shortname = "telemetry"
+    )
+    struct TelemetrySpec {
+        /// Selects workloads in the object's namespace. If omitted, the object applies to all workloads in the
+        /// namespace, or to the whole mesh if it is in the root namespace.
+        selector: Option<WorkloadSelector>,
+        /// A single object to target instead of selecting workloads.
+        target_ref: Option<PolicyTargetReference>,
+        /// Objects to target instead of selecting workloads.
+        target_refs: Vec<PolicyTargetReference>,
+        /// Tracing rules, applied in order.
+        tracing: Vec<TracingRule>,
+        /// Changes to the standard metrics, applied in order.
+        metrics: Vec<MetricsRule>,
+        /// Access logging rules, applied in order.
+        access_logging: Vec<AccessLoggingRule>,
+    }
+
     /// Tracing settings. An unset field is inherited.
     struct TracingRule {
         /// The traffic that the rule applies to.
@@ -103,7 +90,7 @@ message! {
         /// The changes, applied in order.
         overrides: Vec<MetricsOverride>,
         /// Has no effect: open connections report their bytes every 10 seconds.
-        reporting_interval: Option<String>,
+        reporting_interval: Option<Parsed<Duration>>,
     }
 
     /// A change to one or all standard metrics.

@@ -6,13 +6,17 @@
 )]
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
-use super::IstioStatus;
-use super::fields::{message, words};
+use ipnet::IpNet;
+use mesh::model::{self, AbortStatus, Pattern};
+
+use crate::message::{message, words};
+use crate::parsed::Parsed;
 
 message! {
     /// The specification of a VirtualService.
-    kube(kind = "VirtualService", shortname = "vs")
+    kube(group = "networking.istio.io", version = "v1", kind = "VirtualService", shortname = "vs")
     struct VirtualServiceSpec {
         hosts: Vec<String>,
         gateways: Vec<String>,
@@ -32,7 +36,7 @@ message! {
         direct_response: Option<HttpDirectResponse>,
         delegate: Option<Delegate>,
         rewrite: Option<HttpRewrite>,
-        timeout: Option<String>,
+        timeout: Option<Parsed<Duration>>,
         retries: Option<HttpRetry>,
         fault: Option<HttpFault>,
         mirror: Option<Destination>,
@@ -69,7 +73,7 @@ message! {
     struct StringMatch {
         exact: Option<String>,
         prefix: Option<String>,
-        regex: Option<String>,
+        regex: Option<Parsed<Pattern>>,
     }
 
     /// A destination and its weight.
@@ -144,18 +148,18 @@ message! {
     /// Rewrites the path with a regular expression.
     struct RegexRewrite {
         #[serde(rename = "match")]
-        pattern: String,
+        pattern: Parsed<Pattern>,
         rewrite: String,
     }
 
     /// Retry policy.
     struct HttpRetry {
         attempts: i64,
-        per_try_timeout: Option<String>,
+        per_try_timeout: Option<Parsed<Duration>>,
         retry_on: String,
         retry_remote_localities: Option<bool>,
         retry_ignore_previous_hosts: Option<bool>,
-        backoff: Option<String>,
+        backoff: Option<Parsed<Duration>>,
     }
 
     /// Fault injection.
@@ -166,7 +170,7 @@ message! {
 
     /// Delays requests before forwarding them.
     struct FaultDelay {
-        fixed_delay: Option<String>,
+        fixed_delay: Option<Parsed<Duration>>,
         exponential_delay: Option<String>,
         percentage: Option<Percent>,
         /// Deprecated: use `percentage`.
@@ -176,7 +180,7 @@ message! {
     /// Aborts requests with an error instead of forwarding them.
     struct FaultAbort {
         http_status: Option<i64>,
-        grpc_status: Option<String>,
+        grpc_status: Option<Parsed<AbortStatus>>,
         http2_error: Option<String>,
         percentage: Option<Percent>,
     }
@@ -200,7 +204,7 @@ message! {
         allow_methods: Vec<String>,
         allow_headers: Vec<String>,
         expose_headers: Vec<String>,
-        max_age: Option<String>,
+        max_age: Option<Parsed<Duration>>,
         allow_credentials: Option<bool>,
         unmatched_preflights: UnmatchedPreflights,
     }
@@ -215,7 +219,7 @@ message! {
     /// Conditions that must all match.
     struct TlsMatchAttributes {
         sni_hosts: Vec<String>,
-        destination_subnets: Vec<String>,
+        destination_subnets: Vec<Parsed<IpNet>>,
         port: i64,
         source_labels: BTreeMap<String, String>,
         source_namespace: String,
@@ -231,11 +235,11 @@ message! {
 
     /// Conditions that must all match.
     struct L4MatchAttributes {
-        destination_subnets: Vec<String>,
+        destination_subnets: Vec<Parsed<IpNet>>,
         port: i64,
         source_labels: BTreeMap<String, String>,
         source_namespace: String,
-        source_subnet: String,
+        source_subnet: Parsed<IpNet>,
         gateways: Vec<String>,
     }
 
@@ -252,4 +256,39 @@ words! {
 
     /// How preflight requests from origins that do not match are handled.
     enum UnmatchedPreflights { Unspecified = "UNSPECIFIED", Forward = "FORWARD", Ignore = "IGNORE" }
+}
+
+impl StringMatch {
+    /// The comparison, or why its regular expression cannot be used.
+    pub fn read(&self) -> Result<model::StringMatch, String> {
+        Ok(match (&self.exact, &self.prefix, &self.regex) {
+            (Some(exact), ..) => model::StringMatch::Exact(exact.clone()),
+            (_, Some(prefix), _) => model::StringMatch::Prefix(prefix.clone()),
+            (.., Some(regex)) => model::StringMatch::Regex(regex.read()?),
+            (None, None, None) => model::StringMatch::Present,
+        })
+    }
+}
+
+impl TlsMatchAttributes {
+    /// The conditions other than `sniHosts`, which mean the same as in a TCP rule.
+    pub fn without_names(&self) -> L4MatchAttributes {
+        let Self { sni_hosts: _, destination_subnets, port, source_labels, source_namespace, gateways } = self.clone();
+        let source_subnet = Parsed::default();
+        L4MatchAttributes { destination_subnets, port, source_labels, source_namespace, source_subnet, gateways }
+    }
+}
+
+impl Headers {
+    /// The headers that are set or added, as field path, name and value. `path` is the rule or the destination.
+    pub fn written(&self, path: &str) -> Vec<(String, &String, &String)> {
+        let mut written = Vec::new();
+        for (side, operations) in [("request", &self.request), ("response", &self.response)] {
+            for (word, map) in operations.iter().flat_map(|it| [("set", &it.set), ("add", &it.add)]) {
+                let field = |name| format!("{path}.headers.{side}.{word}[{name:?}]");
+                written.extend(map.iter().map(|(name, value)| (field(name), name, value)));
+            }
+        }
+        written
+    }
 }

@@ -7,12 +7,11 @@
 
 use std::collections::BTreeMap;
 
-use super::IstioStatus;
-use super::fields::message;
+use crate::message::message;
 
 message! {
     /// The specification of a WorkloadEntry; also one endpoint of a ServiceEntry.
-    kube(kind = "WorkloadEntry", shortname = "we")
+    kube(group = "networking.istio.io", version = "v1", kind = "WorkloadEntry", shortname = "we")
     struct WorkloadEntrySpec {
         address: String,
         ports: BTreeMap<String, i64>,

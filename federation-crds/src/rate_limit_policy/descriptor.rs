@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use mesh::model::Descriptor as DescriptorKey;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -12,27 +13,6 @@ use crate::suggest;
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Descriptor(pub Value);
-
-/// A parsed descriptor.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum DescriptorKey {
-    /// The path without its query.
-    Path,
-    /// The HTTP method.
-    Method,
-    /// The host that the client named.
-    Host,
-    /// The client's mTLS identity.
-    Identity,
-    /// The client's address, behind trusted hops.
-    RemoteIp,
-    /// A header.
-    Header(String),
-    /// A query parameter.
-    QueryParameter(String),
-    /// A claim of the verified token; one inside others is written `a.b`.
-    Claim(String),
-}
 
 const WORDS: [&str; 5] = ["path", "method", "host", "identity", "remoteIp"];
 const NAMED: [&str; 3] = ["header", "queryParameter", "claim"];

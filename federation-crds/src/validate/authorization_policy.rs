@@ -11,7 +11,7 @@ use crate::istio::authorization_policy::{Action, AuthorizationPolicySpec, DRY_RU
 
 pub(super) fn check(object: &AuthorizationPolicy, errors: &mut FieldErrors) {
     let spec = &object.spec;
-    target::check(spec.selector.as_ref(), spec.target_ref.as_ref(), &spec.target_refs, errors);
+    target::check(&[], spec.selector.as_ref(), spec.target_ref.as_ref(), &spec.target_refs, errors);
     check_dry_run(object, errors);
     check_action(spec, errors);
     for (index, one) in spec.rules.iter().enumerate() {

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::rules;
-use super::traffic::read_duration;
-use crate::cluster_traffic_policy::{Cap, ClusterTrafficPolicy, ClusterTrafficPolicySpec, Tier};
-use crate::error::FieldErrors;
+use mesh::model::ClusterMode;
 
-const MODES: [&str; 3] = ["local-first", "weighted", "local-only"];
+use super::rules::{self, ValidationResult};
+use crate::cluster_traffic_policy::{Cap, ClusterTrafficPolicy, ClusterTrafficPolicySpec, Tier};
+use crate::error::{FieldErrors, ValidationError};
+use crate::parsed::{Parsed, Syntax};
 
 /// Policies with more tiers would be too hard to understand.
 const TIERS_MAX: usize = 16;
@@ -27,9 +27,7 @@ pub(super) fn check(object: &ClusterTrafficPolicy, errors: &mut FieldErrors) {
             errors.add(path, "is listed twice", "remove one of the two");
         }
     }
-    if let Some(mode) = &spec.mode {
-        errors.check("spec.mode", rules::one_of(mode, &MODES));
-    }
+    errors.check_some("spec.mode", &spec.mode, Parsed::validate);
     if let Some(unmeshed) = &spec.unmeshed_clients {
         errors.check("spec.unmeshedClients", rules::one_of(unmeshed, &["allow", "deny"]));
     }
@@ -40,6 +38,18 @@ pub(super) fn check(object: &ClusterTrafficPolicy, errors: &mut FieldErrors) {
         check_cap(cap, errors);
     }
     check_consistency(spec, errors);
+}
+
+impl Syntax for ClusterMode {
+    type Error = ValidationError;
+
+    fn from_text(text: &str) -> Result<Self, ValidationError> {
+        match text {
+            "weighted" => Ok(Self::Weighted),
+            "local-only" => Ok(Self::LocalOnly),
+            _ => rules::one_of(text, &["local-first", "weighted", "local-only"]).map(|()| Self::LocalFirst),
+        }
+    }
 }
 
 fn check_import_from(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) {
@@ -85,13 +95,8 @@ fn check_tiers(tiers: &[Tier], errors: &mut FieldErrors) {
                     "list each cluster in only one tier",
                 );
             }
-            if cluster.weight.is_some_and(|weight| !(1..=WEIGHT_MAX).contains(&weight)) {
-                errors.add(
-                    format!("{path}.weight"),
-                    format!("must be 1 to {WEIGHT_MAX}"),
-                    "weights are relative, so you can divide them all by the same number",
-                );
-            }
+            let hint = "weights are relative, so you can divide them all by the same number";
+            errors.check(format!("{path}.weight"), rules::within(cluster.weight, 1..=WEIGHT_MAX, hint));
         }
     }
 }
@@ -108,26 +113,18 @@ fn check_health(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) {
             "raise the value; otherwise traffic would fail back to the local cluster and immediately spill over again",
         );
     }
-    match hysteresis.return_after.as_deref().map(read_duration) {
-        Some(Ok(time)) if time > RETURN_MAX => errors.add(
-            "spec.hysteresis.returnAfter",
-            "must be 0s to 1h",
-            "use a duration such as 30s or 5m, or 0s to fail back immediately",
-        ),
-        Some(Err(mistake)) => errors.note("spec.hysteresis.returnAfter", mistake),
-        _ => {}
-    }
+    errors.check_some("spec.hysteresis.returnAfter", &hysteresis.return_after, return_after);
+}
+
+fn return_after(field: &Parsed<Duration>) -> ValidationResult {
+    let hint = "use a duration such as 30s or 5m, or 0s to fail back immediately";
+    rules::ensure(*field.get().map_err(Clone::clone)? <= RETURN_MAX, "must be 0s to 1h", hint)
 }
 
 fn check_cap(cap: &Cap, errors: &mut FieldErrors) {
     percent("spec.cap.maxSharePercent", cap.max_share_percent, errors);
-    if cap.max_requests.is_some_and(|requests| !(1..=i64::from(u32::MAX)).contains(&requests)) {
-        errors.add(
-            "spec.cap.maxRequests",
-            format!("must be 1 to {}", u32::MAX),
-            "to send no traffic to other clusters, use mode local-only",
-        );
-    }
+    let hint = "to send no traffic to other clusters, use mode local-only";
+    errors.check("spec.cap.maxRequests", rules::within(cap.max_requests, 1..=i64::from(u32::MAX), hint));
 }
 
 /// Rejects fields that would have no effect.
@@ -146,21 +143,16 @@ fn check_consistency(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) 
         errors.add(*path, format!("does not apply in mode {}", mode.unwrap_or_default()), hint);
     }
     let others = [
-        ("spec.tiers", !spec.tiers.is_empty()),
-        ("spec.importFrom", spec.import_from.is_some()),
-        ("spec.cap.maxRequests", spec.cap.as_ref().is_some_and(|cap| cap.max_requests.is_some())),
+        ("tiers", !spec.tiers.is_empty()),
+        ("importFrom", spec.import_from.is_some()),
+        ("cap.maxRequests", spec.cap.as_ref().is_some_and(|cap| cap.max_requests.is_some())),
     ];
-    for (path, _) in others.iter().filter(|(_, is_there)| *is_there && mode == Some("local-only")) {
-        errors.add(
-            *path,
-            "does not apply in mode local-only, which uses no other cluster",
-            "remove it, or set mode: local-first or weighted",
-        );
+    if mode == Some("local-only") {
+        let message = "does not apply in mode local-only, which uses no other cluster";
+        errors.add_where("spec", &others, message, "remove it, or set mode: local-first or weighted");
     }
 }
 
 fn percent(path: &str, value: Option<i64>, errors: &mut FieldErrors) {
-    if value.is_some_and(|value| !(0..=100).contains(&value)) {
-        errors.add(path, "must be 0 to 100", "specify the percentage of healthy endpoints, such as 70");
-    }
+    errors.check(path, rules::within(value, 0..=100, "specify the percentage of healthy endpoints, such as 70"));
 }

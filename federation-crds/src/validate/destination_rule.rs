@@ -23,13 +23,7 @@ pub(super) fn check(object: &DestinationRule, errors: &mut FieldErrors) {
     for (index, subset) in spec.subsets.iter().enumerate() {
         let path = format!("spec.subsets[{index}]");
         errors.check(format!("{path}.name"), rules::label_of_any_case(&subset.name));
-        if !names.insert(&subset.name) {
-            errors.add(
-                format!("{path}.name"),
-                format!("the name {:?} is used twice", subset.name),
-                "use a unique name for each entry",
-            );
-        }
+        errors.check(format!("{path}.name"), rules::unique(&subset.name, &mut names));
         traffic::labels(&format!("{path}.labels"), &subset.labels, errors);
         check_policy(&format!("{path}.trafficPolicy"), &subset.traffic_policy, errors);
     }
@@ -48,15 +42,9 @@ fn check_policy(path: &str, policy: &Option<TrafficPolicy>, errors: &mut FieldEr
         return errors.add(path, "must have at least one field", hint);
     }
     if policy.tunnel.is_some() && policy.proxy_protocol.is_some() {
-        errors.add(
-            format!("{path}.proxyProtocol"),
-            "cannot be set together with tunnel",
-            "keep either tunnel or proxyProtocol",
-        );
+        errors.add_conflict(path, "tunnel", "proxyProtocol");
     }
-    if let Some(balancer) = &policy.load_balancer {
-        load_balancer::check(&format!("{path}.loadBalancer"), balancer, errors);
-    }
+    load_balancer::check(&format!("{path}.loadBalancer"), &policy.load_balancer, errors);
     check_pool(&format!("{path}.connectionPool"), &policy.connection_pool, errors);
     check_outlier(&format!("{path}.outlierDetection"), &policy.outlier_detection, errors);
     check_tls(&format!("{path}.tls"), &policy.tls, errors);
@@ -69,7 +57,7 @@ fn check_policy(path: &str, policy: &Option<TrafficPolicy>, errors: &mut FieldEr
 
 fn check_port(path: &str, settings: &PortTrafficPolicy, errors: &mut FieldErrors) {
     match &settings.port {
-        Some(port) => traffic::port(format!("{path}.port.number"), port.number, errors),
+        Some(port) => errors.check(format!("{path}.port.number"), rules::port(port.number)),
         None => errors.add(
             format!("{path}.port"),
             "is required",
@@ -81,9 +69,7 @@ fn check_port(path: &str, settings: &PortTrafficPolicy, errors: &mut FieldErrors
         let hint = "add loadBalancer, connectionPool, outlierDetection or tls, or remove the entry";
         return errors.add(path, "must have at least one field other than port", hint);
     }
-    if let Some(balancer) = &settings.load_balancer {
-        load_balancer::check(&format!("{path}.loadBalancer"), balancer, errors);
-    }
+    load_balancer::check(&format!("{path}.loadBalancer"), &settings.load_balancer, errors);
     check_pool(&format!("{path}.connectionPool"), &settings.connection_pool, errors);
     check_outlier(&format!("{path}.outlierDetection"), &settings.outlier_detection, errors);
     check_tls(&format!("{path}.tls"), &settings.tls, errors);
@@ -91,8 +77,8 @@ fn check_port(path: &str, settings: &PortTrafficPolicy, errors: &mut FieldErrors
 
 fn check_outlier(path: &str, outlier: &Option<OutlierDetection>, errors: &mut FieldErrors) {
     let Some(outlier) = outlier else { return };
-    traffic::duration(format!("{path}.interval"), &outlier.interval, errors);
-    traffic::duration(format!("{path}.baseEjectionTime"), &outlier.base_ejection_time, errors);
+    errors.check_some(&format!("{path}.interval"), &outlier.interval, traffic::duration);
+    errors.check_some(&format!("{path}.baseEjectionTime"), &outlier.base_ejection_time, traffic::duration);
     let counts = [
         ("consecutive5xxErrors", outlier.consecutive_5xx_errors),
         ("consecutiveGatewayErrors", outlier.consecutive_gateway_errors),
@@ -108,29 +94,18 @@ fn check_outlier(path: &str, outlier: &Option<OutlierDetection>, errors: &mut Fi
         errors.add(format!("{path}.consecutiveLocalOriginFailures"), message, hint);
     }
     let percents = [
-        ("maxEjectionPercent", outlier.max_ejection_percent.unwrap_or(0)),
-        ("failurePercentageThreshold", outlier.failure_percentage_threshold.unwrap_or(0)),
-        ("minHealthPercent", outlier.min_health_percent),
+        ("maxEjectionPercent", outlier.max_ejection_percent),
+        ("failurePercentageThreshold", outlier.failure_percentage_threshold),
+        ("minHealthPercent", Some(outlier.min_health_percent)),
     ];
     for (field, percent) in percents {
-        if !(0..=100).contains(&percent) {
-            errors.add(
-                format!("{path}.{field}"),
-                format!("{percent} must be a percentage from 0 to 100"),
-                "use a whole number, such as 50",
-            );
-        }
+        errors.check(format!("{path}.{field}"), rules::whole_percent(percent, "use a whole number, such as 50"));
     }
-    for (index, status) in outlier.outlier_detection_http_error_codes.iter().enumerate() {
-        if !(100..=599).contains(status) {
-            let path = format!("{path}.outlierDetectionHttpErrorCodes[{index}]");
-            errors.add(
-                path,
-                format!("{status} must be an HTTP status from 100 to 599"),
-                "use a status that the server returns, such as 503",
-            );
-        }
-    }
+    let codes = &outlier.outlier_detection_http_error_codes;
+    errors.check_each(&format!("{path}.outlierDetectionHttpErrorCodes"), codes, |status: &i64| {
+        let message = format!("{status} must be an HTTP status from 100 to 599");
+        rules::ensure((100..=599).contains(status), message, "use a status that the server returns, such as 503")
+    });
 }
 
 fn check_tls(path: &str, tls: &Option<ClientTls>, errors: &mut FieldErrors) {
@@ -145,32 +120,21 @@ fn check_tls(path: &str, tls: &Option<ClientTls>, errors: &mut FieldErrors) {
             ("subjectAltNames", !tls.subject_alt_names.is_empty()),
             ("credentialName", !mutual && !tls.credential_name.is_empty()),
         ];
-        for (field, _) in verified.into_iter().filter(|(_, given)| *given) {
-            errors.add(
-                format!("{path}.{field}"),
-                "must not be set when insecureSkipVerify is true",
-                "remove it, or set insecureSkipVerify: false to verify the server",
-            );
-        }
+        let hint = "remove it, or set insecureSkipVerify: false to verify the server";
+        errors.add_where(path, &verified, "must not be set when insecureSkipVerify is true", hint);
     }
     let files = [
-        ("clientCertificate", &tls.client_certificate),
-        ("privateKey", &tls.private_key),
-        ("caCertificates", &tls.ca_certificates),
-        ("caCrl", &tls.ca_crl),
+        ("clientCertificate", !tls.client_certificate.is_empty()),
+        ("privateKey", !tls.private_key.is_empty()),
+        ("caCertificates", !tls.ca_certificates.is_empty()),
+        ("caCrl", !tls.ca_crl.is_empty()),
     ];
     if !tls.credential_name.is_empty() {
-        for (field, _) in files.into_iter().filter(|(_, file)| !file.is_empty()) {
-            errors.add(
-                format!("{path}.{field}"),
-                "cannot be set together with credentialName",
-                "use either credentialName, with the certificates in its Secret, or the file paths",
-            );
-        }
-        return;
-    }
-    for (field, _) in files.into_iter().take(2).filter(|(_, file)| mutual && file.is_empty()) {
-        errors.add(format!("{path}.{field}"), "is required with MUTUAL", "specify the file, or use credentialName");
+        let hint = "use either credentialName, with the certificates in its Secret, or the file paths";
+        errors.add_where(path, &files, "cannot be set together with credentialName", hint);
+    } else if mutual {
+        let missing = files.map(|(field, is_set)| (field, !is_set));
+        errors.add_where(path, &missing[..2], "is required with MUTUAL", "specify the file, or use credentialName");
     }
 }
 
@@ -189,14 +153,12 @@ fn check_tunnel(path: &str, tunnel: &Option<Tunnel>, errors: &mut FieldErrors) {
     if tunnel.target_host.parse::<std::net::IpAddr>().is_err() {
         errors.check(format!("{path}.targetHost"), traffic::fqdn(&tunnel.target_host));
     }
-    traffic::port(format!("{path}.targetPort"), tunnel.target_port, errors);
+    errors.check(format!("{path}.targetPort"), rules::port(tunnel.target_port));
 }
 
 fn check_budget(path: &str, budget: &Option<RetryBudget>, errors: &mut FieldErrors) {
     let Some(budget) = budget else { return };
-    if let Some(percent) = budget.percent {
-        traffic::percent(format!("{path}.percent"), percent, errors);
-    }
+    errors.check_some(&format!("{path}.percent"), &budget.percent, traffic::percent);
     traffic::count(format!("{path}.minRetryConcurrency"), budget.min_retry_concurrency, errors);
-    traffic::duration(format!("{path}.budgetInterval"), &budget.budget_interval, errors);
+    errors.check_some(&format!("{path}.budgetInterval"), &budget.budget_interval, traffic::duration);
 }

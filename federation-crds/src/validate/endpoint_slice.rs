@@ -37,9 +37,7 @@ pub(super) fn check(slice: &EndpointSlice, errors: &mut FieldErrors) {
             let path = format!("{path}.addresses[{number}]");
             check_address(&slice.address_type, address, &path, errors);
         }
-        if let Some(hostname) = &endpoint.hostname {
-            errors.check(format!("{path}.hostname"), rules::label(hostname));
-        }
+        errors.check_some(&format!("{path}.hostname"), &endpoint.hostname, rules::label);
         if let Some(topology) = &endpoint.deprecated_topology {
             metadata::check_labels(topology, &format!("{path}.deprecatedTopology"), errors);
         }
@@ -94,11 +92,7 @@ fn check_ports(ports: &[EndpointPort], errors: &mut FieldErrors) {
         if let Some(number) = port.port {
             errors.check(format!("{path}.port"), rules::port(number));
         }
-        if let Some(protocol) = &port.protocol {
-            errors.check(format!("{path}.protocol"), rules::protocol(protocol));
-        }
-        if let Some(protocol) = &port.app_protocol {
-            errors.check(format!("{path}.appProtocol"), rules::qualified_name(protocol));
-        }
+        errors.check_some(&format!("{path}.protocol"), &port.protocol, rules::protocol);
+        errors.check_some(&format!("{path}.appProtocol"), &port.app_protocol, rules::qualified_name);
     }
 }

@@ -30,9 +30,8 @@ pub(super) fn check(object: &Gateway, errors: &mut FieldErrors) {
     for (index, server) in object.spec.servers.iter().enumerate() {
         let path = format!("spec.servers[{index}]");
         check_server(server, &path, errors);
-        if !server.port.name.is_empty() && !names.insert(server.port.name.as_str()) {
-            let message = format!("the name {:?} is used twice", server.port.name);
-            errors.add(format!("{path}.port.name"), message, "use a unique name for each entry");
+        if !server.port.name.is_empty() {
+            errors.check(format!("{path}.port.name"), rules::unique(&server.port.name, &mut names));
         }
     }
 }
@@ -45,9 +44,7 @@ fn check_server(server: &Server, path: &str, errors: &mut FieldErrors) {
             "add hosts: [\"*\"], or list the host names to serve",
         );
     }
-    for (index, text) in server.hosts.iter().enumerate() {
-        errors.check(format!("{path}.hosts[{index}]"), host::namespaced(text));
-    }
+    errors.check_each(&format!("{path}.hosts"), &server.hosts, host::namespaced);
     check_port(&server.port, &format!("{path}.port"), errors);
     if server.default_endpoint.as_deref().is_some_and(|endpoint| !endpoint.is_empty()) {
         let hint = "bind a VirtualService to the Gateway";
@@ -61,7 +58,7 @@ fn check_server(server: &Server, path: &str, errors: &mut FieldErrors) {
                 "use an IP address, or omit bind to listen on all addresses",
             );
         }
-        Some(bind) if !bind.is_empty() => errors.check(format!("{path}.bind"), rules::ip(bind).map(|_| ())),
+        Some(bind) if !bind.is_empty() => errors.check(format!("{path}.bind"), rules::ip(bind)),
         _ => {}
     }
     check_tls(server, path, errors);

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::metadata::{check_annotation_keys, check_labels};
-use super::rules;
+use super::{rules, service};
 use crate::error::FieldErrors;
 use crate::mcs::{
     EXPORT_ROUTING_ANNOTATION, EXPORT_TO_ANNOTATION, ImportType, IpFamily, ServiceExport, ServiceImport,
@@ -56,20 +56,9 @@ pub(super) fn check_import(import: &ServiceImport, errors: &mut FieldErrors) {
     let spec = &import.spec;
     check_ports(spec, errors);
     check_addresses(spec, errors);
-    let words: [(&str, Option<&str>, &[&str]); 3] = [
-        ("spec.sessionAffinity", spec.session_affinity.as_deref(), &["None", "ClientIP"]),
-        ("spec.internalTrafficPolicy", spec.internal_traffic_policy.as_deref(), &["Cluster", "Local"]),
-        (
-            "spec.trafficDistribution",
-            spec.traffic_distribution.as_deref(),
-            &["PreferClose", "PreferSameZone", "PreferSameNode"],
-        ),
-    ];
-    for (path, value, allowed) in words {
-        if let Some(value) = value {
-            errors.check(path, rules::one_of(value, allowed));
-        }
-    }
+    errors.check_some("spec.sessionAffinity", &spec.session_affinity, service::session_affinity);
+    errors.check_some("spec.internalTrafficPolicy", &spec.internal_traffic_policy, service::traffic_policy);
+    errors.check_some("spec.trafficDistribution", &spec.traffic_distribution, service::traffic_distribution);
     let client_ip = spec.session_affinity_config.as_ref().and_then(|config| config.client_ip.as_ref());
     if let Some(seconds) = client_ip.and_then(|config| config.timeout_seconds)
         && !(1..=86_400).contains(&seconds)
@@ -88,38 +77,13 @@ fn check_ports(spec: &ServiceImportSpec, errors: &mut FieldErrors) {
     for (index, port) in spec.ports.iter().enumerate() {
         let path = format!("spec.ports[{index}]");
         errors.check(format!("{path}.port"), rules::port(port.port));
-        match port.name.as_deref().filter(|name| !name.is_empty()) {
-            None if spec.ports.len() > 1 => {
-                errors.add(
-                    format!("{path}.name"),
-                    "is required when there is more than one port",
-                    "give each port a name, such as http",
-                );
-            }
-            None => {}
-            Some(name) => {
-                errors.check(format!("{path}.name"), rules::label(name));
-                if !names.insert(name) {
-                    errors.add(
-                        format!("{path}.name"),
-                        format!("the name {name:?} is used twice"),
-                        "use a unique name for each entry",
-                    );
-                }
-            }
-        }
+        let name = port.name.as_deref().filter(|name| !name.is_empty());
+        errors.check_some(&format!("{path}.name"), &name, rules::label);
+        errors.check(format!("{path}.name"), service::distinct_name(name, spec.ports.len(), &mut names));
         let protocol = port.protocol.as_deref().unwrap_or("TCP");
         errors.check(format!("{path}.protocol"), rules::protocol(protocol));
-        if !numbers.insert((protocol, port.port)) {
-            errors.add(
-                format!("{path}.port"),
-                format!("{}/{protocol} is used twice", port.port),
-                "give each port a unique number, or remove the duplicate",
-            );
-        }
-        if let Some(protocol) = &port.app_protocol {
-            errors.check(format!("{path}.appProtocol"), rules::qualified_name(protocol));
-        }
+        errors.check(format!("{path}.port"), service::distinct_number(port.port, protocol, &mut numbers));
+        errors.check_some(&format!("{path}.appProtocol"), &port.app_protocol, rules::qualified_name);
     }
 }
 

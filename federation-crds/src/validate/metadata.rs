@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use super::rules;
 use crate::error::FieldErrors;
 use crate::manifest::{Kind, Manifest};
-use crate::suggest;
 use crate::{
     EXPORT_ROUTING_ANNOTATION, EXPORT_TO_ANNOTATION, GLOBAL_LABEL, LOCALITY_ANNOTATION, MESHED_ANNOTATION,
     MTLS_ANNOTATION, POD_LABELS_ANNOTATION, SERVICE_ACCOUNT_ANNOTATION, UNMESHED_ACCOUNT_ANNOTATION,
-    UNMESHED_ANNOTATION,
+    UNMESHED_ANNOTATION, suggest,
 };
 
 /// The prefix of Isthmus' own labels and annotations.
@@ -37,9 +36,7 @@ pub(super) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
             },
         ),
     }
-    if let Some(namespace) = &metadata.namespace {
-        errors.check("metadata.namespace", rules::label(namespace));
-    }
+    errors.check_some("metadata.namespace", &metadata.namespace, rules::label);
     if let Some(labels) = &metadata.labels {
         check_labels(labels, "metadata.labels", errors);
         check_own(labels, "metadata.labels", own_labels(manifest.kind()), errors);

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::target;
-use super::traffic::{header_name, read_duration};
+use mesh::model::Descriptor;
+
+use super::traffic::header_name;
+use super::{rules, target};
 use crate::error::FieldErrors;
 use crate::istio::virtual_service::StringMatch;
-use crate::rate_limit_policy::{DescriptorKey, Limit, LimitMatch, ROUTE_TARGETS, RateLimitPolicy};
+use crate::rate_limit_policy::{Limit, LimitMatch, ROUTE_TARGETS, RateLimitPolicy};
 
 /// More limits would slow down every request too much.
 const LIMITS_MAX: usize = 64;
@@ -26,7 +28,7 @@ const REQUESTS_MAX: i64 = 1_000_000_000;
 
 pub(super) fn check(object: &RateLimitPolicy, errors: &mut FieldErrors) {
     let spec = &object.spec;
-    target::check_with_kinds(&ROUTE_TARGETS, spec.selector.as_ref(), None, &spec.target_refs, errors);
+    target::check(&ROUTE_TARGETS, spec.selector.as_ref(), None, &spec.target_refs, errors);
     if (spec.limits.is_empty() && spec.max_body_bytes.is_none()) || spec.limits.len() > LIMITS_MAX {
         errors.add(
             "spec.limits",
@@ -34,13 +36,8 @@ pub(super) fn check(object: &RateLimitPolicy, errors: &mut FieldErrors) {
             "add limits: [{requests: 100, per: 1s}], or split a long list across policies for different workloads",
         );
     }
-    if spec.max_body_bytes.is_some_and(|most| !(1..=BODY_MAX).contains(&most)) {
-        errors.add(
-            "spec.maxBodyBytes",
-            format!("must be 1 to {BODY_MAX}"),
-            "omit the field to allow bodies of any size",
-        );
-    }
+    let hint = "omit the field to allow bodies of any size";
+    errors.check("spec.maxBodyBytes", rules::within(spec.max_body_bytes, 1..=BODY_MAX, hint));
     let mut names = BTreeSet::new();
     // A shared limit is identified by its name, which defaults to that of the policy.
     let mut shared_names = BTreeSet::new();
@@ -61,32 +58,25 @@ pub(super) fn check(object: &RateLimitPolicy, errors: &mut FieldErrors) {
 }
 
 fn check_limit(limit: &Limit, path: &str, errors: &mut FieldErrors) {
-    if let Some(name) = &limit.name {
-        errors.check(format!("{path}.name"), super::rules::subdomain(name));
-    }
+    errors.check_some(&format!("{path}.name"), &limit.name, rules::subdomain);
     for (field, number) in [("requests", Some(limit.requests)), ("burst", limit.burst)] {
-        if number.is_some_and(|number| !(1..=REQUESTS_MAX).contains(&number)) {
-            errors.add(
-                format!("{path}.{field}"),
-                format!("must be 1 to {REQUESTS_MAX}"),
-                "use an integer, such as 100; to block requests completely, use an AuthorizationPolicy",
-            );
-        }
+        let hint = "use an integer, such as 100; to block requests completely, use an AuthorizationPolicy";
+        errors.check(format!("{path}.{field}"), rules::within(number, 1..=REQUESTS_MAX, hint));
     }
-    match read_duration(&limit.per) {
-        Ok(window) if (WINDOW.0..=WINDOW.1).contains(&window) => {}
+    match limit.per.get() {
+        Ok(window) if (WINDOW.0..=WINDOW.1).contains(window) => {}
         Ok(_) => errors.add(
             format!("{path}.per"),
             "must be 1s to 24h",
             "use seconds, minutes or hours, such as 100 requests per 1s, 1m or 1h",
         ),
-        Err(mistake) => errors.note(format!("{path}.per"), mistake),
+        Err(mistake) => errors.note(format!("{path}.per"), mistake.clone()),
     }
     let mut seen = Vec::new();
     for (index, descriptor) in limit.by.iter().enumerate() {
         let path = format!("{path}.by[{index}]");
         match descriptor.read() {
-            Ok(DescriptorKey::Header(name)) if header_name(&name).is_err() => {
+            Ok(Descriptor::Header(name)) if header_name(&name).is_err() => {
                 errors.check(format!("{path}.header"), header_name(&name));
             }
             Ok(by) if seen.contains(&by) => errors.add(path, "is listed twice", "remove one of the two"),
@@ -105,16 +95,16 @@ fn check_limit(limit: &Limit, path: &str, errors: &mut FieldErrors) {
 
 fn check_scope(limit: &Limit, path: &str, errors: &mut FieldErrors) {
     if let Some(scope) = &limit.scope {
-        errors.check(format!("{path}.scope"), super::rules::one_of(scope, &["proxy", "cluster"]));
+        errors.check(format!("{path}.scope"), rules::one_of(scope, &["proxy", "cluster"]));
     }
     let Some(timeout) = &limit.timeout else { return };
     let path = format!("{path}.timeout");
-    match read_duration(timeout) {
-        Err(mistake) => errors.note(path, mistake),
+    match timeout.get() {
+        Err(mistake) => errors.note(path, mistake.clone()),
         Ok(_) if !limit.is_shared() => {
             errors.add(path, "applies only to a shared limit", "set scope: cluster, or remove timeout");
         }
-        Ok(timeout) if (TIMEOUT.0..=TIMEOUT.1).contains(&timeout) => {}
+        Ok(timeout) if (TIMEOUT.0..=TIMEOUT.1).contains(timeout) => {}
         Ok(_) => errors.add(path, "must be 1ms to 10s", "omit the field to wait for 20ms"),
     }
 }
@@ -152,7 +142,5 @@ fn check_text(text: &StringMatch, required: bool, path: &str, errors: &mut Field
         0 | 1 => {}
         _ => errors.add(path, "only one of exact, prefix and regex can be set", "keep one of exact, prefix and regex"),
     }
-    if let Some(source) = &text.regex {
-        super::traffic::regex(format!("{path}.regex"), source, errors);
-    }
+    errors.check_some(&format!("{path}.regex"), &text.regex, super::traffic::regex);
 }

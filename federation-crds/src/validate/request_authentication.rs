@@ -4,14 +4,15 @@ use serde_json::Value;
 
 use super::rules::ValidationResult;
 use super::target::{self, no_empty};
-use super::traffic::{header_name, read_duration};
+use super::traffic::header_name;
 use crate::error::{FieldErrors, ValidationError};
 use crate::istio::RequestAuthentication;
 use crate::istio::request_authentication::JwtRule;
+use crate::parsed::Parsed;
 
 pub(super) fn check(object: &RequestAuthentication, errors: &mut FieldErrors) {
     let spec = &object.spec;
-    target::check(spec.selector.as_ref(), spec.target_ref.as_ref(), &spec.target_refs, errors);
+    target::check(&[], spec.selector.as_ref(), spec.target_ref.as_ref(), &spec.target_refs, errors);
     for (index, rule) in spec.jwt_rules.iter().enumerate() {
         check_rule(rule, &format!("spec.jwtRules[{index}]"), errors);
     }
@@ -33,9 +34,7 @@ fn check_rule(rule: &JwtRule, path: &str, errors: &mut FieldErrors) {
     for (index, header) in rule.from_headers.iter().enumerate() {
         errors.check(format!("{path}.fromHeaders[{index}].name"), header_name(&header.name));
     }
-    if let Some(name) = &rule.output_payload_to_header {
-        errors.check(format!("{path}.outputPayloadToHeader"), header_name(name));
-    }
+    errors.check_some(&format!("{path}.outputPayloadToHeader"), &rule.output_payload_to_header, header_name);
     for (index, pair) in rule.output_claim_to_headers.iter().enumerate() {
         let path = format!("{path}.outputClaimToHeaders[{index}]");
         errors.check(format!("{path}.header"), header_name(&pair.header));
@@ -43,13 +42,13 @@ fn check_rule(rule: &JwtRule, path: &str, errors: &mut FieldErrors) {
             errors.add(format!("{path}.claim"), "must not be empty", "use the name of a claim, such as sub");
         }
     }
-    match rule.timeout.as_deref().map(read_duration) {
+    match rule.timeout.as_ref().map(Parsed::get) {
         Some(Ok(timeout)) if timeout.as_millis() == 0 => errors.add(
             format!("{path}.timeout"),
             "must be at least 1ms",
             "use a duration such as 5s, or omit the field to use the default",
         ),
-        Some(Err(mistake)) => errors.note(format!("{path}.timeout"), mistake),
+        Some(Err(mistake)) => errors.note(format!("{path}.timeout"), mistake.clone()),
         _ => {}
     }
 }

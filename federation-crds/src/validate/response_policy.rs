@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use mesh::model::ContentEncoding;
 use mesh::request::is_never_compressed;
 
-use super::target;
 use super::traffic::header_name;
-use crate::error::FieldErrors;
+use super::{rules, target};
+use crate::error::{FieldErrors, ValidationError};
+use crate::parsed::Syntax;
 use crate::response_policy::{ResponseCompression, ResponseHeaders, ResponsePolicy};
 
 /// The most entries of one policy's headers, and of its content types. Every response pays for each entry.
@@ -39,7 +40,7 @@ const RESERVED: [&str; 14] = [
 
 pub(super) fn check(object: &ResponsePolicy, errors: &mut FieldErrors) {
     let spec = &object.spec;
-    target::check(spec.selector.as_ref(), None, &spec.target_refs, errors);
+    target::check(&[], spec.selector.as_ref(), None, &spec.target_refs, errors);
     let headers = spec.headers.as_ref().filter(|headers| **headers != ResponseHeaders::default());
     if headers.is_none() && spec.compression.is_none() {
         errors.add(
@@ -111,8 +112,8 @@ fn check_compression(compression: &ResponseCompression, errors: &mut FieldErrors
     }
     for (index, name) in compression.encodings.iter().enumerate() {
         let path = format!("spec.compression.encodings[{index}]");
-        if ContentEncoding::from_name(name).is_none() {
-            errors.add(path, format!("unknown encoding {name:?}"), "valid values: zstd, br, gzip");
+        if let Err(error) = name.validate() {
+            errors.note(path, error);
         } else if compression.encodings[..index].contains(name) {
             errors.add(path, "is listed twice", "remove one of the two");
         }
@@ -124,9 +125,16 @@ fn check_compression(compression: &ResponseCompression, errors: &mut FieldErrors
     for (index, media_type) in compression.content_types.iter().enumerate() {
         check_media_type(media_type, format!("spec.compression.contentTypes[{index}]"), errors);
     }
-    if compression.min_bytes.is_some_and(|bytes| !(0..=MIN_BYTES_MAX).contains(&bytes)) {
-        let message = format!("must be 0 to {MIN_BYTES_MAX}");
-        errors.add("spec.compression.minBytes", message, "use a number of bytes, such as 1024");
+    let hint = "use a number of bytes, such as 1024";
+    errors.check("spec.compression.minBytes", rules::within(compression.min_bytes, 0..=MIN_BYTES_MAX, hint));
+}
+
+impl Syntax for ContentEncoding {
+    type Error = ValidationError;
+
+    fn from_text(text: &str) -> Result<Self, ValidationError> {
+        let unknown = || ValidationError::new(format!("unknown encoding {text:?}"), "valid values: zstd, br, gzip");
+        Self::from_name(text).ok_or_else(unknown)
     }
 }
 

@@ -1,6 +1,8 @@
 //! The rules for single values, as in `k8s.io/apimachinery/pkg/util/validation`. Each error has a hint.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::ops::RangeInclusive;
 
 use crate::error::ValidationError;
 use crate::suggest;
@@ -104,12 +106,8 @@ pub(super) fn port(value: impl Into<i64>) -> ValidationResult {
 
 /// The name of a container's port (IANA service name).
 pub(super) fn port_name(value: &str) -> ValidationResult {
-    let holds = (1..=15).contains(&value.len())
-        && value.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')
-        && value.bytes().any(|b| b.is_ascii_lowercase())
-        && !value.starts_with('-')
-        && !value.ends_with('-')
-        && !value.contains("--");
+    let has_letter = value.bytes().any(|b| b.is_ascii_lowercase());
+    let holds = value.len() <= 15 && is_label(value) && has_letter && !value.contains("--");
     ensure(
         holds,
         format!("{value:?} must be a port name: 1 to 15 lower-case letters, digits or '-', at least one letter"),
@@ -130,6 +128,29 @@ pub(super) fn one_of(value: &str, allowed: &[&str]) -> ValidationResult {
         None => "use one of the listed values, spelled exactly as shown".to_owned(),
     };
     ensure(allowed.contains(&value), format!("{value:?} must be one of {}", allowed.join(", ")), hint)
+}
+
+/// A name that no earlier entry of its list has. `seen` collects the names.
+pub(super) fn unique<'a>(name: &'a str, seen: &mut BTreeSet<&'a str>) -> ValidationResult {
+    ensure(seen.insert(name), format!("the name {name:?} is used twice"), "use a unique name for each entry")
+}
+
+/// An optional number in a range.
+pub(super) fn within(value: Option<i64>, range: RangeInclusive<i64>, hint: &str) -> ValidationResult {
+    let message = format!("must be {} to {}", range.start(), range.end());
+    ensure(value.is_none_or(|value| range.contains(&value)), message, hint)
+}
+
+/// An optional percentage without a fraction.
+pub(super) fn whole_percent(value: Option<i64>, hint: &str) -> ValidationResult {
+    let value = value.unwrap_or(0);
+    ensure((0..=100).contains(&value), format!("{value} must be a percentage from 0 to 100"), hint)
+}
+
+/// The status of a response that a proxy generates.
+pub(super) fn response_status(status: &i64) -> ValidationResult {
+    let message = format!("{status} must be an HTTP status from 200 to 599");
+    ensure((200..=599).contains(status), message, "use the status to respond with, such as 503")
 }
 
 /// A transport protocol.

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::metadata::check_labels;
-use super::rules;
+use super::rules::{self, ValidationResult};
 use crate::error::FieldErrors;
 use crate::{GLOBAL_LABEL, SERVICE_EXPORT_TO_ANNOTATION};
 
@@ -66,7 +66,7 @@ fn check_external_name(spec: &ServiceSpec, errors: &mut FieldErrors) {
 fn check_addresses(spec: &ServiceSpec, errors: &mut FieldErrors) {
     let main = spec.cluster_ip.as_deref().unwrap_or_default();
     if !matches!(main, "" | "None") {
-        errors.check("spec.clusterIP", rules::ip(main).map(|_| ()));
+        errors.check("spec.clusterIP", rules::ip(main));
     }
     let all = spec.cluster_ips.as_deref().unwrap_or_default();
     if all.len() > 2 {
@@ -78,7 +78,7 @@ fn check_addresses(spec: &ServiceSpec, errors: &mut FieldErrors) {
     }
     for (index, address) in all.iter().enumerate() {
         if address != "None" {
-            errors.check(format!("spec.clusterIPs[{index}]"), rules::ip(address).map(|_| ()));
+            errors.check(format!("spec.clusterIPs[{index}]"), rules::ip(address));
         }
     }
     if let Some(first) = all.first()
@@ -102,7 +102,7 @@ fn check_addresses(spec: &ServiceSpec, errors: &mut FieldErrors) {
         );
     }
     for (index, address) in spec.external_ips.iter().flatten().enumerate() {
-        errors.check(format!("spec.externalIPs[{index}]"), rules::ip(address).map(|_| ()));
+        errors.check(format!("spec.externalIPs[{index}]"), rules::ip(address));
     }
     for (index, family) in spec.ip_families.iter().flatten().enumerate() {
         errors.check(format!("spec.ipFamilies[{index}]"), rules::one_of(family, &["IPv4", "IPv6"]));
@@ -110,26 +110,24 @@ fn check_addresses(spec: &ServiceSpec, errors: &mut FieldErrors) {
 }
 
 fn check_words(spec: &ServiceSpec, errors: &mut FieldErrors) {
-    let words: [(&str, Option<&str>, &[&str]); 5] = [
-        ("spec.sessionAffinity", spec.session_affinity.as_deref(), &["None", "ClientIP"]),
-        ("spec.internalTrafficPolicy", spec.internal_traffic_policy.as_deref(), &["Cluster", "Local"]),
-        ("spec.externalTrafficPolicy", spec.external_traffic_policy.as_deref(), &["Cluster", "Local"]),
-        (
-            "spec.ipFamilyPolicy",
-            spec.ip_family_policy.as_deref(),
-            &["SingleStack", "PreferDualStack", "RequireDualStack"],
-        ),
-        (
-            "spec.trafficDistribution",
-            spec.traffic_distribution.as_deref(),
-            &["PreferClose", "PreferSameZone", "PreferSameNode"],
-        ),
-    ];
-    for (path, value, allowed) in words {
-        if let Some(value) = value {
-            errors.check(path, rules::one_of(value, allowed));
-        }
-    }
+    errors.check_some("spec.sessionAffinity", &spec.session_affinity, session_affinity);
+    errors.check_some("spec.internalTrafficPolicy", &spec.internal_traffic_policy, traffic_policy);
+    errors.check_some("spec.externalTrafficPolicy", &spec.external_traffic_policy, traffic_policy);
+    let family_policy = |word: &str| rules::one_of(word, &["SingleStack", "PreferDualStack", "RequireDualStack"]);
+    errors.check_some("spec.ipFamilyPolicy", &spec.ip_family_policy, family_policy);
+    errors.check_some("spec.trafficDistribution", &spec.traffic_distribution, traffic_distribution);
+}
+
+pub(super) fn session_affinity(word: &str) -> ValidationResult {
+    rules::one_of(word, &["None", "ClientIP"])
+}
+
+pub(super) fn traffic_policy(word: &str) -> ValidationResult {
+    rules::one_of(word, &["Cluster", "Local"])
+}
+
+pub(super) fn traffic_distribution(word: &str) -> ValidationResult {
+    rules::one_of(word, &["PreferClose", "PreferSameZone", "PreferSameNode"])
 }
 
 fn check_ports(spec: &ServiceSpec, kind: &str, errors: &mut FieldErrors) {
@@ -146,32 +144,9 @@ fn check_ports(spec: &ServiceSpec, kind: &str, errors: &mut FieldErrors) {
     for (index, port) in ports.iter().enumerate() {
         let path = format!("spec.ports[{index}]");
         check_port(port, &path, errors);
-        match port.name.as_deref() {
-            None | Some("") if ports.len() > 1 => {
-                errors.add(
-                    format!("{path}.name"),
-                    "is required when there is more than one port",
-                    "give each port a name, such as http",
-                );
-            }
-            None | Some("") => {}
-            Some(name) if !names.insert(name) => {
-                errors.add(
-                    format!("{path}.name"),
-                    format!("the name {name:?} is used twice"),
-                    "use a unique name for each entry",
-                );
-            }
-            Some(_) => {}
-        }
+        errors.check(format!("{path}.name"), distinct_name(port.name.as_deref(), ports.len(), &mut names));
         let protocol = port.protocol.as_deref().unwrap_or("TCP");
-        if !numbers.insert((protocol, port.port)) {
-            errors.add(
-                format!("{path}.port"),
-                format!("{}/{protocol} is used twice", port.port),
-                "give each port a unique number, or remove the duplicate",
-            );
-        }
+        errors.check(format!("{path}.port"), distinct_number(port.port, protocol, &mut numbers));
         if port.node_port.is_some_and(|number| number != 0) && kind == "ClusterIP" {
             errors.add(
                 format!("{path}.nodePort"),
@@ -187,12 +162,8 @@ fn check_port(port: &ServicePort, path: &str, errors: &mut FieldErrors) {
     if let Some(name) = port.name.as_deref().filter(|name| !name.is_empty()) {
         errors.check(format!("{path}.name"), rules::label(name));
     }
-    if let Some(protocol) = &port.protocol {
-        errors.check(format!("{path}.protocol"), rules::protocol(protocol));
-    }
-    if let Some(protocol) = &port.app_protocol {
-        errors.check(format!("{path}.appProtocol"), rules::qualified_name(protocol));
-    }
+    errors.check_some(&format!("{path}.protocol"), &port.protocol, rules::protocol);
+    errors.check_some(&format!("{path}.appProtocol"), &port.app_protocol, rules::qualified_name);
     match &port.target_port {
         Some(IntOrString::Int(number)) => errors.check(format!("{path}.targetPort"), rules::port(*number)),
         Some(IntOrString::String(name)) => errors.check(format!("{path}.targetPort"), rules::port_name(name)),
@@ -201,4 +172,23 @@ fn check_port(port: &ServicePort, path: &str, errors: &mut FieldErrors) {
     if let Some(number) = port.node_port.filter(|number| *number != 0) {
         errors.check(format!("{path}.nodePort"), rules::port(number));
     }
+}
+
+/// The name of one of `ports` ports. Only a single port may have no name.
+pub(super) fn distinct_name<'a>(name: Option<&'a str>, ports: usize, seen: &mut BTreeSet<&'a str>) -> ValidationResult {
+    let hint = "give each port a name, such as http";
+    match name {
+        None | Some("") => rules::ensure(ports == 1, "is required when there is more than one port", hint),
+        Some(name) => rules::unique(name, seen),
+    }
+}
+
+/// Ports may share a number only if their protocols differ.
+pub(super) fn distinct_number<'a>(
+    port: i32,
+    protocol: &'a str,
+    seen: &mut BTreeSet<(&'a str, i32)>,
+) -> ValidationResult {
+    let hint = "give each port a unique number, or remove the duplicate";
+    rules::ensure(seen.insert((protocol, port)), format!("{port}/{protocol} is used twice"), hint)
 }

@@ -72,14 +72,8 @@ fn check_ports(ports: &[EntryPort], errors: &mut FieldErrors) {
     for (index, port) in ports.iter().enumerate() {
         let path = format!("spec.ports[{index}]");
         errors.check(format!("{path}.name"), rules::label_of_any_case(&port.name));
-        if !names.insert(&port.name) {
-            errors.add(
-                format!("{path}.name"),
-                format!("the name {:?} is used twice", port.name),
-                "use a unique name for each entry",
-            );
-        }
-        traffic::port(format!("{path}.number"), port.number, errors);
+        errors.check(format!("{path}.name"), rules::unique(&port.name, &mut names));
+        errors.check(format!("{path}.number"), rules::port(port.number));
         if !numbers.insert(port.number) {
             errors.add(
                 format!("{path}.number"),
@@ -89,7 +83,7 @@ fn check_ports(ports: &[EntryPort], errors: &mut FieldErrors) {
         }
         traffic::protocol(format!("{path}.protocol"), &port.protocol, errors);
         if port.target_port != 0 {
-            traffic::port(format!("{path}.targetPort"), port.target_port, errors);
+            errors.check(format!("{path}.targetPort"), rules::port(port.target_port));
         }
     }
 }

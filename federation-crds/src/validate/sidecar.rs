@@ -3,14 +3,17 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use mesh::model::AppEndpoint;
+
 use super::destination_rule::check_pool;
 use super::{rules, traffic};
-use crate::error::FieldErrors;
+use crate::error::{FieldErrors, ValidationError};
 use crate::istio::Sidecar;
 use crate::istio::service_entry::EntryPort;
 use crate::istio::sidecar::{
     CaptureMode, EgressListener, IngressListener, ListenerTls, ListenerTlsMode, OutboundMode, OutboundTrafficPolicy,
 };
+use crate::parsed::Syntax;
 
 pub(super) fn check(object: &Sidecar, errors: &mut FieldErrors) {
     let spec = &object.spec;
@@ -44,7 +47,7 @@ fn check_ingress(path: &str, listener: &IngressListener, ports: &mut BTreeSet<i6
         return errors.add(format!("{path}.port"), "is required", "add port: {number: …, name: …, protocol: …}");
     };
     check_port(&format!("{path}.port"), port, errors);
-    traffic::port(format!("{path}.port.number"), port.number, errors);
+    errors.check(format!("{path}.port.number"), rules::port(port.number));
     if !ports.insert(port.number) {
         errors.add(
             format!("{path}.port.number"),
@@ -53,7 +56,7 @@ fn check_ingress(path: &str, listener: &IngressListener, ports: &mut BTreeSet<i6
         );
     }
     check_bind(path, &listener.bind, errors);
-    check_default_endpoint(&format!("{path}.defaultEndpoint"), &listener.default_endpoint, errors);
+    errors.check(format!("{path}.defaultEndpoint"), listener.default_endpoint.validate());
     if let Some(tls) = &listener.tls {
         check_tls(&format!("{path}.tls"), tls, errors);
     }
@@ -76,21 +79,26 @@ fn check_port(path: &str, port: &EntryPort, errors: &mut FieldErrors) {
 
 fn check_bind(path: &str, bind: &str, errors: &mut FieldErrors) {
     if !bind.is_empty() {
-        errors.check(format!("{path}.bind"), rules::ip(bind).map(|_| ()));
+        errors.check(format!("{path}.bind"), rules::ip(bind));
     }
 }
 
 /// `127.0.0.1:<port>`, `0.0.0.0:<port>`, `[::1]:<port>`, `[::]:<port>`, `:<port>` or a socket.
-fn check_default_endpoint(path: &str, endpoint: &str, errors: &mut FieldErrors) {
-    if endpoint.is_empty() || endpoint.starts_with("unix:///") || endpoint.starts_with("unix://@") {
-        return;
-    }
-    let (host, port) = endpoint.rsplit_once(':').unwrap_or((endpoint, ""));
-    let host = host.trim_start_matches('[').trim_end_matches(']');
-    let own = host.is_empty() || host.parse::<IpAddr>().is_ok_and(|it| it.is_unspecified() || it.is_loopback());
-    if !own || port.parse::<u16>().map_or(true, |port| port == 0) {
+impl Syntax for Option<AppEndpoint> {
+    type Error = ValidationError;
+
+    fn from_text(text: &str) -> Result<Self, ValidationError> {
+        let (host, port) = text.rsplit_once(':').unwrap_or((text, ""));
+        let host = host.trim_start_matches('[').trim_end_matches(']');
+        let (address, port) = (host.parse::<IpAddr>().ok(), port.parse().ok().filter(|port| *port > 0));
+        let is_loopback = address.is_some_and(|it| it.is_loopback());
+        let is_own = host.is_empty() || is_loopback || address.is_some_and(|it| it.is_unspecified());
+        if text.is_empty() || text.starts_with("unix:///") || text.starts_with("unix://@") || (is_own && port.is_some())
+        {
+            return Ok(port.map(if is_loopback { AppEndpoint::Loopback } else { AppEndpoint::Instance }));
+        }
         let hint = "use 127.0.0.1:<port>, 0.0.0.0:<port>, [::1]:<port>, [::]:<port> or unix://<path>";
-        errors.add(path, format!("{endpoint:?} is not a local endpoint of the workload"), hint);
+        Err(ValidationError::new(format!("{text:?} is not a local endpoint of the workload"), hint))
     }
 }
 
@@ -100,13 +108,7 @@ fn check_tls(path: &str, tls: &ListenerTls, errors: &mut FieldErrors) {
         ("httpsRedirect", tls.https_redirect),
         ("credentialName", !tls.credential_name.is_empty()),
     ];
-    for (field, _) in refused.into_iter().filter(|(_, given)| *given) {
-        errors.add(
-            format!("{path}.{field}"),
-            "is not supported in a Sidecar",
-            "remove it; it applies only to Gateways",
-        );
-    }
+    only_for_gateways(path, &refused, errors);
     if matches!(tls.mode, ListenerTlsMode::IstioMutual | ListenerTlsMode::AutoPassthrough) {
         errors.add(
             format!("{path}.mode"),
@@ -115,16 +117,15 @@ fn check_tls(path: &str, tls: &ListenerTls, errors: &mut FieldErrors) {
         );
     }
     if matches!(tls.mode, ListenerTlsMode::Simple | ListenerTlsMode::Mutual | ListenerTlsMode::OptionalMutual) {
-        for (field, file) in [("serverCertificate", &tls.server_certificate), ("privateKey", &tls.private_key)] {
-            if file.is_empty() {
-                errors.add(
-                    format!("{path}.{field}"),
-                    "is required",
-                    "specify the path of the file in the sidecar container",
-                );
-            }
-        }
+        let missing =
+            [("serverCertificate", tls.server_certificate.is_empty()), ("privateKey", tls.private_key.is_empty())];
+        errors.add_where(path, &missing, "is required", "specify the path of the file in the sidecar container");
     }
+}
+
+/// Rejects those of the TLS fields that are set.
+pub(super) fn only_for_gateways(path: &str, fields: &[(&str, bool)], errors: &mut FieldErrors) {
+    errors.add_where(path, fields, "is not supported in a Sidecar", "remove it; it applies only to Gateways");
 }
 
 fn check_egress(listeners: &[EgressListener], errors: &mut FieldErrors) {
@@ -160,7 +161,7 @@ fn check_egress(listeners: &[EgressListener], errors: &mut FieldErrors) {
 fn check_egress_port(path: &str, listener: &EgressListener, port: &EntryPort, errors: &mut FieldErrors) {
     check_port(&format!("{path}.port"), port, errors);
     if port.number != 0 {
-        traffic::port(format!("{path}.port.number"), port.number, errors);
+        errors.check(format!("{path}.port.number"), rules::port(port.number));
         return check_bind(path, &listener.bind, errors);
     }
     if !listener.bind.starts_with("unix://") {

@@ -1,5 +1,7 @@
 //! Selectors and targets of policies: rules that several kinds share.
 
+use std::ops::Deref;
+
 use crate::error::FieldErrors;
 use crate::istio::{PolicyTargetReference, WorkloadSelector};
 
@@ -13,17 +15,8 @@ const TARGETS: [(&str, &str); 5] = [
 ];
 
 /// At most one of selector, `targetRef` and `targetRefs`, each well formed.
+/// `more` has the groups and kinds that this policy may target in addition to [`TARGETS`].
 pub(super) fn check(
-    selector: Option<&WorkloadSelector>,
-    target_ref: Option<&PolicyTargetReference>,
-    target_refs: &[PolicyTargetReference],
-    errors: &mut FieldErrors,
-) {
-    check_with_kinds(&[], selector, target_ref, target_refs, errors);
-}
-
-/// As [`check`], for a policy that may also target `more` groups and kinds.
-pub(super) fn check_with_kinds(
     more: &[(&str, &str)],
     selector: Option<&WorkloadSelector>,
     target_ref: Option<&PolicyTargetReference>,
@@ -87,7 +80,7 @@ fn check_target(target: &PolicyTargetReference, kinds: &[(&str, &str)], path: &s
 }
 
 /// Rejects empty values.
-pub(super) fn no_empty(values: &[String], path: &str, errors: &mut FieldErrors) {
+pub(super) fn no_empty(values: &[impl Deref<Target = str>], path: &str, errors: &mut FieldErrors) {
     for (index, _) in values.iter().enumerate().filter(|(_, value)| value.is_empty()) {
         errors.add(format!("{path}[{index}]"), "must not be empty", "remove it, or set a value");
     }

@@ -2,10 +2,11 @@
 
 use super::rules::{ValidationResult, ensure};
 use super::target;
-use super::traffic::{header_name, read_duration};
+use super::traffic::header_name;
 use crate::error::FieldErrors;
 use crate::istio::Telemetry;
 use crate::istio::telemetry::{CustomTag, MetricsOverride, ProviderRef, TagOperation, TracingRule};
+use crate::parsed::Parsed;
 
 /// Maximum number of elements in any list or map. Every proxy in scope receives and evaluates them.
 const ELEMENTS_MAX: usize = 64;
@@ -14,14 +15,12 @@ const TEXT_MAX: usize = 1024;
 
 pub(super) fn check(object: &Telemetry, errors: &mut FieldErrors) {
     let spec = &object.spec;
-    target::check(spec.selector.as_ref(), spec.target_ref.as_ref(), &spec.target_refs, errors);
+    target::check(&[], spec.selector.as_ref(), spec.target_ref.as_ref(), &spec.target_refs, errors);
     each(&spec.tracing, "spec.tracing", errors, check_tracing);
     each(&spec.metrics, "spec.metrics", errors, |rule, path, errors| {
         check_providers(&rule.providers, path, errors);
         each(&rule.overrides, &format!("{path}.overrides"), errors, check_override);
-        if let Some(interval) = &rule.reporting_interval {
-            errors.check(format!("{path}.reportingInterval"), read_duration(interval).map(drop));
-        }
+        errors.check_some(&format!("{path}.reportingInterval"), &rule.reporting_interval, Parsed::validate);
     });
     each(&spec.access_logging, "spec.accessLogging", errors, |rule, path, errors| {
         check_providers(&rule.providers, path, errors);

@@ -4,44 +4,48 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
-use mesh::model::Pattern;
+use ipnet::IpNet;
+use mesh::model::{Pattern, PatternError};
 
 use super::rules::{self, ValidationResult};
 use crate::error::{FieldErrors, ValidationError};
 use crate::istio::parse_duration;
-use crate::istio::virtual_service::{Destination, PortSelector};
+use crate::istio::virtual_service::{Destination, Percent, PortSelector};
+use crate::parsed::{Parsed, Syntax};
 
 /// The maximum length of a regular expression, as in Istio.
 const REGEX_MAX: usize = 1024;
 
 /// A duration in Go's format.
-pub(super) fn read_duration(text: &str) -> Result<Duration, ValidationError> {
-    parse_duration(text).map_err(|message| {
-        let unit = |unit: &str| text.strip_suffix(unit).and_then(|number| number.parse::<u32>().ok());
-        let hint = match (unit(""), unit("d"), text.strip_prefix('-')) {
-            (Some(seconds), _, _) => format!("use {seconds}s for seconds"),
-            (_, Some(days), _) => format!("use {}h: hours are the largest unit", 24 * u64::from(days)),
-            (_, _, Some(_)) => "remove the minus sign, or omit the field".to_owned(),
-            _ => "use numbers and units (h, m, s, ms) without spaces, such as 1m30s".to_owned(),
-        };
-        ValidationError::new(message, hint)
-    })
+impl Syntax for Duration {
+    type Error = ValidationError;
+
+    fn from_text(text: &str) -> Result<Self, ValidationError> {
+        parse_duration(text).map_err(|message| {
+            let unit = |unit: &str| text.strip_suffix(unit).and_then(|number| number.parse::<u32>().ok());
+            let hint = match (unit(""), unit("d"), text.strip_prefix('-')) {
+                (Some(seconds), _, _) => format!("use {seconds}s for seconds"),
+                (_, Some(days), _) => format!("use {}h: hours are the largest unit", 24 * u64::from(days)),
+                (_, _, Some(_)) => "remove the minus sign, or omit the field".to_owned(),
+                _ => "use numbers and units (h, m, s, ms) without spaces, such as 1m30s".to_owned(),
+            };
+            ValidationError::new(message, hint)
+        })
+    }
 }
 
 /// A duration of at least a millisecond, in whole milliseconds.
-pub(super) fn duration(path: impl Into<String>, text: &Option<String>, errors: &mut FieldErrors) -> Option<Duration> {
-    let path = path.into();
-    match read_duration(text.as_ref()?) {
-        Ok(duration) if duration < Duration::from_millis(1) => {
-            errors.add(path, "must be at least 1ms", "use 1ms or more, or omit the field")
-        }
-        Ok(duration) if duration.subsec_nanos() % 1_000_000 != 0 => {
-            errors.add(path, "must be a whole number of milliseconds", format!("use {}ms", duration.as_millis()));
-        }
-        Ok(duration) => return Some(duration),
-        Err(mistake) => errors.note(path, mistake),
-    }
-    None
+pub(super) fn duration(field: &Parsed<Duration>) -> ValidationResult {
+    let duration = field.get().map_err(Clone::clone)?;
+    let millis = duration.as_millis();
+    rules::ensure(millis > 0, "must be at least 1ms", "use 1ms or more, or omit the field")?;
+    let is_whole = duration.subsec_nanos() % 1_000_000 == 0;
+    rules::ensure(is_whole, "must be a whole number of milliseconds", format!("use {millis}ms"))
+}
+
+/// A [`duration`], or zero in whichever unit.
+pub(super) fn duration_or_zero(field: &Parsed<Duration>) -> ValidationResult {
+    if field.get() == Ok(&Duration::ZERO) { Ok(()) } else { duration(field) }
 }
 
 /// A count that is not negative and fits its 32 bits.
@@ -52,15 +56,14 @@ pub(super) fn count(path: impl Into<String>, value: i64, errors: &mut FieldError
 }
 
 /// 0 to 100.
-pub(super) fn percent(path: impl Into<String>, value: f64, errors: &mut FieldErrors) {
-    if !(0.0..=100.0).contains(&value) {
-        errors.add(path, format!("{value} must be a percentage from 0 to 100"), "use a number such as 50 or 0.5");
-    }
+pub(super) fn percent(value: &f64) -> ValidationResult {
+    let message = format!("{value} must be a percentage from 0 to 100");
+    rules::ensure((0.0..=100.0).contains(value), message, "use a number such as 50 or 0.5")
 }
 
-/// A port.
-pub(super) fn port(path: impl Into<String>, value: i64, errors: &mut FieldErrors) {
-    errors.check(path, rules::port(value));
+/// The `value` of a percentage.
+pub(super) fn percentage(percentage: &Percent) -> ValidationResult {
+    percent(&percentage.value)
 }
 
 /// A DNS name of letters, digits and '-', whose last label is not a number.
@@ -107,43 +110,50 @@ pub(super) fn server_name(value: &str) -> ValidationResult {
     }
 }
 
-/// Whether a duration is written, and is zero in whichever unit.
-pub(super) fn is_zero(text: &Option<String>) -> bool {
-    text.as_deref().is_some_and(|text| parse_duration(text) == Ok(Duration::ZERO))
-}
-
-pub(super) const SUBNET_HINT: &str =
+const SUBNET_HINT: &str =
     "use a full address, or an address with a prefix length of up to 32 (IPv6: 128): 10.0.0.1, 10.0.0.0/8, fd00::/8";
 
 /// An address, or a range of them.
-pub(super) fn subnet(value: &str) -> ValidationResult {
-    let message = || format!("{value:?} must be an IP address or a CIDR range, such as 10.0.0.0/8");
-    let wrong = || ValidationError::new(message(), SUBNET_HINT);
-    let (address, length) = value.split_once('/').map_or((value, None), |(address, length)| (address, Some(length)));
-    let address: IpAddr = address.parse().map_err(|_| wrong())?;
-    let most = if address.is_ipv4() { 32 } else { 128 };
-    match length {
-        None => Ok(()),
-        Some(length) => length.parse::<u8>().ok().filter(|length| *length <= most).map(|_| ()).ok_or_else(wrong),
+impl Syntax for IpNet {
+    type Error = ValidationError;
+
+    fn from_text(text: &str) -> Result<Self, ValidationError> {
+        let range = || text.parse().ok().filter(|_| Self::is_tolerated(text));
+        let wrong = || ValidationError::new(format!("{text:?} is not an IP address or a CIDR range"), SUBNET_HINT);
+        text.parse::<IpAddr>().ok().map(Self::from).or_else(range).ok_or_else(wrong)
+    }
+
+    /// Prefix lengths such as `/+8` and `/008` are accepted, but have no value.
+    fn is_tolerated(text: &str) -> bool {
+        let Some((address, length)) = text.split_once('/') else { return false };
+        matches!((address.parse(), length.parse()), (Ok(address), Ok(length)) if Self::new(address, length).is_ok())
+    }
+}
+
+/// An address or a range in a traffic kind, whose error gives an example.
+pub(super) fn subnet(value: &Parsed<IpNet>) -> ValidationResult {
+    let message = format!("{value:?} must be an IP address or a CIDR range, such as 10.0.0.0/8");
+    rules::ensure(value.validate().is_ok(), message, SUBNET_HINT)
+}
+
+impl Syntax for Pattern {
+    type Error = PatternError;
+
+    fn from_text(text: &str) -> Result<Self, PatternError> {
+        Self::new(text)
     }
 }
 
 /// A regular expression in RE2 syntax.
-pub(super) fn regex(path: impl Into<String>, value: &str, errors: &mut FieldErrors) {
+pub(super) fn regex(value: &Parsed<Pattern>) -> ValidationResult {
     const HINT: &str = "use RE2 syntax: https://github.com/google/re2/wiki/Syntax";
-    if value.is_empty() {
-        return errors.add(path, "must not be an empty expression", "use .* to match any text");
-    }
-    if value.len() > REGEX_MAX {
-        return errors.add(
-            path,
-            format!("is longer than {REGEX_MAX} characters"),
-            "match a prefix, or split the expression into several matches",
-        );
-    }
-    // The cost is an admission rule.
-    if let Some(error) = Pattern::new(value).err().filter(|error| !error.is_too_costly()) {
-        errors.add(path, error.to_string(), HINT);
+    rules::ensure(!value.is_empty(), "must not be an empty expression", "use .* to match any text")?;
+    let hint = "match a prefix, or split the expression into several matches";
+    rules::ensure(value.len() <= REGEX_MAX, format!("is longer than {REGEX_MAX} characters"), hint)?;
+    match value.get() {
+        // The cost is an admission rule.
+        Err(error) if !error.is_too_costly() => Err(ValidationError::new(error.to_string(), HINT)),
+        _ => Ok(()),
     }
 }
 
@@ -218,7 +228,16 @@ pub(super) fn destination(path: &str, destination: &Destination, errors: &mut Fi
         errors.check(format!("{path}.subset"), rules::label_of_any_case(&destination.subset));
     }
     if let Some(PortSelector { number }) = &destination.port {
-        port(format!("{path}.port.number"), *number, errors);
+        errors.check(format!("{path}.port.number"), rules::port(*number));
+    }
+}
+
+/// The `destination` of the route or mirror at `path`.
+pub(super) fn required_destination(path: &str, field: &Option<Destination>, errors: &mut FieldErrors) {
+    let path = format!("{path}.destination");
+    match field {
+        Some(found) => destination(&path, found, errors),
+        None => errors.add(path, "is required", "add destination: {host: …}"),
     }
 }
 
@@ -268,11 +287,6 @@ pub(super) fn is_authority(name: &str) -> bool {
 /// A header name (RFC 9110, 5.1).
 pub(super) fn header_name(name: &str) -> ValidationResult {
     let token = |byte: u8| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte);
-    match !name.is_empty() && name.bytes().all(token) {
-        true => Ok(()),
-        false => Err(ValidationError::new(
-            format!("invalid header name {name:?}"),
-            "use only the name, such as x-request-id, without a colon or spaces",
-        )),
-    }
+    let hint = "use only the name, such as x-request-id, without a colon or spaces";
+    rules::ensure(!name.is_empty() && name.bytes().all(token), format!("invalid header name {name:?}"), hint)
 }

@@ -44,13 +44,8 @@ pub(super) fn check(object: &VirtualService, errors: &mut FieldErrors) {
 /// A VirtualService without hosts is a delegate: it may only have HTTP rules.
 fn check_delegate(spec: &VirtualServiceSpec, errors: &mut FieldErrors) {
     let hint = "a VirtualService without hosts is a delegate; add spec.hosts if this is not a delegate";
-    for (field, given) in
-        [("gateways", !spec.gateways.is_empty()), ("tls", !spec.tls.is_empty()), ("tcp", !spec.tcp.is_empty())]
-    {
-        if given {
-            errors.add(format!("spec.{field}"), "must not be set in a delegate", hint);
-        }
-    }
+    let given = [("gateways", !spec.gateways.is_empty()), ("tls", !spec.tls.is_empty()), ("tcp", !spec.tcp.is_empty())];
+    errors.add_where("spec", &given, "must not be set in a delegate", hint);
 }
 
 fn check_hosts(spec: &VirtualServiceSpec, errors: &mut FieldErrors) {

@@ -29,7 +29,7 @@ pub(super) fn check_endpoint(
     for (name, port) in &endpoint.ports {
         let path = format!("{path}.ports[{name:?}]");
         errors.check(&path, rules::label_of_any_case(name));
-        traffic::port(&path, *port, errors);
+        errors.check(&path, rules::port(*port));
         if context.ports.is_some_and(|ports| !ports.contains(&name.as_str())) {
             let hint = format!("available ports: {}", context.ports.unwrap_or_default().join(", "));
             errors.add(path, format!("{name:?} is not a port of the ServiceEntry"), hint);

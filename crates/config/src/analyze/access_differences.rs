@@ -56,15 +56,15 @@ pub(super) fn check(resolved: &Resolved<'_>, compiled: &Compiled, findings: &mut
 }
 
 /// The values of a field of the rule's sources and of the equivalent condition, with their negative forms.
-fn values<'a>(rule: &'a PolicyRule, field: &'a str, key: &'a str) -> impl Iterator<Item = &'a String> {
+fn values<'a>(rule: &'a PolicyRule, field: &'a str, key: &'a str) -> impl Iterator<Item = &'a str> {
     let fields = rule.from.iter().flat_map(|from| &from.source).flat_map(|source| source.fields());
     let lists = fields.filter(move |(name, _)| name.trim_start_matches("not").eq_ignore_ascii_case(field));
     lists.flat_map(|(_, list)| list).chain(condition_values(rule, key))
 }
 
-fn condition_values<'a>(rule: &'a PolicyRule, key: &'a str) -> impl Iterator<Item = &'a String> {
+fn condition_values<'a>(rule: &'a PolicyRule, key: &'a str) -> impl Iterator<Item = &'a str> {
     let conditions = rule.when.iter().filter(move |when| when.key.eq_ignore_ascii_case(key));
-    conditions.flat_map(|when| when.values.iter().chain(&when.not_values))
+    conditions.flat_map(|when| when.values.iter().chain(&when.not_values)).map(String::as_str)
 }
 
 fn ineffective_principal(rule: &PolicyRule, resolved: &Resolved<'_>) -> Option<Note> {
@@ -102,7 +102,7 @@ fn untrusted_gateway(rule: &PolicyRule, namespace: &str) -> Option<Note> {
 
 fn service_port(rule: &PolicyRule, gateway: &GatewayConfig) -> Option<Note> {
     let operations = rule.to.iter().flat_map(|to| &to.operation);
-    let ports = operations.flat_map(|it| it.ports.iter().chain(&it.not_ports));
+    let ports = operations.flat_map(|it| it.ports.iter().chain(&it.not_ports)).map(|port| &**port);
     let ports = ports.chain(condition_values(rule, "destination.port"));
     let of_service = |port: u16| gateway.listeners.iter().find(|it| it.port == port && it.target_port != port);
     let listener = ports.filter_map(|port| port.parse().ok()).find_map(of_service)?;

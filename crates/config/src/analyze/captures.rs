@@ -3,9 +3,7 @@
 //! Istio allows that, so they stay in effect. An object that only its own namespace sees concerns nobody else, and the
 //! root namespace may configure every host.
 
-use std::net::IpAddr;
-
-use federation_crds::Manifest;
+use federation_crds::{Manifest, Parsed};
 use ipnet::IpNet;
 use mesh::model::{HostPattern, MESH_GATEWAY, Namespace, Visibility};
 
@@ -100,8 +98,8 @@ fn foreign_entry(resolved: &Resolved<'_>, host: &str, claimant: &Manifest) -> Op
 }
 
 /// A Service of another namespace than `own` whose address is in a ServiceEntry's address or subnet.
-fn foreign_address(resolved: &Resolved<'_>, text: &str, own: &Namespace) -> Option<String> {
-    let subnet = text.parse::<IpNet>().or_else(|_| text.parse::<IpAddr>().map(IpNet::from)).ok()?;
+fn foreign_address(resolved: &Resolved<'_>, subnet: &Parsed<IpNet>, own: &Namespace) -> Option<String> {
+    let subnet = subnet.get().ok()?;
     let mut foreign = resolved.local.services.iter().filter(|(name, _)| name.namespace() != own);
     let (name, _) = foreign.find(|(_, service)| service.addresses.iter().any(|address| subnet.contains(address)))?;
     Some(format!("Service {name}"))

@@ -98,23 +98,11 @@ fn tcp_covers(wide: &L4MatchAttributes, narrow: &L4MatchAttributes) -> bool {
 
 /// The most specific name wins wherever it stands, so a wildcard covers no other name.
 fn tls_covers(wide: &TlsMatchAttributes, narrow: &TlsMatchAttributes) -> bool {
-    let without_names = |conditions: &TlsMatchAttributes| {
-        let TlsMatchAttributes { destination_subnets, port, source_labels, source_namespace, gateways, .. } =
-            conditions.clone();
-        L4MatchAttributes {
-            destination_subnets,
-            port,
-            source_labels,
-            source_namespace,
-            gateways,
-            source_subnet: String::new(),
-        }
-    };
-    listed(&wide.sni_hosts, &narrow.sni_hosts) && tcp_covers(&without_names(wide), &without_names(narrow))
+    listed(&wide.sni_hosts, &narrow.sni_hosts) && tcp_covers(&wide.without_names(), &narrow.without_names())
 }
 
 /// Compares two lists of alternatives, where an empty list matches anything.
-fn listed(wide: &[String], narrow: &[String]) -> bool {
+fn listed<T: PartialEq>(wide: &[T], narrow: &[T]) -> bool {
     wide.is_empty() || (!narrow.is_empty() && narrow.iter().all(|value| wide.contains(value)))
 }
 

@@ -2,19 +2,19 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
-use federation_crds::Kind;
-use federation_crds::istio::parse_duration;
 use federation_crds::istio::virtual_service::StringMatch as RawMatch;
-use federation_crds::rate_limit_policy::{DescriptorKey, Limit, LimitMatch, RateLimitPolicy};
-use mesh::model::{BodyLimit, Descriptor, HttpMatch, ObjectRef, Origin, Pattern, RateLimit, SharedLimit, StringMatch};
+use federation_crds::rate_limit_policy::{Limit, LimitMatch, RateLimitPolicy};
+use federation_crds::{Kind, OptionalField as _};
+use mesh::model::{BodyLimit, HttpMatch, ObjectRef, Origin, RateLimit, SharedLimit, StringMatch};
 
 use super::widen::remove_expressions;
 use crate::finding::{Finding, codes};
 use crate::object;
 
 /// How long a request waits for tokens of a shared limit. An answer within a cluster takes a few milliseconds.
-const DEFAULT_TIMEOUT: &str = "20ms";
+const DEFAULT_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// Each rate limit, or why it has no effect.
 pub(super) fn rate_limits(policy: &RateLimitPolicy) -> impl Iterator<Item = Result<Arc<RateLimit>, Box<Finding>>> {
@@ -50,34 +50,21 @@ fn rate_limit(origin: &Arc<ObjectRef>, path: &str, limit: &Limit) -> Result<Rate
     let name = limit.name.clone().unwrap_or_else(|| origin.name.clone());
     let count = |number: i64| u32::try_from(number).map_err(|_| format!("invalid number of requests: {number}"));
     let matches = limit.matches.iter().map(http_match).collect::<Result<_, _>>()?;
-    let by = limit.by.iter().map(|descriptor| descriptor.read().map(self::by)).collect::<Result<_, _>>()?;
-    let timeout = parse_duration(limit.timeout.as_deref().unwrap_or(DEFAULT_TIMEOUT))?;
+    let by = limit.by.iter().map(|descriptor| descriptor.read()).collect::<Result<_, _>>()?;
+    let timeout = limit.timeout.value().unwrap_or(DEFAULT_TIMEOUT);
     Ok(RateLimit {
         origin: Origin { object: origin.clone(), path: path.to_owned(), name: Some(name) },
         matches,
         descriptors: by,
         requests: count(limit.requests)?,
-        per: parse_duration(&limit.per)?,
+        per: limit.per.read()?,
         burst: count(limit.burst.unwrap_or(limit.requests))?,
         shared: limit.is_shared().then_some(SharedLimit { timeout }),
     })
 }
 
-fn by(by: DescriptorKey) -> Descriptor {
-    match by {
-        DescriptorKey::Path => Descriptor::Path,
-        DescriptorKey::Method => Descriptor::Method,
-        DescriptorKey::Host => Descriptor::Host,
-        DescriptorKey::Identity => Descriptor::Identity,
-        DescriptorKey::RemoteIp => Descriptor::RemoteIp,
-        DescriptorKey::Header(name) => Descriptor::Header(name),
-        DescriptorKey::QueryParameter(name) => Descriptor::QueryParameter(name),
-        DescriptorKey::Claim(name) => Descriptor::Claim(name),
-    }
-}
-
 fn http_match(raw: &LimitMatch) -> Result<HttpMatch, String> {
-    let text = |raw: &Option<RawMatch>| raw.as_ref().map(string_match).transpose();
+    let text = |raw: &Option<RawMatch>| raw.as_ref().map(RawMatch::read).transpose();
     Ok(HttpMatch {
         uri: text(&raw.uri)?,
         ignore_uri_case: raw.ignore_uri_case.unwrap_or(false),
@@ -94,15 +81,5 @@ fn by_name(
     raw: &BTreeMap<String, RawMatch>,
     written: impl Fn(&str) -> String,
 ) -> Result<BTreeMap<String, StringMatch>, String> {
-    raw.iter().map(|(name, text)| Ok((written(name), string_match(text)?))).collect()
-}
-
-/// Without `exact`, `prefix` and `regex` it matches any present value.
-fn string_match(raw: &RawMatch) -> Result<StringMatch, String> {
-    Ok(match (&raw.exact, &raw.prefix, &raw.regex) {
-        (Some(text), ..) => StringMatch::Exact(text.clone()),
-        (_, Some(text), _) => StringMatch::Prefix(text.clone()),
-        (.., Some(source)) => StringMatch::Regex(Pattern::new(source.as_str()).map_err(|error| error.to_string())?),
-        (None, None, None) => StringMatch::Present,
-    })
+    raw.iter().map(|(name, text)| Ok((written(name), text.read()?))).collect()
 }

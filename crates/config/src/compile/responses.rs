@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use federation_crds::response_policy::{ResponseCompression, ResponseHeaders, ResponsePolicy};
 use federation_crds::{Kind, Manifest};
-use mesh::model::{Compression, ContentEncoding, ResponseRules};
+use mesh::model::{Compression, ResponseRules};
 
 use crate::compile::compiled::Compiled;
 use crate::object;
@@ -78,7 +78,7 @@ fn compression(written: &ResponseCompression) -> Option<Compression> {
     }
     let mut compression = Compression::default();
     if !written.encodings.is_empty() {
-        compression.encodings = written.encodings.iter().filter_map(|name| ContentEncoding::from_name(name)).collect();
+        compression.encodings = written.encodings.iter().filter_map(|name| name.read().ok()).collect();
     }
     if !written.content_types.is_empty() {
         compression.content_types.clone_from(&written.content_types);

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use federation_crds::istio::parse_duration;
+use federation_crds::Parsed;
 use mesh::model::{Collector, CollectorProtocol, ContextFormat, ProviderAddress, TracingProvider};
 use serde::Deserialize;
 
 use super::field_reader::{FieldReader, Number, OtherFields};
-use super::service::destination;
+use super::service::{destination, timeout};
 
 /// Default timeout of one export.
 const EXPORT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -53,7 +53,7 @@ enum RawContext {
 #[derive(Default, Deserialize)]
 struct RawTransport {
     path: Option<String>,
-    timeout: Option<String>,
+    timeout: Option<Parsed<Duration>>,
     #[serde(default, alias = "initialMetadata")]
     headers: Vec<RawHeader>,
     #[serde(flatten)]
@@ -138,8 +138,7 @@ impl RawTransport {
         reader: &mut FieldReader<'_>,
     ) -> Option<Collector> {
         reader.other_fields(path, &self.other);
-        let timeout = self.timeout.as_deref().map(parse_duration).transpose();
-        let timeout = reader.checked(path, timeout.map_err(|why| ("timeout", why, "use a number with a unit")))?;
+        let timeout = reader.checked(path, timeout(&self.timeout))?;
         let field = if protocol == CollectorProtocol::OtlpGrpc { "initialMetadata" } else { "headers" };
         let mut headers = BTreeMap::new();
         for (index, header) in self.headers.iter().enumerate() {

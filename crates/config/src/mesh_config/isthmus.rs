@@ -16,58 +16,49 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
     }
     for (name, value) in value.as_object().into_iter().flatten() {
         let path = format!("{path}.{name}");
-        let (setting, on, off) = match name.as_str() {
-            "unmeshedClients" => (&mut config.unmeshed_clients, "allow", "deny"),
-            "unmeshedServers" => (&mut config.unmeshed_servers, "allow", "deny"),
-            "clustersetEndpoints" => (&mut config.exported_only, "exported", "all"),
+        match name.as_str() {
+            "unmeshedClients" => config.unmeshed_clients = is_on(value, ["allow", "deny"], &path, reader),
+            "unmeshedServers" => config.unmeshed_servers = is_on(value, ["allow", "deny"], &path, reader),
+            "clustersetEndpoints" => config.exported_only = is_on(value, ["exported", "all"], &path, reader),
             "network" => {
                 config.network = value.as_str().filter(|name| is_network_name(name)).map(str::to_owned);
                 if config.network.is_none() {
                     reader.invalid(&path, &format!("invalid name {value}"), "use up to 63 letters, digits, - _ and .");
                 }
-                continue;
             }
             "clusterDomain" => {
                 config.cluster_domain = value.as_str().filter(|name| is_domain(name)).map(str::to_owned);
                 if config.cluster_domain.is_none() {
                     reader.invalid(&path, &format!("invalid domain {value}"), "use a name such as k8s.example.com");
                 }
-                continue;
             }
             "trustedProxyNamespaces" => {
                 let names: Vec<Namespace> = reader.typed(&path, value).unwrap_or_default();
                 config.trusted_proxy_namespaces.extend(names.iter().map(ToString::to_string));
-                continue;
             }
-            "mirrorHost" => (&mut config.mirrors_keep_host, "unchanged", "shadow"),
+            "mirrorHost" => config.mirrors_keep_host = is_on(value, ["unchanged", "shadow"], &path, reader),
             "gatewayPolicies" => {
                 // A typo must not grant more than the operator has meant.
                 config.gateways_grant_as_istio = Some(value != "isthmus");
                 if value != "isthmus" && value != "istio" {
                     reader.invalid(&path, &format!("unknown value {value}, so istio applies"), "use istio or isthmus");
                 }
-                continue;
             }
-            "accessLogKeys" => (&mut config.istio_access_log, "istio", "isthmus"),
-            "istioGatewayClass" => (&mut config.serves_istio_class, "serve", "ignore"),
-            "federatedTrustDomains" => {
-                super::trust_domains::read_spire(&mut config.federation, value, &path, reader);
-                continue;
-            }
-            "bundleEndpoint" => {
-                config.federation.endpoint = reader.typed(&path, value);
-                continue;
-            }
-            _ => {
-                reader.invalid(&path, "unknown field", FIELDS);
-                continue;
-            }
-        };
-        *setting = value == on;
-        if value != on && value != off {
-            reader.invalid(&path, &format!("unknown value {value}, so {off} applies"), &format!("use {on} or {off}"));
+            "accessLogKeys" => config.istio_access_log = is_on(value, ["istio", "isthmus"], &path, reader),
+            "istioGatewayClass" => config.serves_istio_class = is_on(value, ["serve", "ignore"], &path, reader),
+            "federatedTrustDomains" => super::trust_domains::read_spire(&mut config.federation, value, &path, reader),
+            "bundleEndpoint" => config.federation.endpoint = reader.typed(&path, value),
+            _ => reader.invalid(&path, "unknown field", FIELDS),
         }
     }
+}
+
+/// Reads a setting with two values. Any other value turns it off.
+fn is_on(value: &Value, [on, off]: [&str; 2], path: &str, reader: &mut FieldReader<'_>) -> bool {
+    if value != on && value != off {
+        reader.invalid(path, &format!("unknown value {value}, so {off} applies"), &format!("use {on} or {off}"));
+    }
+    value == on
 }
 
 fn is_domain(name: &str) -> bool {

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use federation_crds::istio::parse_duration;
+use federation_crds::Parsed;
 use mesh::CollectTree as _;
 use mesh::model::{ExternalAuthorizer, ExternalAuthorizerBody, ExternalAuthorizerProtocol, StringMatch};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::field_reader::{FieldReader, InvalidField, Number};
-use super::service::destination;
+use super::service::{destination, timeout};
 use super::settings::MeshConfig;
 use super::telemetry;
 
@@ -24,7 +24,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_secs(600);
 struct RawAuthorizer {
     service: String,
     port: Number,
-    timeout: Option<String>,
+    timeout: Option<Parsed<Duration>>,
     #[serde(default)]
     fail_open: bool,
     status_on_error: Option<String>,
@@ -122,12 +122,7 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
 }
 
 fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuthorizer, InvalidField> {
-    let timeout = raw
-        .timeout
-        .as_deref()
-        .map(parse_duration)
-        .transpose()
-        .map_err(|why| ("timeout", why, "use a number with a unit"))?;
+    let timeout = timeout(&raw.timeout)?;
     let status_on_error = match raw.status_on_error.as_deref() {
         None | Some("") => 403,
         Some(text) => text.parse().ok().filter(|status| (200..600).contains(status)).ok_or_else(|| {

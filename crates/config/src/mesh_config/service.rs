@@ -1,5 +1,8 @@
-//! The `service` and `port` of an extension provider.
+//! The `service`, `port` and `timeout` of an extension provider.
 
+use std::time::Duration;
+
+use federation_crds::Parsed;
 use mesh::model::{Host, Namespace, ProviderAddress};
 
 use super::field_reader::{InvalidField, Number};
@@ -25,4 +28,8 @@ fn host(service: &str) -> Result<Host, InvalidField> {
         }
         host => Ok(host),
     }
+}
+
+pub(super) fn timeout(field: &Option<Parsed<Duration>>) -> Result<Option<Duration>, InvalidField> {
+    field.as_ref().map(Parsed::read).transpose().map_err(|why| ("timeout", why, "use a number with a unit"))
 }

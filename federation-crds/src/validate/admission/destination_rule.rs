@@ -34,15 +34,9 @@ pub(super) fn secret_names(rule: &Manifest, errors: &mut FieldErrors) {
 
 pub(super) fn pool(path: &str, pool: &Option<ConnectionPool>, errors: &mut FieldErrors) {
     let Some(pings) = pool.as_ref().and_then(|pool| pool.http.as_ref()?.http2_keep_alive.as_ref()) else { return };
-    for (field, value) in [("interval", &pings.interval), ("timeout", &pings.timeout)] {
-        if value.is_none() {
-            errors.add(
-                format!("{path}.http.http2KeepAlive.{field}"),
-                "is required",
-                "set both fields, such as {interval: 30s, timeout: 5s}",
-            );
-        }
-    }
+    let missing = [("interval", pings.interval.is_none()), ("timeout", pings.timeout.is_none())];
+    let hint = "set both fields, such as {interval: 30s, timeout: 5s}";
+    errors.add_where(&format!("{path}.http.http2KeepAlive"), &missing, "is required", hint);
 }
 
 fn balancer(path: &str, balancer: &Option<LoadBalancer>, errors: &mut FieldErrors) {

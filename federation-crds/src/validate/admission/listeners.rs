@@ -8,6 +8,7 @@ use crate::istio::gateway::{GatewaySpec, ServerTlsSettings, TlsMode};
 use crate::istio::service_entry::{Resolution, ServiceEntrySpec};
 use crate::istio::sidecar::{IngressListener, ListenerTlsMode, SidecarSpec};
 use crate::validate::rules::{ValidationResult, ensure};
+use crate::validate::sidecar::only_for_gateways;
 use crate::validate::traffic;
 
 pub(super) fn gateway(spec: &GatewaySpec, errors: &mut FieldErrors) {
@@ -96,17 +97,9 @@ fn ingress(path: &str, listener: &IngressListener, errors: &mut FieldErrors) {
     if !matches!(port.protocol.to_ascii_uppercase().as_str(), "HTTPS" | "TLS") {
         errors.add(format!("{path}.tls"), "the protocol of this port does not use TLS", "set protocol: HTTPS or TLS");
     }
-    for (field, count) in
-        [("credentialNames", tls.credential_names.len()), ("tlsCertificates", tls.tls_certificates.len())]
-    {
-        if count > 0 {
-            errors.add(
-                format!("{path}.tls.{field}"),
-                "is not supported in a Sidecar",
-                "remove it; it applies only to Gateways",
-            );
-        }
-    }
+    let lists =
+        [("credentialNames", !tls.credential_names.is_empty()), ("tlsCertificates", !tls.tls_certificates.is_empty())];
+    only_for_gateways(&format!("{path}.tls"), &lists, errors);
     if matches!(tls.mode, ListenerTlsMode::Mutual | ListenerTlsMode::OptionalMutual) && tls.ca_certificates.is_empty() {
         errors.add(
             format!("{path}.tls.caCertificates"),

@@ -5,6 +5,7 @@ use crate::error::FieldErrors;
 use crate::istio::authorization_policy::{Action, AuthorizationPolicySpec, DRY_RUN_ANNOTATION, PolicyRule};
 use crate::istio::request_authentication::RequestAuthenticationSpec;
 use crate::manifest::Manifest;
+use crate::parsed::texts;
 use crate::validate::rules::{ValidationResult, ensure};
 use crate::validate::traffic;
 
@@ -45,12 +46,16 @@ pub(super) fn authorization(spec: &AuthorizationPolicySpec, errors: &mut FieldEr
                     "to match identities, create a second policy with action DENY",
                 );
             }
-            each(&format!("{path}.{field}"), values, trust_domain, errors);
+            errors.check_each(&format!("{path}.{field}"), &values, trust_domain);
         }
         for (index, to) in rule.to.iter().enumerate() {
             let Some(operation) = &to.operation else { continue };
-            each(&format!("{path}.to[{index}].operation.paths"), &operation.paths, request_path, errors);
-            each(&format!("{path}.to[{index}].operation.notPaths"), &operation.not_paths, request_path, errors);
+            errors.check_each(&format!("{path}.to[{index}].operation.paths"), &texts(&operation.paths), request_path);
+            errors.check_each(
+                &format!("{path}.to[{index}].operation.notPaths"),
+                &texts(&operation.not_paths),
+                request_path,
+            );
         }
     }
 }
@@ -58,7 +63,7 @@ pub(super) fn authorization(spec: &AuthorizationPolicySpec, errors: &mut FieldEr
 pub(super) fn tokens(spec: &RequestAuthenticationSpec, errors: &mut FieldErrors) {
     for (index, rule) in spec.jwt_rules.iter().enumerate() {
         let path = format!("spec.jwtRules[{index}]");
-        traffic::duration(format!("{path}.timeout"), &rule.timeout, errors);
+        errors.check_some(&format!("{path}.timeout"), &rule.timeout, traffic::duration);
         for (index, pair) in rule.output_claim_to_headers.iter().enumerate() {
             if !pair.header.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte)) {
                 errors.add(
@@ -72,24 +77,18 @@ pub(super) fn tokens(spec: &RequestAuthenticationSpec, errors: &mut FieldErrors)
 }
 
 /// The lists of a rule about one attribute, with their paths: these fields of its sources, and conditions with this key.
-fn lists<'a>(rule: &'a PolicyRule, fields: &'static [&'static str], key: &str) -> Vec<(String, &'a [String])> {
+fn lists<'a>(rule: &'a PolicyRule, fields: &'static [&'static str], key: &str) -> Vec<(String, Vec<&'a str>)> {
     let mut lists = Vec::new();
     for (index, from) in rule.from.iter().enumerate() {
         for (field, values) in from.source.iter().flat_map(|source| source.fields_of(fields)) {
-            lists.push((format!("from[{index}].source.{field}"), values.as_slice()));
+            lists.push((format!("from[{index}].source.{field}"), values));
         }
     }
-    for (index, when) in rule.when.iter().enumerate().filter(|(_, when)| when.key == key) {
-        lists.push((format!("when[{index}].values"), when.values.as_slice()));
-        lists.push((format!("when[{index}].notValues"), when.not_values.as_slice()));
+    for (index, when) in rule.when.iter().enumerate().filter(|(_, when)| &*when.key == key) {
+        lists.push((format!("when[{index}].values"), texts(&when.values)));
+        lists.push((format!("when[{index}].notValues"), texts(&when.not_values)));
     }
     lists
-}
-
-fn each(path: &str, values: &[String], rule: fn(&str) -> ValidationResult, errors: &mut FieldErrors) {
-    for (index, value) in values.iter().enumerate() {
-        errors.check(format!("{path}[{index}]"), rule(value));
-    }
 }
 
 fn trust_domain(value: &str) -> ValidationResult {

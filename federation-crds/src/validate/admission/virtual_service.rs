@@ -40,18 +40,8 @@ fn shares(path: &str, fault: &HttpFault, errors: &mut FieldErrors) {
 
 fn headers(path: &str, headers: &Option<Headers>, errors: &mut FieldErrors) {
     let Some(headers) = headers else { return };
-    for (side, operations) in [("request", &headers.request), ("response", &headers.response)] {
-        for (word, values) in
-            operations.iter().flat_map(|operations| [("set", &operations.set), ("add", &operations.add)])
-        {
-            for (name, _) in values.iter().filter(|(_, value)| has_open_operator(value)) {
-                errors.add(
-                    format!("{path}.headers.{side}.{word}[{name:?}]"),
-                    "a % starts an operator that is not terminated",
-                    "use %% for a literal percent sign",
-                );
-            }
-        }
+    for (path, ..) in headers.written(path).into_iter().filter(|(.., value)| has_open_operator(value)) {
+        errors.add(path, "a % starts an operator that is not terminated", "use %% for a literal percent sign");
     }
 }
 

@@ -1,35 +1,17 @@
 //! The rules of an AuthorizationPolicy.
 
+use mesh::model::{PathMatch, StringMatch, TemplateSegment};
+
 use super::condition;
-use super::values::{account, block, port};
+use super::values::account;
 use crate::error::{FieldErrors, ValidationError};
 use crate::istio::authorization_policy::{Operation, PolicyRule, Source};
-use crate::validate::rules::ValidationResult;
+use crate::parsed::{Parsed, Syntax};
 use crate::validate::target::no_empty;
 
-/// Fields of a source about the client's identity.
-const OF_IDENTITY: &[&str] = &[
-    "principals",
-    "notPrincipals",
-    "requestPrincipals",
-    "notRequestPrincipals",
-    "namespaces",
-    "notNamespaces",
-    "serviceAccounts",
-    "notServiceAccounts",
-];
-
-/// Fields of a source that accept any non-empty string.
-const TEXTS: &[&str] = &[
-    "principals",
-    "notPrincipals",
-    "requestPrincipals",
-    "notRequestPrincipals",
-    "namespaces",
-    "notNamespaces",
-    "trustDomains",
-    "notTrustDomains",
-];
+/// Fields of a source that name the client's identity with any non-empty string.
+const NAMES: &[&str] =
+    &["principals", "notPrincipals", "requestPrincipals", "notRequestPrincipals", "namespaces", "notNamespaces"];
 
 pub(super) fn check(rule: &PolicyRule, path: &str, errors: &mut FieldErrors) {
     for (index, from) in rule.from.iter().enumerate() {
@@ -55,7 +37,8 @@ pub(super) fn check(rule: &PolicyRule, path: &str, errors: &mut FieldErrors) {
 pub(super) fn check_custom(rule: &PolicyRule, path: &str, errors: &mut FieldErrors) {
     for (index, source) in rule.from.iter().enumerate() {
         let Some(source) = &source.source else { continue };
-        for (field, _) in source.fields_of(OF_IDENTITY).filter(|(_, values)| !values.is_empty()) {
+        let of_identity = source.fields_of(NAMES).chain(source.fields_of(&["serviceAccounts", "notServiceAccounts"]));
+        for (field, _) in of_identity.filter(|(_, values)| !values.is_empty()) {
             errors.add(
                 format!("{path}.from[{index}].source.{field}"),
                 "is not supported with the action CUSTOM",
@@ -64,11 +47,11 @@ pub(super) fn check_custom(rule: &PolicyRule, path: &str, errors: &mut FieldErro
         }
     }
     for (index, when) in rule.when.iter().enumerate() {
-        let identity = ["source.namespace", "source.serviceAccount", "source.principal"].contains(&when.key.as_str());
+        let identity = ["source.namespace", "source.serviceAccount", "source.principal"].contains(&&*when.key);
         if identity || when.key.starts_with("request.auth.") {
             errors.add(
                 format!("{path}.when[{index}].key"),
-                format!("{} is not supported with the action CUSTOM", when.key),
+                format!("{} is not supported with the action CUSTOM", &*when.key),
                 "create a second policy with action DENY or ALLOW for this condition",
             );
         }
@@ -89,19 +72,15 @@ fn check_source(source: &Source, path: &str, errors: &mut FieldErrors) {
         let hint = "put them in two separate entries of from";
         errors.add(format!("{path}.serviceAccounts"), "cannot be set together with principals or namespaces", hint);
     }
-    for (field, values) in source.fields_of(TEXTS) {
-        no_empty(values, &format!("{path}.{field}"), errors);
+    for (field, values) in source.fields_of(NAMES).chain(source.fields_of(&["trustDomains", "notTrustDomains"])) {
+        no_empty(&values, &format!("{path}.{field}"), errors);
     }
-    for (field, values) in source.fields_of(&["serviceAccounts", "notServiceAccounts"]) {
-        for (index, value) in values.iter().enumerate() {
-            errors.check(format!("{path}.{field}[{index}]"), account(value));
-        }
-    }
-    for (field, values) in source.fields_of(&["ipBlocks", "notIpBlocks", "remoteIpBlocks", "notRemoteIpBlocks"]) {
-        for (index, value) in values.iter().enumerate() {
-            errors.check(format!("{path}.{field}[{index}]"), block(value));
-        }
-    }
+    errors.check_each(&format!("{path}.serviceAccounts"), &source.service_accounts, account);
+    errors.check_each(&format!("{path}.notServiceAccounts"), &source.not_service_accounts, account);
+    errors.check_each(&format!("{path}.ipBlocks"), &source.ip_blocks, Parsed::validate);
+    errors.check_each(&format!("{path}.notIpBlocks"), &source.not_ip_blocks, Parsed::validate);
+    errors.check_each(&format!("{path}.remoteIpBlocks"), &source.remote_ip_blocks, Parsed::validate);
+    errors.check_each(&format!("{path}.notRemoteIpBlocks"), &source.not_remote_ip_blocks, Parsed::validate);
 }
 
 fn check_operation(operation: &Operation, path: &str, errors: &mut FieldErrors) {
@@ -112,43 +91,36 @@ fn check_operation(operation: &Operation, path: &str, errors: &mut FieldErrors) 
             "add a field such as paths or methods, or omit `to` to match any request",
         );
     }
-    let texts = [
-        ("hosts", &operation.hosts),
-        ("notHosts", &operation.not_hosts),
-        ("methods", &operation.methods),
-        ("notMethods", &operation.not_methods),
-    ];
-    for (field, values) in texts {
-        no_empty(values, &format!("{path}.{field}"), errors);
-    }
-    for (field, values) in [("ports", &operation.ports), ("notPorts", &operation.not_ports)] {
-        for (index, value) in values.iter().enumerate() {
-            errors.check(format!("{path}.{field}[{index}]"), port(value));
-        }
-    }
+    no_empty(&operation.hosts, &format!("{path}.hosts"), errors);
+    no_empty(&operation.not_hosts, &format!("{path}.notHosts"), errors);
+    no_empty(&operation.methods, &format!("{path}.methods"), errors);
+    no_empty(&operation.not_methods, &format!("{path}.notMethods"), errors);
+    errors.check_each(&format!("{path}.ports"), &operation.ports, Parsed::validate);
+    errors.check_each(&format!("{path}.notPorts"), &operation.not_ports, Parsed::validate);
     for (field, values) in [("paths", &operation.paths), ("notPaths", &operation.not_paths)] {
         no_empty(values, &format!("{path}.{field}"), errors);
-        for (index, value) in values.iter().enumerate() {
-            errors.check(format!("{path}.{field}[{index}]"), path_pattern(value));
-        }
+        errors.check_each(&format!("{path}.{field}"), values, Parsed::validate);
     }
 }
 
 /// A path: plain, with a star at an end, or with whole segments `{*}` and, last of them, `{**}`.
-fn path_pattern(value: &str) -> ValidationResult {
-    let template = value.contains("{*}") || value.contains("{**}");
-    if !template {
-        return Ok(());
-    }
-    let mut seen_rest = false;
-    for segment in value.trim_matches('/').split('/') {
-        match segment {
-            "{*}" | "{**}" if seen_rest => {
+impl Syntax for PathMatch {
+    type Error = ValidationError;
+
+    fn from_text(value: &str) -> Result<Self, ValidationError> {
+        if !value.contains("{*}") && !value.contains("{**}") {
+            return Ok(Self::Text(StringMatch::of_policy_value(value)));
+        }
+        let mut segments = Vec::new();
+        let mut seen_rest = false;
+        for segment in value.strip_prefix('/').unwrap_or(value).split('/') {
+            segments.push(match segment {
+"{*}" | "{**}" if seen_rest => {
                 let message = format!("{value:?}: {{**}} must be the last wildcard");
                 return Err(ValidationError::new(message, "use {*} for each segment before it"));
             }
-            "{**}" => seen_rest = true,
-            "{*}" => {}
+            "{**}" => TemplateSegment::Many,
+"{*}" => TemplateSegment::One,
             literal if literal.contains(['{', '}', '*']) => {
                 return Err(ValidationError::new(
                     format!(
@@ -158,8 +130,9 @@ fn path_pattern(value: &str) -> ValidationResult {
                      start or end of a path without {*}",
                 ));
             }
-            _ => {}
+            literal => TemplateSegment::Literal(literal.to_owned()),});
+            seen_rest |= segment == "{**}";
         }
+        Ok(Self::Template(segments))
     }
-    Ok(())
 }

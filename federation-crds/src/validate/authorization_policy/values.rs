@@ -1,10 +1,8 @@
-//! Values that both rules and conditions contain: service accounts, IP blocks and ports.
-
-use std::net::IpAddr;
+//! Values that both rules and conditions contain: service accounts and ports.
 
 use crate::error::ValidationError;
+use crate::parsed::Syntax;
 use crate::validate::rules::ValidationResult;
-use crate::validate::traffic::SUBNET_HINT;
 
 /// The longest `<namespace>/<account>` (Istio's schema).
 const ACCOUNT_MAX: usize = 320;
@@ -23,21 +21,12 @@ pub(super) fn account(value: &str) -> ValidationResult {
     ))
 }
 
-/// An address or a CIDR range.
-pub(super) fn block(value: &str) -> ValidationResult {
-    let wrong = || Err(ValidationError::new(format!("{value:?} is not an IP address or a CIDR range"), SUBNET_HINT));
-    let (address, bits) = value.split_once('/').map_or((value, None), |(address, bits)| (address, Some(bits)));
-    let Ok(address) = address.parse::<IpAddr>() else { return wrong() };
-    let most = if address.is_ipv4() { 32 } else { 128 };
-    match bits.map(str::parse::<u8>) {
-        None => Ok(()),
-        Some(Ok(bits)) if bits <= most => Ok(()),
-        Some(_) => wrong(),
-    }
-}
-
 /// The number of a port, as text.
-pub(super) fn port(value: &str) -> ValidationResult {
-    let hint = "use a port number in quotes, such as \"8080\"";
-    value.parse::<u16>().map(|_| ()).map_err(|_| ValidationError::new(format!("{value:?} is not a port"), hint))
+impl Syntax for u16 {
+    type Error = ValidationError;
+
+    fn from_text(text: &str) -> Result<Self, ValidationError> {
+        let hint = "use a port number in quotes, such as \"8080\"";
+        text.parse().map_err(|_| ValidationError::new(format!("{text:?} is not a port"), hint))
+    }
 }

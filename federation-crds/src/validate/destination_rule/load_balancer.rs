@@ -11,13 +11,10 @@ const RING_MAX: i64 = 8_388_608;
 pub(in crate::validate) const TOPOLOGY: [&str; 3] =
     ["topology.kubernetes.io/region", "topology.kubernetes.io/zone", "topology.istio.io/subzone"];
 
-pub(super) fn check(path: &str, balancer: &LoadBalancer, errors: &mut FieldErrors) {
+pub(super) fn check(path: &str, balancer: &Option<LoadBalancer>, errors: &mut FieldErrors) {
+    let Some(balancer) = balancer else { return };
     if balancer.simple.is_some() && balancer.consistent_hash.is_some() {
-        errors.add(
-            format!("{path}.consistentHash"),
-            "cannot be set together with simple",
-            "keep either simple or consistentHash",
-        );
+        errors.add_conflict(path, "simple", "consistentHash");
     }
     if let Some(hash) = &balancer.consistent_hash {
         check_hash(&format!("{path}.consistentHash"), hash, errors);
@@ -25,15 +22,13 @@ pub(super) fn check(path: &str, balancer: &LoadBalancer, errors: &mut FieldError
     if let Some(locality) = &balancer.locality_lb_setting {
         check_locality(&format!("{path}.localityLbSetting"), locality, errors);
     }
-    traffic::duration(format!("{path}.warmupDurationSecs"), &balancer.warmup_duration_secs, errors);
+    errors.check_some(&format!("{path}.warmupDurationSecs"), &balancer.warmup_duration_secs, traffic::duration);
     let Some(warmup) = &balancer.warmup else { return };
     if warmup.duration.is_none() {
         errors.add(format!("{path}.warmup.duration"), "is required", "add duration, such as 60s, or remove warmup");
     }
-    traffic::duration(format!("{path}.warmup.duration"), &warmup.duration, errors);
-    if let Some(percent) = warmup.minimum_percent {
-        traffic::percent(format!("{path}.warmup.minimumPercent"), percent, errors);
-    }
+    errors.check_some(&format!("{path}.warmup.duration"), &warmup.duration, traffic::duration);
+    errors.check_some(&format!("{path}.warmup.minimumPercent"), &warmup.minimum_percent, traffic::percent);
     if let Some(aggression) = warmup.aggression.filter(|aggression| !(*aggression > 0.0 && aggression.is_finite())) {
         errors.add(
             format!("{path}.warmup.aggression"),
@@ -58,9 +53,7 @@ fn check_hash(path: &str, hash: &ConsistentHash, errors: &mut FieldErrors) {
             "keep the field that best distinguishes clients",
         ),
     }
-    if let Some(name) = &hash.http_header_name {
-        errors.check(format!("{path}.httpHeaderName"), header_name(name));
-    }
+    errors.check_some(&format!("{path}.httpHeaderName"), &hash.http_header_name, header_name);
     if let Some(cookie) = &hash.http_cookie {
         if cookie.name.is_empty() {
             errors.add(
@@ -70,9 +63,7 @@ fn check_hash(path: &str, hash: &ConsistentHash, errors: &mut FieldErrors) {
             );
         }
         // A TTL of zero means a session cookie.
-        if !traffic::is_zero(&cookie.ttl) {
-            traffic::duration(format!("{path}.httpCookie.ttl"), &cookie.ttl, errors);
-        }
+        errors.check_some(&format!("{path}.httpCookie.ttl"), &cookie.ttl, traffic::duration_or_zero);
     }
     check_table(path, hash, errors);
 }
@@ -94,7 +85,7 @@ fn check_table(path: &str, hash: &ConsistentHash, errors: &mut FieldErrors) {
         );
     }
     if hash.ring_hash.is_some() && hash.maglev.is_some() {
-        errors.add(format!("{path}.maglev"), "cannot be set together with ringHash", "keep either ringHash or maglev");
+        errors.add_conflict(path, "ringHash", "maglev");
     }
     let Some(maglev) = &hash.maglev else { return };
     let size = maglev.table_size;
@@ -110,11 +101,7 @@ fn is_prime(number: i64) -> bool {
 
 fn check_locality(path: &str, setting: &LocalitySetting, errors: &mut FieldErrors) {
     if !setting.distribute.is_empty() && !setting.failover.is_empty() {
-        errors.add(
-            format!("{path}.failover"),
-            "cannot be set together with distribute",
-            "keep either distribute or failover",
-        );
+        errors.add_conflict(path, "distribute", "failover");
     }
     if !setting.failover.is_empty()
         && let Some(index) = setting.failover_priority.iter().position(|label| TOPOLOGY.contains(&label.as_str()))

@@ -23,34 +23,23 @@ pub(in crate::validate) fn check(path: &str, pool: &Option<ConnectionPool>, erro
 
 fn check_tcp(path: &str, tcp: &TcpPool, errors: &mut FieldErrors) {
     traffic::count(format!("{path}.maxConnections"), tcp.max_connections, errors);
-    traffic::duration(format!("{path}.connectTimeout"), &tcp.connect_timeout, errors);
-    traffic::duration(format!("{path}.maxConnectionDuration"), &tcp.max_connection_duration, errors);
+    errors.check_some(&format!("{path}.connectTimeout"), &tcp.connect_timeout, traffic::duration);
+    errors.check_some(&format!("{path}.maxConnectionDuration"), &tcp.max_connection_duration, traffic::duration);
     // Zero switches the limit off.
-    if !tcp
-        .idle_timeout
-        .as_deref()
-        .is_some_and(|text| crate::istio::parse_duration(text).is_ok_and(|time| time.is_zero()))
-    {
-        traffic::duration(format!("{path}.idleTimeout"), &tcp.idle_timeout, errors);
-    }
+    errors.check_some(&format!("{path}.idleTimeout"), &tcp.idle_timeout, traffic::duration_or_zero);
     let Some(keep_alive) = &tcp.tcp_keepalive else { return };
     traffic::count(format!("{path}.tcpKeepalive.probes"), keep_alive.probes, errors);
-    traffic::duration(format!("{path}.tcpKeepalive.time"), &keep_alive.time, errors);
-    traffic::duration(format!("{path}.tcpKeepalive.interval"), &keep_alive.interval, errors);
+    errors.check_some(&format!("{path}.tcpKeepalive.time"), &keep_alive.time, traffic::duration);
+    errors.check_some(&format!("{path}.tcpKeepalive.interval"), &keep_alive.interval, traffic::duration);
 }
 
 fn check_http(path: &str, http: &HttpPool, errors: &mut FieldErrors) {
-    let counts = [
-        ("http1MaxPendingRequests", http.http1_max_pending_requests),
-        ("http2MaxRequests", http.http2_max_requests),
-        ("maxRequestsPerConnection", http.max_requests_per_connection),
-        ("maxRetries", http.max_retries),
-        ("maxConcurrentStreams", http.max_concurrent_streams),
-    ];
-    for (field, count) in counts {
-        traffic::count(format!("{path}.{field}"), count, errors);
-    }
-    traffic::duration(format!("{path}.idleTimeout"), &http.idle_timeout, errors);
+    traffic::count(format!("{path}.http1MaxPendingRequests"), http.http1_max_pending_requests, errors);
+    traffic::count(format!("{path}.http2MaxRequests"), http.http2_max_requests, errors);
+    traffic::count(format!("{path}.maxRequestsPerConnection"), http.max_requests_per_connection, errors);
+    traffic::count(format!("{path}.maxRetries"), http.max_retries, errors);
+    traffic::count(format!("{path}.maxConcurrentStreams"), http.max_concurrent_streams, errors);
+    errors.check_some(&format!("{path}.idleTimeout"), &http.idle_timeout, traffic::duration);
     if http.h2_upgrade_policy == UpgradePolicy::Upgrade && http.use_client_protocol {
         errors.add(
             format!("{path}.useClientProtocol"),
@@ -59,6 +48,6 @@ fn check_http(path: &str, http: &HttpPool, errors: &mut FieldErrors) {
         );
     }
     let Some(pings) = &http.http2_keep_alive else { return };
-    traffic::duration(format!("{path}.http2KeepAlive.interval"), &pings.interval, errors);
-    traffic::duration(format!("{path}.http2KeepAlive.timeout"), &pings.timeout, errors);
+    errors.check_some(&format!("{path}.http2KeepAlive.interval"), &pings.interval, traffic::duration);
+    errors.check_some(&format!("{path}.http2KeepAlive.timeout"), &pings.timeout, traffic::duration);
 }

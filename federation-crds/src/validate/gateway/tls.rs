@@ -2,18 +2,15 @@
 
 use crate::error::FieldErrors;
 use crate::istio::gateway::{CIPHER_SUITES, ECDH_CURVES, ServerTlsSettings, TlsMode, TlsProtocol, is_cipher_suite};
+use crate::pem::is_base64;
+use crate::validate::rules::{ValidationResult, ensure};
 
 pub(super) fn check(settings: &ServerTlsSettings, path: &str, errors: &mut FieldErrors) {
     check_versions(settings, path, errors);
-    check_cipher_suites(settings, path, errors);
-    let curves = &settings.ecdh_curves;
-    if !curves.is_empty() && !curves.iter().any(|curve| ECDH_CURVES.contains(&curve.as_str())) {
-        errors.add(
-            format!("{path}.ecdhCurves"),
-            "none of these values is supported",
-            format!("valid values: {}", ECDH_CURVES.join(", ")),
-        );
-    }
+    let suites = any_supported(&settings.cipher_suites, is_cipher_suite, &CIPHER_SUITES.map(|(openssl, _)| openssl));
+    errors.check(format!("{path}.cipherSuites"), suites);
+    let curves = any_supported(&settings.ecdh_curves, |curve| ECDH_CURVES.contains(&curve), &ECDH_CURVES);
+    errors.check(format!("{path}.ecdhCurves"), curves);
     if settings.insecure_skip_verify == Some(true) {
         let hint = "use OPTIONAL_MUTUAL if client certificates are optional";
         errors.add(format!("{path}.insecureSkipVerify"), "client certificates are always verified", hint);
@@ -23,28 +20,21 @@ pub(super) fn check(settings: &ServerTlsSettings, path: &str, errors: &mut Field
         TlsMode::Passthrough | TlsMode::AutoPassthrough => {}
         TlsMode::Simple | TlsMode::Mutual | TlsMode::OptionalMutual => check_material(settings, path, errors),
     }
-    for (index, hash) in settings.verify_certificate_hash.iter().enumerate() {
-        let digits = hash.bytes().filter(|b| *b != b':').collect::<Vec<u8>>();
-        if digits.len() != 64 || !digits.iter().all(u8::is_ascii_hexdigit) {
-            let message = "must be a SHA-256 in hex: 64 digits, with or without colons";
-            errors.add(
-                format!("{path}.verifyCertificateHash[{index}]"),
-                message,
-                "use the value after the = in the output of openssl x509 -noout -fingerprint -sha256 -in <file>",
-            );
-        }
-    }
-    for (index, hash) in settings.verify_certificate_spki.iter().enumerate() {
-        let base64 = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'+' | b'/' | b'=');
-        if hash.len() != 44 || !hash.bytes().all(base64) {
-            errors.add(
-                format!("{path}.verifyCertificateSpki[{index}]"),
-                "must be a SHA-256 in base64: 44 characters",
-                "use the base64-encoded SHA-256 of the public key (SubjectPublicKeyInfo in DER), including the \
-                 trailing =",
-            );
-        }
-    }
+    errors.check_each(&format!("{path}.verifyCertificateHash"), &settings.verify_certificate_hash, hex_hash);
+    errors.check_each(&format!("{path}.verifyCertificateSpki"), &settings.verify_certificate_spki, base64_hash);
+}
+
+fn hex_hash(hash: &str) -> ValidationResult {
+    let digits = hash.replace(':', "");
+    let holds = digits.len() == 64 && digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let hint = "use the value after the = in the output of openssl x509 -noout -fingerprint -sha256 -in <file>";
+    ensure(holds, "must be a SHA-256 in hex: 64 digits, with or without colons", hint)
+}
+
+fn base64_hash(hash: &str) -> ValidationResult {
+    let hint =
+        "use the base64-encoded SHA-256 of the public key (SubjectPublicKeyInfo in DER), including the trailing =";
+    ensure(hash.len() == 44 && is_base64(hash), "must be a SHA-256 in base64: 44 characters", hint)
 }
 
 fn check_versions(settings: &ServerTlsSettings, path: &str, errors: &mut FieldErrors) {
@@ -64,17 +54,10 @@ fn check_versions(settings: &ServerTlsSettings, path: &str, errors: &mut FieldEr
     }
 }
 
-/// Unknown suites are ignored, as in Istio, but at least one must be known.
-fn check_cipher_suites(settings: &ServerTlsSettings, path: &str, errors: &mut FieldErrors) {
-    let suites = &settings.cipher_suites;
-    if !suites.is_empty() && !suites.iter().any(|suite| is_cipher_suite(suite)) {
-        let known = CIPHER_SUITES.map(|(openssl, _)| openssl).join(", ");
-        errors.add(
-            format!("{path}.cipherSuites"),
-            "none of these values is supported",
-            format!("valid values: {known}"),
-        );
-    }
+/// Unknown suites and curves are ignored, as in Istio, but at least one must be known.
+fn any_supported(names: &[String], is_supported: fn(&str) -> bool, valid: &[&str]) -> ValidationResult {
+    let holds = names.is_empty() || names.iter().any(|name| is_supported(name));
+    ensure(holds, "none of these values is supported", format!("valid values: {}", valid.join(", ")))
 }
 
 /// Certificates of the mesh's own mTLS come from the mesh.
@@ -89,13 +72,8 @@ fn check_no_material(settings: &ServerTlsSettings, path: &str, errors: &mut Fiel
         ("credentialNames", !settings.credential_names.is_empty()),
         ("caCertCredentialName", settings.ca_cert_credential_name.is_some()),
     ];
-    for (field, _) in fields.iter().filter(|(_, set)| *set) {
-        errors.add(
-            format!("{path}.{field}"),
-            "must not be set when the mode is ISTIO_MUTUAL",
-            "remove it: ISTIO_MUTUAL uses the workload's certificate; to use your own certificate, set mode: MUTUAL",
-        );
-    }
+    let hint = "remove it: ISTIO_MUTUAL uses the workload's certificate; to use your own certificate, set mode: MUTUAL";
+    errors.add_where(path, &fields, "must not be set when the mode is ISTIO_MUTUAL", hint);
 }
 
 fn check_material(settings: &ServerTlsSettings, path: &str, errors: &mut FieldErrors) {
@@ -125,23 +103,20 @@ fn check_material(settings: &ServerTlsSettings, path: &str, errors: &mut FieldEr
             "specify a file with the CA certificates for clients, or a Secret in caCertCredentialName",
         );
     }
+    let missing = |certificate: &Option<String>, key: &Option<String>| {
+        [
+            ("serverCertificate", certificate.iter().all(String::is_empty)),
+            ("privateKey", key.iter().all(String::is_empty)),
+        ]
+    };
     if settings.tls_certificates.is_empty() {
-        let hint = "specify the file, or a Secret in credentialName";
-        for (field, value) in
-            [("serverCertificate", &settings.server_certificate), ("privateKey", &settings.private_key)]
-        {
-            if value.as_deref().unwrap_or_default().is_empty() {
-                errors.add(format!("{path}.{field}"), "is required", hint);
-            }
-        }
+        let fields = missing(&settings.server_certificate, &settings.private_key);
+        errors.add_where(path, &fields, "is required", "specify the file, or a Secret in credentialName");
     }
     for (index, pair) in settings.tls_certificates.iter().enumerate() {
         let path = format!("{path}.tlsCertificates[{index}]");
-        for (field, value) in [("serverCertificate", &pair.server_certificate), ("privateKey", &pair.private_key)] {
-            if value.as_deref().unwrap_or_default().is_empty() {
-                errors.add(format!("{path}.{field}"), "is required", "specify the file, or remove the entry");
-            }
-        }
+        let fields = missing(&pair.server_certificate, &pair.private_key);
+        errors.add_where(&path, &fields, "is required", "specify the file, or remove the entry");
     }
 }
 

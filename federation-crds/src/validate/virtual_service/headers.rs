@@ -30,9 +30,7 @@ fn check_side(path: &str, operations: &HeaderOperations, request: bool, errors: 
             }
         }
     }
-    for (index, name) in operations.remove.iter().enumerate() {
-        errors.check(format!("{path}.remove[{index}]"), changeable(name));
-    }
+    errors.check_each(&format!("{path}.remove"), &operations.remove, changeable);
 }
 
 fn changeable(name: &str) -> ValidationResult {

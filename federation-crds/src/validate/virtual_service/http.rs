@@ -37,9 +37,7 @@ impl HttpRouteValidator {
         }
         check_destinations(path, &route.route, errors);
         // A timeout of zero means no timeout.
-        if !traffic::is_zero(&route.timeout) {
-            traffic::duration(format!("{path}.timeout"), &route.timeout, errors);
-        }
+        errors.check_some(&format!("{path}.timeout"), &route.timeout, traffic::duration_or_zero);
     }
 
     /// A rule must have exactly one action.
@@ -58,13 +56,8 @@ impl HttpRouteValidator {
                 );
             }
             let conflicts = [("route", !route.route.is_empty()), ("redirect", route.redirect.is_some())];
-            for (field, _) in conflicts.into_iter().filter(|(_, given)| *given) {
-                errors.add(
-                    format!("{path}.{field}"),
-                    "must not be set in a rule that delegates",
-                    "move it into the delegate",
-                );
-            }
+            let hint = "move it into the delegate";
+            errors.add_where(path, &conflicts, "must not be set in a rule that delegates", hint);
             return;
         }
         let action = match (&route.redirect, &route.direct_response) {
@@ -97,10 +90,7 @@ impl HttpRouteValidator {
 fn check_destinations(path: &str, routes: &[HttpRouteDestination], errors: &mut FieldErrors) {
     for (index, route) in routes.iter().enumerate() {
         let path = format!("{path}.route[{index}]");
-        match &route.destination {
-            Some(destination) => traffic::destination(&format!("{path}.destination"), destination, errors),
-            None => errors.add(format!("{path}.destination"), "is required", "add destination: {host: …}"),
-        }
+        traffic::required_destination(&path, &route.destination, errors);
         headers::check(&path, &route.headers, errors);
     }
     check_weights(path, routes.iter().map(|route| route.weight), errors);
@@ -144,5 +134,5 @@ fn check_rewrite(path: &str, rewrite: &HttpRewrite, errors: &mut FieldErrors) {
             "specify the new path; \\1 refers to the first capture group in match",
         );
     }
-    traffic::regex(format!("{path}.uriRegexRewrite.match"), &regex.pattern, errors);
+    errors.check(format!("{path}.uriRegexRewrite.match"), traffic::regex(&regex.pattern));
 }

@@ -24,7 +24,7 @@ pub(super) fn check(path: &str, found: &HttpMatchRequest, for_mesh: bool, errors
         check_text(&format!("{path}.queryParams[{name:?}]"), Some(value), errors);
     }
     if found.port != 0 {
-        traffic::port(format!("{path}.port"), found.port, errors);
+        errors.check(format!("{path}.port"), rules::port(found.port));
     }
     traffic::labels(&format!("{path}.sourceLabels"), &found.source_labels, errors);
     traffic::gateways(&format!("{path}.gateways"), &found.gateways, errors);
@@ -54,14 +54,12 @@ fn check_headers(path: &str, headers: &BTreeMap<String, StringMatch>, for_mesh: 
 /// At most one of `exact`, `prefix` and `regex`; prefixes and expressions must not be empty.
 pub(super) fn check_text(path: &str, value: Option<&StringMatch>, errors: &mut FieldErrors) {
     let Some(value) = value else { return };
-    let given = [&value.exact, &value.prefix, &value.regex].into_iter().flatten().count();
+    let given = [value.exact.as_deref(), value.prefix.as_deref(), value.regex.as_deref()].into_iter().flatten().count();
     if given > 1 {
         errors.add(path, "only one of exact, prefix and regex may be set", "remove the others");
     }
     if value.prefix.as_deref() == Some("") {
         errors.add(format!("{path}.prefix"), "must not be empty", "use {} to match any value");
     }
-    if let Some(regex) = &value.regex {
-        traffic::regex(format!("{path}.regex"), regex, errors);
-    }
+    errors.check_some(&format!("{path}.regex"), &value.regex, traffic::regex);
 }

@@ -39,14 +39,7 @@ fn check_tls_match(path: &str, found: &TlsMatchAttributes, hosts: &[String], err
             Ok(()) => {}
         }
     }
-    let common = L4MatchFields {
-        subnets: &found.destination_subnets,
-        port: found.port,
-        labels: &found.source_labels,
-        namespace: &found.source_namespace,
-        gateways: &found.gateways,
-    };
-    common.check(path, errors);
+    check_tcp_match(path, &found.without_names(), errors);
 }
 
 pub(super) fn check_tcp(path: &str, route: &TcpRoute, errors: &mut FieldErrors) {
@@ -60,38 +53,14 @@ fn check_tcp_match(path: &str, found: &L4MatchAttributes, errors: &mut FieldErro
     if !found.source_subnet.is_empty() {
         errors.check(format!("{path}.sourceSubnet"), traffic::subnet(&found.source_subnet));
     }
-    let common = L4MatchFields {
-        subnets: &found.destination_subnets,
-        port: found.port,
-        labels: &found.source_labels,
-        namespace: &found.source_namespace,
-        gateways: &found.gateways,
-    };
-    common.check(path, errors);
-}
-
-/// Conditions that both kinds of rules have.
-struct L4MatchFields<'a> {
-    subnets: &'a [String],
-    port: i64,
-    labels: &'a std::collections::BTreeMap<String, String>,
-    namespace: &'a str,
-    gateways: &'a [String],
-}
-
-impl L4MatchFields<'_> {
-    fn check(&self, path: &str, errors: &mut FieldErrors) {
-        for (index, subnet) in self.subnets.iter().enumerate() {
-            errors.check(format!("{path}.destinationSubnets[{index}]"), traffic::subnet(subnet));
-        }
-        if self.port != 0 {
-            traffic::port(format!("{path}.port"), self.port, errors);
-        }
-        traffic::labels(&format!("{path}.sourceLabels"), self.labels, errors);
-        traffic::gateways(&format!("{path}.gateways"), self.gateways, errors);
-        if !self.namespace.is_empty() {
-            errors.check(format!("{path}.sourceNamespace"), rules::label(self.namespace));
-        }
+    errors.check_each(&format!("{path}.destinationSubnets"), &found.destination_subnets, traffic::subnet);
+    if found.port != 0 {
+        errors.check(format!("{path}.port"), rules::port(found.port));
+    }
+    traffic::labels(&format!("{path}.sourceLabels"), &found.source_labels, errors);
+    traffic::gateways(&format!("{path}.gateways"), &found.gateways, errors);
+    if !found.source_namespace.is_empty() {
+        errors.check(format!("{path}.sourceNamespace"), rules::label(&found.source_namespace));
     }
 }
 
@@ -100,11 +69,7 @@ fn check_routes(path: &str, routes: &[RouteDestination], errors: &mut FieldError
         errors.add(format!("{path}.route"), "is required", "add route: [{destination: {host: …}}]");
     }
     for (index, route) in routes.iter().enumerate() {
-        let path = format!("{path}.route[{index}].destination");
-        match &route.destination {
-            Some(destination) => traffic::destination(&path, destination, errors),
-            None => errors.add(path, "is required", "add destination: {host: …}"),
-        }
+        traffic::required_destination(&format!("{path}.route[{index}]"), &route.destination, errors);
     }
     check_weights(path, routes.iter().map(|route| route.weight), errors);
 }

@@ -1,9 +1,12 @@
 //! Faults, mirrors and retries.
 
-use crate::error::FieldErrors;
+use mesh::model::AbortStatus;
+
+use crate::error::{FieldErrors, ValidationError};
 use crate::istio::GRPC_STATUSES;
 use crate::istio::virtual_service::{FaultAbort, FaultDelay, HttpFault, HttpRetry, HttpRoute};
-use crate::validate::traffic;
+use crate::parsed::{Parsed, Syntax};
+use crate::validate::{rules, traffic};
 
 const RETRY_ON: [&str; 16] = [
     "5xx",
@@ -38,17 +41,10 @@ pub(super) fn check_fault(path: &str, fault: &Option<HttpFault>, errors: &mut Fi
 }
 
 fn check_delay(path: &str, delay: &FaultDelay, errors: &mut FieldErrors) {
-    if let Some(percentage) = &delay.percentage {
-        traffic::percent(format!("{path}.percentage.value"), percentage.value, errors);
-    }
-    if let Some(percent) = delay.percent.filter(|percent| !(0..=100).contains(percent)) {
-        errors.add(
-            format!("{path}.percent"),
-            format!("{percent} must be a percentage from 0 to 100"),
-            "use an integer; for fractions of a percent, use percentage.value",
-        );
-    }
-    traffic::duration(format!("{path}.fixedDelay"), &delay.fixed_delay, errors);
+    errors.check_some(&format!("{path}.percentage.value"), &delay.percentage, traffic::percentage);
+    let hint = "use an integer; for fractions of a percent, use percentage.value";
+    errors.check(format!("{path}.percent"), rules::whole_percent(delay.percent, hint));
+    errors.check_some(&format!("{path}.fixedDelay"), &delay.fixed_delay, traffic::duration);
     if delay.exponential_delay.is_some() {
         errors.add(format!("{path}.exponentialDelay"), "is not supported", "use fixedDelay instead");
     } else if delay.fixed_delay.is_none() {
@@ -57,20 +53,9 @@ fn check_delay(path: &str, delay: &FaultDelay, errors: &mut FieldErrors) {
 }
 
 fn check_abort(path: &str, abort: &FaultAbort, errors: &mut FieldErrors) {
-    if let Some(percentage) = &abort.percentage {
-        traffic::percent(format!("{path}.percentage.value"), percentage.value, errors);
-    }
-    if let Some(status) = abort.http_status.filter(|status| !(200..=599).contains(status)) {
-        errors.add(
-            format!("{path}.httpStatus"),
-            format!("{status} must be an HTTP status from 200 to 599"),
-            "use the status to respond with, such as 503",
-        );
-    }
-    if let Some(status) = abort.grpc_status.as_deref().filter(|status| !GRPC_STATUSES.contains(status)) {
-        let message = format!("unknown gRPC status {status:?}");
-        errors.add(format!("{path}.grpcStatus"), message, format!("use one of {}", GRPC_STATUSES.join(", ")));
-    }
+    errors.check_some(&format!("{path}.percentage.value"), &abort.percentage, traffic::percentage);
+    errors.check_some(&format!("{path}.httpStatus"), &abort.http_status, rules::response_status);
+    errors.check_some(&format!("{path}.grpcStatus"), &abort.grpc_status, Parsed::validate);
     if abort.http2_error.is_some() {
         let hint = "use httpStatus or grpcStatus instead";
         errors.add(format!("{path}.http2Error"), "is not supported", hint);
@@ -84,6 +69,17 @@ fn check_abort(path: &str, abort: &FaultAbort, errors: &mut FieldErrors) {
     }
 }
 
+/// A gRPC status by name.
+impl Syntax for AbortStatus {
+    type Error = ValidationError;
+
+    fn from_text(text: &str) -> Result<Self, ValidationError> {
+        let found = (0..).zip(GRPC_STATUSES).find_map(|(code, name)| (name == text).then_some(Self::Grpc(code)));
+        let hint = || format!("use one of {}", GRPC_STATUSES.join(", "));
+        found.ok_or_else(|| ValidationError::new(format!("unknown gRPC status {text:?}"), hint()))
+    }
+}
+
 pub(super) fn check_mirrors(path: &str, route: &HttpRoute, errors: &mut FieldErrors) {
     if let Some(mirror) = &route.mirror {
         traffic::destination(&format!("{path}.mirror"), mirror, errors);
@@ -93,26 +89,14 @@ pub(super) fn check_mirrors(path: &str, route: &HttpRoute, errors: &mut FieldErr
     }
     let old = [("mirrorPercent", route.mirror_percent), ("mirror_percent", route.mirror_percent_snake)];
     for (field, percent) in old {
-        if let Some(percent) = percent.filter(|percent| !(0..=100).contains(percent)) {
-            errors.add(
-                format!("{path}.{field}"),
-                format!("{percent} must be a percentage from 0 to 100"),
-                "use an integer; for fractions of a percent, use mirrorPercentage.value",
-            );
-        }
+        let hint = "use an integer; for fractions of a percent, use mirrorPercentage.value";
+        errors.check(format!("{path}.{field}"), rules::whole_percent(percent, hint));
     }
-    if let Some(percentage) = &route.mirror_percentage {
-        traffic::percent(format!("{path}.mirrorPercentage.value"), percentage.value, errors);
-    }
+    errors.check_some(&format!("{path}.mirrorPercentage.value"), &route.mirror_percentage, traffic::percentage);
     for (index, mirror) in route.mirrors.iter().enumerate() {
         let path = format!("{path}.mirrors[{index}]");
-        match &mirror.destination {
-            Some(destination) => traffic::destination(&format!("{path}.destination"), destination, errors),
-            None => errors.add(format!("{path}.destination"), "is required", "add destination: {host: …}"),
-        }
-        if let Some(percentage) = &mirror.percentage {
-            traffic::percent(format!("{path}.percentage.value"), percentage.value, errors);
-        }
+        traffic::required_destination(&path, &mirror.destination, errors);
+        errors.check_some(&format!("{path}.percentage.value"), &mirror.percentage, traffic::percentage);
     }
 }
 
@@ -125,8 +109,8 @@ pub(super) fn check_retries(path: &str, retries: &Option<HttpRetry>, errors: &mu
         let hint = "set attempts to 1 or more, or remove the other fields";
         errors.add(format!("{path}.attempts"), "0 disables retries, so no other retry field may be set", hint);
     }
-    traffic::duration(format!("{path}.perTryTimeout"), &retries.per_try_timeout, errors);
-    traffic::duration(format!("{path}.backoff"), &retries.backoff, errors);
+    errors.check_some(&format!("{path}.perTryTimeout"), &retries.per_try_timeout, traffic::duration);
+    errors.check_some(&format!("{path}.backoff"), &retries.backoff, traffic::duration);
     if retries.retry_on.is_empty() {
         return;
     }

@@ -1,9 +1,14 @@
 //! Redirects, direct responses and CORS.
 
+use std::time::Duration;
+
 use super::super::matches::check_text;
 use crate::error::FieldErrors;
 use crate::istio::virtual_service::{CorsPolicy, HttpDirectResponse, HttpRedirect};
+use crate::parsed::Parsed;
+use crate::pem::is_base64;
 use crate::suggest;
+use crate::validate::rules::{self, ValidationResult};
 use crate::validate::traffic::{self, header_name};
 
 /// The largest body of a direct response.
@@ -26,14 +31,10 @@ pub(super) fn check_redirect(path: &str, redirect: &Option<HttpRedirect>, errors
         );
     }
     if !redirect.uri.is_empty() && !redirect.prefix_rewrite.is_empty() {
-        errors.add(
-            format!("{path}.prefixRewrite"),
-            "cannot be set together with uri",
-            "keep either uri or prefixRewrite",
-        );
+        errors.add_conflict(path, "uri", "prefixRewrite");
     }
     if redirect.port.is_some() && redirect.derive_port.is_some() {
-        errors.add(format!("{path}.derivePort"), "cannot be set together with port", "keep either port or derivePort");
+        errors.add_conflict(path, "port", "derivePort");
     }
     if !matches!(redirect.redirect_code, 0 | 301 | 302 | 303 | 307 | 308) {
         let message = format!("{} is not a redirect status", redirect.redirect_code);
@@ -47,19 +48,13 @@ pub(super) fn check_redirect(path: &str, redirect: &Option<HttpRedirect>, errors
         );
     }
     if let Some(port) = redirect.port.filter(|port| *port != 0) {
-        traffic::port(format!("{path}.port"), port, errors);
+        errors.check(format!("{path}.port"), rules::port(port));
     }
 }
 
 pub(super) fn check_direct(path: &str, response: &Option<HttpDirectResponse>, errors: &mut FieldErrors) {
     let Some(response) = response else { return };
-    if !(200..=599).contains(&response.status) {
-        errors.add(
-            format!("{path}.status"),
-            format!("{} must be an HTTP status from 200 to 599", response.status),
-            "use the status to respond with, such as 503",
-        );
-    }
+    errors.check(format!("{path}.status"), rules::response_status(&response.status));
     let Some(body) = &response.body else { return };
     let both = [&body.string, &body.bytes].into_iter().flatten();
     if both.clone().count() > 1 {
@@ -72,8 +67,7 @@ pub(super) fn check_direct(path: &str, response: &Option<HttpDirectResponse>, er
     if both.map(String::len).sum::<usize>() > BODY_MAX {
         errors.add(format!("{path}.body"), "is longer than 1 MiB", "serve a response of this size from a service");
     }
-    let base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte);
-    if body.bytes.as_ref().is_some_and(|bytes| bytes.len() % 4 != 0 || !bytes.bytes().all(base64)) {
+    if body.bytes.as_ref().is_some_and(|bytes| bytes.len() % 4 != 0 || !is_base64(bytes)) {
         errors.add(format!("{path}.body.bytes"), "is not valid base64", "use string: for text");
     }
 }
@@ -82,29 +76,25 @@ pub(super) fn check_cors(path: &str, policy: &Option<CorsPolicy>, errors: &mut F
     let Some(policy) = policy else { return };
     for (index, origin) in policy.allow_origins.iter().enumerate() {
         let path = format!("{path}.allowOrigins[{index}]");
-        let texts = [&origin.exact, &origin.prefix, &origin.regex];
-        if texts.into_iter().flatten().all(String::is_empty) {
+        let texts = [origin.exact.as_deref(), origin.prefix.as_deref(), origin.regex.as_deref()];
+        if texts.into_iter().flatten().all(str::is_empty) {
             errors.add(&path, "exact, prefix or regex is required", "add one of them; {regex: .*} matches all origins");
         } else {
             check_text(&path, Some(origin), errors);
         }
     }
-    for (index, method) in policy.allow_methods.iter().enumerate() {
-        if !METHODS.contains(&method.as_str()) {
-            errors.add(
-                format!("{path}.allowMethods[{index}]"),
-                format!("unknown HTTP method {method:?}"),
-                suggest::hint(method, METHODS),
-            );
-        }
-    }
-    for (field, names) in [("allowHeaders", &policy.allow_headers), ("exposeHeaders", &policy.expose_headers)] {
-        for (index, name) in names.iter().enumerate() {
-            errors.check(format!("{path}.{field}[{index}]"), header_name(name));
-        }
-    }
-    let age = traffic::duration(format!("{path}.maxAge"), &policy.max_age, errors);
-    if age.is_some_and(|age| age.subsec_nanos() > 0) {
-        errors.add(format!("{path}.maxAge"), "must be a whole number of seconds", "round it to seconds, such as 24h");
-    }
+    errors.check_each(&format!("{path}.allowMethods"), &policy.allow_methods, method);
+    errors.check_each(&format!("{path}.allowHeaders"), &policy.allow_headers, header_name);
+    errors.check_each(&format!("{path}.exposeHeaders"), &policy.expose_headers, header_name);
+    errors.check_some(&format!("{path}.maxAge"), &policy.max_age, whole_seconds);
+}
+
+fn method(name: &str) -> ValidationResult {
+    rules::ensure(METHODS.contains(&name), format!("unknown HTTP method {name:?}"), suggest::hint(name, METHODS))
+}
+
+fn whole_seconds(age: &Parsed<Duration>) -> ValidationResult {
+    traffic::duration(age)?;
+    let is_whole = age.get().is_ok_and(|age| age.subsec_nanos() == 0);
+    rules::ensure(is_whole, "must be a whole number of seconds", "round it to seconds, such as 24h")
 }

@@ -6,7 +6,7 @@ use mesh::model::{ServerTls, ServerTlsMode, TlsMaterial, TlsVersion};
 use super::context::{Context, SelectedGateway};
 use crate::compile::compiled::Compiled;
 use crate::compile::secrets::{self, CredentialKind};
-use crate::finding::codes;
+use crate::finding::{Code, codes};
 use crate::inventory::Unread;
 use crate::object;
 use crate::resolve::gateway_api::CA_SUFFIX;
@@ -19,16 +19,13 @@ pub(super) fn compile(
     settings: &ServerTlsSettings,
     compiled: &mut Compiled,
 ) -> ServerTls {
+    let mut material = MaterialResolver { context, own, path, compiled };
     if !settings.alpn_protocols.is_empty() {
-        let finding =
-            object::finding(&own.origin, format!("{path}.alpnProtocols"), codes::WITHOUT_EFFECT, "is not implemented");
-        compiled
-            .findings
-            .push(finding.hint("remove the field: the port's protocol determines which ALPN protocols are offered"));
+        let hint = "remove the field: the port's protocol determines which ALPN protocols are offered";
+        material.note(codes::WITHOUT_EFFECT, "alpnProtocols", "is not implemented", hint);
     }
     let mode = mode(settings.mode);
     let ends_here = matches!(mode, ServerTlsMode::Simple | ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual);
-    let mut material = MaterialResolver { context, own, path, compiled };
     let certificates = if ends_here { material.certificates(settings) } else { Vec::new() };
     let asks = matches!(mode, ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual);
     let client_ca = if asks { material.client_ca(settings) } else { None };
@@ -41,8 +38,8 @@ pub(super) fn compile(
         spki_hashes: settings.verify_certificate_spki.clone(),
         min_version: version(settings.min_protocol_version),
         max_version: version(settings.max_protocol_version),
-        cipher_suites: cipher_suites(own, path, settings, compiled),
-        ecdh_curves: ecdh_curves(own, path, settings, compiled),
+        cipher_suites: material.cipher_suites(settings),
+        ecdh_curves: material.ecdh_curves(settings),
     }
 }
 
@@ -71,47 +68,7 @@ fn plain_hash(hash: &str) -> String {
     hash.chars().filter(|c| *c != ':').collect::<String>().to_ascii_lowercase()
 }
 
-fn cipher_suites(
-    own: &SelectedGateway<'_>,
-    path: &str,
-    settings: &ServerTlsSettings,
-    compiled: &mut Compiled,
-) -> Vec<String> {
-    let mut suites = Vec::new();
-    for (index, suite) in settings.cipher_suites.iter().enumerate() {
-        if is_cipher_suite(suite) {
-            suites.push(suite.clone());
-            continue;
-        }
-        let path = format!("{path}.cipherSuites[{index}]");
-        let message = format!("cipher suite {suite} is not supported");
-        let finding = object::finding(&own.origin, path, codes::WITHOUT_EFFECT, message);
-        compiled.findings.push(finding.hint("only cipher suites with ECDHE and an AEAD cipher are supported"));
-    }
-    suites
-}
-
-fn ecdh_curves(
-    own: &SelectedGateway<'_>,
-    path: &str,
-    settings: &ServerTlsSettings,
-    compiled: &mut Compiled,
-) -> Vec<String> {
-    let (known, unknown): (Vec<_>, Vec<_>) =
-        settings.ecdh_curves.iter().cloned().partition(|curve| ECDH_CURVES.contains(&curve.as_str()));
-    for curve in unknown {
-        let finding = object::finding(
-            &own.origin,
-            format!("{path}.ecdhCurves"),
-            codes::WITHOUT_EFFECT,
-            format!("curve {curve} is not supported"),
-        );
-        compiled.findings.push(finding.hint(format!("valid values: {}", ECDH_CURVES.join(", "))));
-    }
-    known
-}
-
-/// Resolves Secrets and files of one server.
+/// Resolves the algorithms, Secrets and files of one server.
 struct MaterialResolver<'a, 'b> {
     context: &'a Context<'a>,
     own: &'a SelectedGateway<'a>,
@@ -120,6 +77,30 @@ struct MaterialResolver<'a, 'b> {
 }
 
 impl MaterialResolver<'_, '_> {
+    fn note(&mut self, code: Code, field: &str, message: &str, hint: &str) {
+        let finding = object::finding(&self.own.origin, format!("{}.{field}", self.path), code, message);
+        self.compiled.findings.push(finding.hint(hint));
+    }
+
+    fn cipher_suites(&mut self, settings: &ServerTlsSettings) -> Vec<String> {
+        for (index, suite) in settings.cipher_suites.iter().enumerate().filter(|(_, suite)| !is_cipher_suite(suite)) {
+            let message = format!("cipher suite {suite} is not supported");
+            let hint = "only cipher suites with ECDHE and an AEAD cipher are supported";
+            self.note(codes::WITHOUT_EFFECT, &format!("cipherSuites[{index}]"), &message, hint);
+        }
+        settings.cipher_suites.iter().filter(|suite| is_cipher_suite(suite)).cloned().collect()
+    }
+
+    fn ecdh_curves(&mut self, settings: &ServerTlsSettings) -> Vec<String> {
+        let (known, unknown): (Vec<_>, Vec<_>) =
+            settings.ecdh_curves.iter().cloned().partition(|curve| ECDH_CURVES.contains(&curve.as_str()));
+        for curve in unknown {
+            let hint = format!("valid values: {}", ECDH_CURVES.join(", "));
+            self.note(codes::WITHOUT_EFFECT, "ecdhCurves", &format!("curve {curve} is not supported"), &hint);
+        }
+        known
+    }
+
     fn certificates(&mut self, settings: &ServerTlsSettings) -> Vec<TlsMaterial> {
         if let Some(name) = credential(settings) {
             return vec![self.secret(name, "credentialName", CredentialKind::KeyPair)];
@@ -166,9 +147,7 @@ impl MaterialResolver<'_, '_> {
         // The server stays open, because Roles that name only the first Secret are in use.
         if let Some(forbidden) = found.unread {
             let message = format!("{}, so clients are verified with the ca.crt of {name}", forbidden.message());
-            let finding =
-                object::finding(&self.own.origin, format!("{}.{field}", self.path), codes::INVALID_CREDENTIAL, message);
-            self.compiled.findings.push(finding.hint(forbidden.hint()));
+            self.note(codes::INVALID_CREDENTIAL, field, &message, &forbidden.hint());
         }
         self.secret(name, field, CredentialKind::Roots);
         None
@@ -180,10 +159,9 @@ impl MaterialResolver<'_, '_> {
         let problem =
             secrets::share_checked_secret(&found, &secrets::gateway_node_id(self.context.key), kind, self.compiled);
         if let Some((code, message)) = problem {
-            let path = format!("{}.{field}", self.path);
             let hint = "create or fix the Secret; TLS handshakes that need it fail until then".to_owned();
             let (message, hint) = found.unread.map_or((message, hint), |it| (it.message(), it.hint()));
-            self.compiled.findings.push(object::finding(&self.own.origin, path, code, message).hint(hint));
+            self.note(code, field, &message, &hint);
         }
         TlsMaterial::Secret(found.key)
     }

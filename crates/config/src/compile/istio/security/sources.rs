@@ -1,10 +1,8 @@
 //! Sources and operations of authorization rules.
 
-use std::net::IpAddr;
-
+use federation_crds::Parsed;
 use federation_crds::istio::authorization_policy::{Operation, Source};
-use ipnet::IpNet;
-use mesh::model::{AnyNot, Effect, OperationMatch, PathMatch, SourceMatch, StringMatch, TemplateSegment};
+use mesh::model::{AnyNot, Effect, OperationMatch, SourceMatch, StringMatch};
 
 use super::identities::{LocalNames, namespace};
 
@@ -24,13 +22,13 @@ impl RuleReader<'_> {
         Ok(SourceMatch {
             principals: self.principals(&source.principals, &source.not_principals),
             request_principals: texts(&source.request_principals, &source.not_request_principals),
-            namespaces: any_not(&source.namespaces, &source.not_namespaces, namespace)
+            namespaces: any_not(&source.namespaces, &source.not_namespaces, |value| namespace(value))
                 .map_err(|why| (format!("{path}.namespaces"), why))?,
             service_accounts: self.accounts(&source.service_accounts, &source.not_service_accounts),
             trust_domains: self.domains(&source.trust_domains, &source.not_trust_domains),
-            ip_blocks: any_not(&source.ip_blocks, &source.not_ip_blocks, block)
+            ip_blocks: any_not(&source.ip_blocks, &source.not_ip_blocks, Parsed::read)
                 .map_err(|why| (format!("{path}.ipBlocks"), why))?,
-            remote_ip_blocks: any_not(&source.remote_ip_blocks, &source.not_remote_ip_blocks, block)
+            remote_ip_blocks: any_not(&source.remote_ip_blocks, &source.not_remote_ip_blocks, Parsed::read)
                 .map_err(|why| (format!("{path}.remoteIpBlocks"), why))?,
         })
     }
@@ -40,10 +38,10 @@ impl RuleReader<'_> {
         let Some(operation) = operation else { return Err((path.to_owned(), "is required".to_owned())) };
         Ok(OperationMatch {
             hosts: texts(&operation.hosts, &operation.not_hosts),
-            ports: any_not(&operation.ports, &operation.not_ports, port)
+            ports: any_not(&operation.ports, &operation.not_ports, Parsed::read)
                 .map_err(|why| (format!("{path}.ports"), why))?,
             methods: texts(&operation.methods, &operation.not_methods),
-            paths: any_not(&operation.paths, &operation.not_paths, |value| Ok(path_match(value)))
+            paths: any_not(&operation.paths, &operation.not_paths, Parsed::read)
                 .map_err(|why| (format!("{path}.paths"), why))?,
         })
     }
@@ -90,39 +88,9 @@ pub(super) fn texts(any: &[String], not: &[String]) -> AnyNot<StringMatch> {
     AnyNot { any: read(any), not: read(not) }
 }
 
-pub(super) fn any_not<T>(
-    any: &[String],
-    not: &[String],
-    read: impl Fn(&str) -> Result<T, String>,
-) -> Result<AnyNot<T>, String> {
-    let all = |values: &[String]| values.iter().map(|value| read(value)).collect::<Result<Vec<T>, String>>();
+pub(super) fn any_not<V, T, E>(any: &[V], not: &[V], read: impl Fn(&V) -> Result<T, E>) -> Result<AnyNot<T>, E> {
+    let all = |values: &[V]| values.iter().map(&read).collect::<Result<Vec<T>, E>>();
     Ok(AnyNot { any: all(any)?, not: all(not)? })
-}
-
-/// A CIDR range or a single address.
-pub(super) fn block(value: &str) -> Result<IpNet, String> {
-    let single = value.parse::<IpAddr>().map(IpNet::from);
-    single.or_else(|_| value.parse::<IpNet>()).map_err(|_| format!("{value:?} is not an IP address or a CIDR range"))
-}
-
-pub(super) fn port(value: &str) -> Result<u16, String> {
-    value.parse().map_err(|_| format!("{value:?} is not a port"))
-}
-
-fn path_match(value: &str) -> PathMatch {
-    if !value.contains("{*}") && !value.contains("{**}") {
-        return PathMatch::Text(StringMatch::of_policy_value(value));
-    }
-    let segments = value.strip_prefix('/').unwrap_or(value).split('/');
-    PathMatch::Template(
-        segments
-            .map(|segment| match segment {
-                "{*}" => TemplateSegment::One,
-                "{**}" => TemplateSegment::Many,
-                literal => TemplateSegment::Literal(literal.to_owned()),
-            })
-            .collect(),
-    )
 }
 
 /// The path of an invalid value, and the error.

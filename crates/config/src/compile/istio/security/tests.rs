@@ -441,3 +441,14 @@ proptest::proptest! {
         proptest::prop_assert_eq!(compile_manifests(&manifests), compile_manifests(&everything()));
     }
 }
+
+#[test]
+fn a_range_that_is_accepted_but_has_no_value_denies_all_requests() {
+    for rule in ["from: [{source: {notIpBlocks: [10.0.0.0/+8]}}]", "when: [{key: source.ip, values: [10.0.0.0/008]}]"] {
+        let head = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: a}";
+        let compiled = compile(&format!("{head}\nspec: {{rules: [{{{rule}}}]}}\n"));
+        let policy = compiled.workloads.values().find_map(|it| it.inbound.authorization.first()).unwrap();
+        assert_eq!(policy.action, AuthorizationAction::Deny, "{rule}");
+        assert!(policy.rules[0].from.is_empty() && policy.rules[0].when.is_empty(), "{rule}");
+    }
+}

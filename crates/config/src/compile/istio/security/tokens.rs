@@ -3,9 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use federation_crds::istio::parse_duration;
 use federation_crds::istio::request_authentication::{JwtRule, Presence};
-use federation_crds::{Kind, Manifest};
+use federation_crds::{Kind, Manifest, OptionalField as _};
 use mesh::model::{JwksSource, KeyServer, ObjectRef, Origin, TokenHeader, TokenRule};
 
 use super::scope::Scoped;
@@ -57,7 +56,7 @@ fn token_rule(origin: &Arc<ObjectRef>, path: String, rule: &JwtRule) -> TokenRul
         forward: rule.forward_original_token.unwrap_or(false),
         payload_to_header: rule.output_payload_to_header.as_ref().map(|name| name.to_ascii_lowercase()),
         claims_to_headers: claims.map(|pair| (pair.header.to_ascii_lowercase(), pair.claim.clone())).collect(),
-        timeout: rule.timeout.as_deref().and_then(|text| parse_duration(text).ok()).unwrap_or(FETCH_TIMEOUT),
+        timeout: rule.timeout.value().unwrap_or(FETCH_TIMEOUT),
         space_delimited_claims: rule.space_delimited_claims.clone(),
         required: rule.presence == Presence::Required,
     }

@@ -2,7 +2,7 @@
 
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::PolicyRule;
-use federation_crds::{Kind, Manifest};
+use federation_crds::{Kind, Manifest, texts};
 use mesh::model::ObjectRef;
 
 use crate::finding::{Finding, codes};
@@ -43,11 +43,9 @@ const WILDCARD_FIELDS: [&str; 4] = ["principals", "notPrincipals", "requestPrinc
 /// Values that may contain wildcards, and their paths.
 fn values<'a>(rule: &'a PolicyRule, path: &str) -> Vec<(String, &'a str)> {
     let mut all = Vec::new();
-    let mut add = |path: &str, fields: Vec<(&'static str, &'a Vec<String>)>| {
+    let mut add = |path: &str, fields: Vec<(&'static str, Vec<&'a str>)>| {
         for (field, values) in fields {
-            all.extend(
-                values.iter().enumerate().map(|(index, value)| (format!("{path}.{field}[{index}]"), value.as_str())),
-            );
+            all.extend(values.iter().enumerate().map(|(index, value)| (format!("{path}.{field}[{index}]"), *value)));
         }
     };
     for (index, source) in rule.from.iter().enumerate().filter_map(|(index, from)| Some((index, from.source.as_ref()?)))
@@ -57,12 +55,12 @@ fn values<'a>(rule: &'a PolicyRule, path: &str) -> Vec<(String, &'a str)> {
     }
     for (index, to) in rule.to.iter().enumerate().filter_map(|(index, to)| Some((index, to.operation.as_ref()?))) {
         let fields = vec![
-            ("hosts", &to.hosts),
-            ("notHosts", &to.not_hosts),
-            ("methods", &to.methods),
-            ("notMethods", &to.not_methods),
-            ("paths", &to.paths),
-            ("notPaths", &to.not_paths),
+            ("hosts", texts(&to.hosts)),
+            ("notHosts", texts(&to.not_hosts)),
+            ("methods", texts(&to.methods)),
+            ("notMethods", texts(&to.not_methods)),
+            ("paths", texts(&to.paths)),
+            ("notPaths", texts(&to.not_paths)),
         ];
         add(&format!("{path}.to[{index}].operation"), fields);
     }

@@ -1,11 +1,12 @@
 //! `loadBalancer`.
 
+use federation_crds::OptionalField as _;
 use federation_crds::istio::destination_rule as crd;
 use mesh::CollectTree as _;
 use mesh::model::{Balancer, Distribution, HashKey, HashTable, LocalityPolicy, Warmup};
 
 use super::objects::Notes;
-use super::pool::{count, duration};
+use super::pool::count;
 use crate::finding::codes;
 
 /// Istio's default for a ring (`minimumRingSize`).
@@ -58,7 +59,7 @@ fn key(hash: &crd::ConsistentHash, path: &str, notes: &mut Notes<'_>) -> Option<
         return Some(HashKey::Cookie {
             name: cookie.name.clone(),
             path: Some(cookie.path.clone()).filter(|path| !path.is_empty()),
-            ttl: duration(&cookie.ttl, &format!("{path}.httpCookie.ttl"), notes),
+            ttl: cookie.ttl.value(),
             attributes: cookie.attributes.iter().map(|it| (it.name.clone(), it.value.clone())).collect(),
         });
     }
@@ -158,7 +159,7 @@ pub(super) fn warmup(spec: &crd::LoadBalancer, path: &str, notes: &mut Notes<'_>
     }
     let text = new.map_or(&spec.warmup_duration_secs, |warmup| &warmup.duration);
     Some(Warmup {
-        duration: duration(text, &format!("{path}.warmup.duration"), notes)?,
+        duration: text.value()?,
         minimum_percent: new.and_then(|warmup| warmup.minimum_percent).unwrap_or(WARMUP_MINIMUM),
         aggression: new.and_then(|warmup| warmup.aggression).unwrap_or(WARMUP_AGGRESSION),
     })

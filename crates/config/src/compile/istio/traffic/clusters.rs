@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::cluster_traffic_policy::{ClusterTrafficPolicy, ClusterTrafficPolicySpec, Tier};
-use federation_crds::istio::parse_duration;
-use federation_crds::{Kind, Manifest};
+use federation_crds::{Kind, Manifest, OptionalField as _};
 use mesh::CollectTree as _;
 use mesh::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, ClusterWeight, ObjectRef, ServiceName};
 
@@ -149,17 +148,13 @@ fn rules(
     let overflow_percent = count(spec.overflow.as_ref().and_then(|it| it.healthy_percent), default.overflow_percent)?;
     let hysteresis = spec.hysteresis.as_ref();
     let return_percent = count(hysteresis.and_then(|it| it.healthy_percent), default.return_percent)?;
-    let return_after = hysteresis.and_then(|it| it.return_after.as_deref()).map(parse_duration).transpose()?;
+    let return_after = hysteresis.and_then(|it| it.return_after.value());
     let cap = spec.cap.as_ref();
     let max_requests = cap.and_then(|it| it.max_requests).map(u32::try_from).transpose();
     let import_from = spec.import_from.as_ref().map(|names| names.iter().map(|name| cluster(name)).collect());
     Ok(ClusterTraffic {
         origin: Some(origin.clone().into()),
-        mode: match spec.mode.as_deref() {
-            Some("weighted") => ClusterMode::Weighted,
-            Some("local-only") => ClusterMode::LocalOnly,
-            _ => ClusterMode::LocalFirst,
-        },
+        mode: spec.mode.value().unwrap_or(ClusterMode::LocalFirst),
         tiers: spec.tiers.iter().map(tier).collect::<Result<_, _>>()?,
         import_from: import_from.transpose()?,
         overflow_percent,

@@ -3,16 +3,16 @@
 mod faults;
 mod responses;
 
+use federation_crds::OptionalField as _;
 use federation_crds::istio::virtual_service as crd;
 use mesh::CollectTree as _;
 use mesh::model::{
-    HeaderEdits, HeaderOperations, HttpAction, HttpRule, Origin, Pattern, RegexRewrite, Rewrite, WeightedDestination,
+    HeaderEdits, HeaderOperations, HttpAction, HttpRule, Origin, RegexRewrite, Rewrite, WeightedDestination,
 };
 
 use super::destination::{RuleContext, destination, take_unweighted};
 use super::http_match::http_match;
 use super::objects::Notes;
-use super::pool::duration;
 use super::retries::retries;
 use crate::finding::codes;
 use crate::mesh_config::MeshConfig;
@@ -50,7 +50,7 @@ pub(super) fn rule(
         matches,
         action,
         rewrite: route.rewrite.as_ref().and_then(|found| rewrite(found, &path, scope)),
-        timeout: duration(&route.timeout, &format!("{path}.timeout"), scope.notes).filter(|timeout| !timeout.is_zero()),
+        timeout: route.timeout.value().filter(|timeout| !timeout.is_zero()),
         retry: route.retries.as_ref().map(|found| retries(found, &format!("{path}.retries"), scope.notes).into()),
         fault: route.fault.as_ref().map(|found| faults::fault(found, &format!("{path}.fault"), scope.notes)),
         mirrors,
@@ -97,21 +97,15 @@ fn action(route: &crd::HttpRoute, path: &str, scope: &mut RuleContext<'_, '_>) -
 
 fn headers(found: &Option<crd::Headers>, path: &str, notes: &mut Notes<'_>) -> HeaderOperations {
     let Some(found) = found else { return HeaderOperations::default() };
-    for (side, operations) in [("request", &found.request), ("response", &found.response)] {
-        let Some(operations) = operations else { continue };
-        for (word, map) in [("set", &operations.set), ("add", &operations.add)] {
-            for (name, value) in map {
-                let path = format!("{path}.headers.{side}.{word}[{name:?}]");
-                if name.to_ascii_lowercase().starts_with(INTERNAL_PREFIX) {
-                    notes.add(codes::WITHOUT_EFFECT, &path, "only proxies can set this header", "use another name");
-                }
-                let unknown = mesh::request::unsupported_operators(value);
-                if !unknown.is_empty() {
-                    let message = format!("{} is sent literally", unknown.join(", "));
-                    let hint = "see docs/config/virtual-service.md for the supported operators, or use a literal value";
-                    notes.add(codes::WITHOUT_EFFECT, path, message, hint);
-                }
-            }
+    for (path, name, value) in found.written(path) {
+        if name.to_ascii_lowercase().starts_with(INTERNAL_PREFIX) {
+            notes.add(codes::WITHOUT_EFFECT, &path, "only proxies can set this header", "use another name");
+        }
+        let unknown = mesh::request::unsupported_operators(value);
+        if !unknown.is_empty() {
+            let message = format!("{} is sent literally", unknown.join(", "));
+            let hint = "see docs/config/virtual-service.md for the supported operators, or use a literal value";
+            notes.add(codes::WITHOUT_EFFECT, path, message, hint);
         }
     }
     HeaderOperations { request: edits(&found.request), response: edits(&found.response) }
@@ -133,7 +127,7 @@ fn rewrite(spec: &crd::HttpRewrite, path: &str, scope: &mut RuleContext<'_, '_>)
     let text = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
     let mut regex = None;
     if let Some(found) = &spec.uri_regex_rewrite {
-        match Pattern::new(found.pattern.clone()) {
+        match found.pattern.read() {
             Ok(pattern) => regex = Some(RegexRewrite { pattern, substitution: found.rewrite.clone() }),
             Err(error) => scope.notes.not_compiled(format!("{path}.rewrite.uriRegexRewrite.match"), error),
         }

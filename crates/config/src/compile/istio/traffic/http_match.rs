@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use federation_crds::istio::virtual_service as crd;
 use mesh::CollectTree as _;
-use mesh::model::{ClaimMatch, HttpMatch, Namespace, Pattern, StringMatch};
+use mesh::model::{ClaimMatch, HttpMatch, Namespace, StringMatch};
 
 use super::objects::Notes;
 use crate::finding::codes;
@@ -24,7 +24,7 @@ pub(super) fn http_match(spec: &crd::HttpMatchRequest, path: &str, notes: &mut N
         without_headers: compiler.headers(&spec.without_headers, "withoutHeaders"),
         claims: compiler.claims(&spec.headers, "headers"),
         without_claims: compiler.claims(&spec.without_headers, "withoutHeaders"),
-        query_params: compiler.map(&spec.query_params, "queryParams", str::to_owned, text_match),
+        query_params: compiler.map(&spec.query_params, "queryParams", str::to_owned, crd::StringMatch::read),
         port: compiler.port(spec.port),
         source_labels: spec.source_labels.clone(),
         source_namespace: compiler.namespace(&spec.source_namespace),
@@ -38,30 +38,25 @@ pub(super) fn http_match(spec: &crd::HttpMatchRequest, path: &str, notes: &mut N
     compiler.complete.then_some(compiled)
 }
 
-struct MatchCompiler<'a, 'b> {
-    path: &'a str,
-    notes: &'a mut Notes<'b>,
-    complete: bool,
+/// Compiles a match. If a condition is invalid the whole match is left out, because it would match too much.
+pub(super) struct MatchCompiler<'a, 'b> {
+    pub(super) path: &'a str,
+    pub(super) notes: &'a mut Notes<'b>,
+    pub(super) complete: bool,
 }
 
 type ParseMatch = fn(&crd::StringMatch) -> Result<StringMatch, String>;
 
 impl MatchCompiler<'_, '_> {
-    fn keep_valid<T>(&mut self, field: &str, result: Result<T, String>) -> Option<T> {
-        match result {
-            Ok(value) => Some(value),
-            Err(why) => {
-                self.notes.not_compiled(format!("{}.{field}", self.path), why);
-                self.complete = false;
-                None
-            }
-        }
+    pub(super) fn keep_valid<T>(&mut self, field: &str, result: Result<T, String>) -> Option<T> {
+        self.complete &= result.is_ok();
+        result.map_err(|why| self.notes.not_compiled(format!("{}.{field}", self.path), why)).ok()
     }
 
     fn one(&mut self, value: &Option<crd::StringMatch>, field: &str) -> Option<StringMatch> {
         // An empty StringMatch is no condition.
         let value = value.as_ref().filter(|value| **value != crd::StringMatch::default())?;
-        self.keep_valid(field, text_match(value))
+        self.keep_valid(field, value.read())
     }
 
     /// Conditions on headers, with lower-case names.
@@ -100,14 +95,14 @@ impl MatchCompiler<'_, '_> {
         compiled
     }
 
-    fn port(&mut self, port: i64) -> Option<u16> {
+    pub(super) fn port(&mut self, port: i64) -> Option<u16> {
         if port == 0 {
             return None;
         }
         self.keep_valid("port", u16::try_from(port).map_err(|_| format!("invalid port {port}")))
     }
 
-    fn namespace(&mut self, namespace: &str) -> Option<Namespace> {
+    pub(super) fn namespace(&mut self, namespace: &str) -> Option<Namespace> {
         if namespace.is_empty() {
             return None;
         }
@@ -115,21 +110,11 @@ impl MatchCompiler<'_, '_> {
     }
 }
 
-/// Istio's StringMatch.
-pub(super) fn text_match(value: &crd::StringMatch) -> Result<StringMatch, String> {
-    Ok(match (&value.exact, &value.prefix, &value.regex) {
-        (Some(exact), ..) => StringMatch::Exact(exact.clone()),
-        (_, Some(prefix), _) => StringMatch::Prefix(prefix.clone()),
-        (.., Some(regex)) => StringMatch::Regex(Pattern::new(regex.clone()).map_err(|error| error.to_string())?),
-        (None, None, None) => StringMatch::Present,
-    })
-}
-
 /// For a header, `*` and an empty prefix mean that it is present.
 fn header_match(value: &crd::StringMatch) -> Result<StringMatch, String> {
     match (&value.exact, &value.prefix, &value.regex) {
         (None, Some(prefix), _) if prefix.is_empty() => Ok(StringMatch::Present),
-        (None, None, Some(regex)) if regex == "*" => Ok(StringMatch::Present),
-        _ => text_match(value),
+        (None, None, Some(regex)) if &**regex == "*" => Ok(StringMatch::Present),
+        _ => value.read(),
     }
 }

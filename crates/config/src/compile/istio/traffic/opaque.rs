@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use federation_crds::istio::virtual_service as crd;
-use ipnet::IpNet;
 use mesh::CollectTree as _;
-use mesh::model::{HeaderOperations, Namespace, Origin, TcpMatch, TcpRule, TlsMatch, TlsRule, WeightedDestination};
+use mesh::model::{HeaderOperations, Origin, TcpMatch, TcpRule, TlsMatch, TlsRule, WeightedDestination};
 
 use super::destination::{RuleContext, destination, take_unweighted};
+use super::http_match::MatchCompiler;
 use super::objects::{Notes, Object};
 use crate::resolve::gateway_names::gateway;
 use crate::resolve::hosts::Hosts;
@@ -67,16 +67,12 @@ fn tls_match(
     scope: &L4RuleContext<'_>,
     notes: &mut Notes<'_>,
 ) -> Option<TlsMatch> {
-    let mut compiler = L4MatchCompiler { path, notes, complete: true };
+    let mut compiler = MatchCompiler { path, notes, complete: true };
     let sni = |host: &String| host.parse().map_err(|error: mesh::model::HostPatternError| error.to_string());
-    let compiled = TlsMatch {
-        sni_hosts: spec.sni_hosts.iter().filter_map(|host| compiler.keep_valid("sniHosts", sni(host))).collect(),
-        destination_subnets: compiler.subnets(&spec.destination_subnets),
-        port: compiler.port(spec.port),
-        source_labels: spec.source_labels.clone(),
-        source_namespace: compiler.namespace(&spec.source_namespace),
-        gateways: spec.gateways.iter().map(|name| gateway(name, &scope.object.namespace)).collect_tree(),
-    };
+    let sni_hosts = spec.sni_hosts.iter().filter_map(|host| compiler.keep_valid("sniHosts", sni(host))).collect();
+    let TcpMatch { destination_subnets, port, source_labels, source_namespace, gateways, .. } =
+        tcp_match(&spec.without_names(), path, scope, compiler.notes)?;
+    let compiled = TlsMatch { sni_hosts, destination_subnets, port, source_labels, source_namespace, gateways };
     (compiler.complete && !compiled.sni_hosts.is_empty()).then_some(compiled)
 }
 
@@ -86,61 +82,18 @@ fn tcp_match(
     scope: &L4RuleContext<'_>,
     notes: &mut Notes<'_>,
 ) -> Option<TcpMatch> {
-    let mut compiler = L4MatchCompiler { path, notes, complete: true };
+    let mut compiler = MatchCompiler { path, notes, complete: true };
+    let subnets = spec.destination_subnets.iter();
     let source = Some(&spec.source_subnet).filter(|subnet| !subnet.is_empty());
     let compiled = TcpMatch {
-        destination_subnets: compiler.subnets(&spec.destination_subnets),
+        destination_subnets: subnets.filter_map(|it| compiler.keep_valid("destinationSubnets", it.read())).collect(),
         port: compiler.port(spec.port),
-        source_subnet: source.and_then(|subnet| compiler.keep_valid("sourceSubnet", subnet_of(subnet))),
+        source_subnet: source.and_then(|subnet| compiler.keep_valid("sourceSubnet", subnet.read())),
         source_labels: spec.source_labels.clone(),
         source_namespace: compiler.namespace(&spec.source_namespace),
         gateways: spec.gateways.iter().map(|name| gateway(name, &scope.object.namespace)).collect_tree(),
     };
     compiler.complete.then_some(compiled)
-}
-
-/// Compiles a match. If a condition is invalid the whole match is left out, because it would match too much.
-struct L4MatchCompiler<'a, 'b> {
-    path: &'a str,
-    notes: &'a mut Notes<'b>,
-    complete: bool,
-}
-
-impl L4MatchCompiler<'_, '_> {
-    fn keep_valid<T>(&mut self, field: &str, result: Result<T, String>) -> Option<T> {
-        match result {
-            Ok(value) => Some(value),
-            Err(why) => {
-                self.notes.not_compiled(format!("{}.{field}", self.path), why);
-                self.complete = false;
-                None
-            }
-        }
-    }
-
-    fn subnets(&mut self, subnets: &[String]) -> Vec<IpNet> {
-        subnets.iter().filter_map(|subnet| self.keep_valid("destinationSubnets", subnet_of(subnet))).collect()
-    }
-
-    fn port(&mut self, port: i64) -> Option<u16> {
-        if port == 0 {
-            return None;
-        }
-        self.keep_valid("port", u16::try_from(port).map_err(|_| format!("invalid port {port}")))
-    }
-
-    fn namespace(&mut self, namespace: &str) -> Option<Namespace> {
-        if namespace.is_empty() {
-            return None;
-        }
-        self.keep_valid("sourceNamespace", Namespace::new(namespace).map_err(|error| error.to_string()))
-    }
-}
-
-/// A range, or a single address.
-pub(super) fn subnet_of(text: &str) -> Result<IpNet, String> {
-    let single = text.parse::<std::net::IpAddr>().map(IpNet::from);
-    single.or_else(|_| text.parse::<IpNet>()).map_err(|_| format!("{text:?} is not an IP address or a CIDR range"))
 }
 
 fn destinations(

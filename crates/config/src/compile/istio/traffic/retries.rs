@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use federation_crds::OptionalField as _;
 use federation_crds::istio::virtual_service::HttpRetry;
 use mesh::model::{ObjectRef, RetryCondition, RetryPolicy};
 
 use super::objects::Notes;
-use super::pool::duration;
 use crate::compile::compiled::Compiled;
 use crate::finding::codes;
 use crate::mesh_config::ROOT_NAMESPACE;
@@ -23,6 +23,11 @@ pub(crate) fn set_default_retry(resolved: &Resolved<'_>, compiled: &mut Compiled
     let mut notes = Notes { object, findings: &mut findings };
     if u32::try_from(written.attempts).is_err() {
         notes.not_compiled(format!("{path}.attempts"), format!("invalid number of retries {}", written.attempts));
+    }
+    for (field, duration) in [("perTryTimeout", &written.per_try_timeout), ("backoff", &written.backoff)] {
+        if let Some(why) = duration.as_ref().filter(|text| !text.is_empty()).and_then(|it| it.get().err()) {
+            notes.not_compiled(format!("{path}.{field}"), why);
+        }
     }
     let policy = Arc::new(retries(written, path, &mut notes));
     // No validator has seen MeshConfig, so a value that does not compile is the user's mistake.
@@ -42,8 +47,8 @@ pub(super) fn retries(found: &HttpRetry, path: &str, notes: &mut Notes<'_>) -> R
     let default = RetryPolicy { configured: true, ..RetryPolicy::default() };
     let mut policy = RetryPolicy {
         attempts: u32::try_from(found.attempts).unwrap_or(0),
-        per_try_timeout: duration(&found.per_try_timeout, &format!("{path}.perTryTimeout"), notes),
-        backoff: duration(&found.backoff, &format!("{path}.backoff"), notes).unwrap_or(default.backoff),
+        per_try_timeout: found.per_try_timeout.value(),
+        backoff: found.backoff.value().unwrap_or(default.backoff),
         avoid_previous: found.retry_ignore_previous_hosts,
         remote_localities: found.retry_remote_localities.unwrap_or(default.remote_localities),
         ..default

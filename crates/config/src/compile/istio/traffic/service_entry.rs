@@ -6,8 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use federation_crds::istio::ServiceEntry;
-use federation_crds::istio::service_entry as crd;
+use federation_crds::istio::{ServiceEntry, service_entry as crd};
 use federation_crds::{Kind, Manifest};
 use ipnet::IpNet;
 use mesh::CollectTree as _;
@@ -17,7 +16,6 @@ use mesh::model::{
 };
 
 use super::objects::{Notes, Object, in_order};
-use super::opaque::subnet_of;
 use crate::auto_addresses::{AddressRange, allocate};
 use crate::compile::compiled::Compiled;
 use crate::finding::codes;
@@ -122,7 +120,7 @@ fn entry_service(
     if by_name && spec.endpoints.is_empty() && spec.workload_selector.is_none() && !host.is_wildcard() {
         found.hosts.push(endpoints::named_endpoint(host.as_str().to_owned(), &spec.ports, &Default::default()));
     }
-    let subnets: Vec<IpNet> = spec.addresses.iter().filter_map(|address| subnet_of(address).ok()).collect();
+    let subnets: Vec<IpNet> = spec.addresses.iter().filter_map(|address| address.read().ok()).collect();
     let (single, networks): (Vec<IpNet>, Vec<IpNet>) =
         subnets.into_iter().partition(|subnet| subnet.prefix_len() == subnet.max_prefix_len());
     let mut addresses: Vec<IpAddr> = single.iter().map(IpNet::addr).collect();

@@ -3,14 +3,12 @@
 mod egress;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use federation_crds::Manifest;
-use federation_crds::istio::Sidecar;
-use federation_crds::istio::sidecar as crd;
+use federation_crds::istio::{Sidecar, sidecar as crd};
 use mesh::CollectTree as _;
-use mesh::model::{AppEndpoint, InboundListener, Namespace, OutboundPolicy, Protocol, UnknownHosts, Workload};
+use mesh::model::{InboundListener, Namespace, OutboundPolicy, Protocol, UnknownHosts, Workload};
 
 use super::destination::{RuleContext, destination};
 use super::objects::{Notes, Object};
@@ -145,18 +143,10 @@ fn listeners(listeners: &[crd::IngressListener], notes: &mut Notes<'_>) -> BTree
             .as_ref()
             .map(|it| pool(it, &format!("{path}.connectionPool"), UpstreamKind::Application, notes));
         let protocol = Protocol::declared(Some(&port.name), declared);
-        compiled.insert(number, InboundListener { protocol, endpoint: endpoint(&listener.default_endpoint), pool });
+        let endpoint = listener.default_endpoint.read().ok().flatten();
+        compiled.insert(number, InboundListener { protocol, endpoint, pool });
     }
     compiled
-}
-
-/// `127.0.0.1:<port>`, `0.0.0.0:<port>`, `:<port>` and the same for IPv6; already validated.
-fn endpoint(text: &str) -> Option<AppEndpoint> {
-    let (host, port) = text.rsplit_once(':')?;
-    let port = port.parse().ok().filter(|port| *port > 0)?;
-    let host: Option<IpAddr> = host.trim_start_matches('[').trim_end_matches(']').parse().ok();
-    let loopback = host.is_some_and(|host| host.is_loopback());
-    Some(if loopback { AppEndpoint::Loopback(port) } else { AppEndpoint::Instance(port) })
 }
 
 fn note_listener(listener: &crd::IngressListener, path: &str, notes: &mut Notes<'_>) {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use federation_crds::OptionalField as _;
 use federation_crds::istio::destination_rule as crd;
 use mesh::CollectTree as _;
 use mesh::model::{
@@ -14,7 +15,7 @@ use mesh::model::{
 
 use super::balancer;
 use super::objects::Notes;
-use super::pool::{UpstreamKind, count, duration, pool};
+use super::pool::{UpstreamKind, count, pool};
 use crate::finding::codes;
 use crate::mesh_config::MeshConfig;
 
@@ -23,6 +24,10 @@ pub(super) use client_tls::SecretResolver;
 /// A part of a policy and its path.
 #[derive(Clone)]
 struct WithPath<'a, T>(&'a T, String);
+
+fn part<'a, T>(value: &'a Option<T>, path: &str, field: &str) -> Option<WithPath<'a, T>> {
+    value.as_ref().map(|value| WithPath(value, format!("{path}.{field}")))
+}
 
 /// The effective policy of one port: each part comes from the innermost level that has it.
 #[derive(Clone, Default)]
@@ -78,29 +83,23 @@ pub(super) fn nearest_first(policies: &PortPolicies, levels: &[PolicyLevel<'_>])
 
 impl<'a> EffectivePolicy<'a> {
     fn overridden_by(mut self, (policy, path): &PolicyLevel<'a>, port: Option<u16>) -> Self {
-        let at = |field: &str| format!("{path}.{field}");
-        self.load_balancer =
-            policy.load_balancer.as_ref().map(|it| WithPath(it, at("loadBalancer"))).or(self.load_balancer);
-        self.connection_pool =
-            policy.connection_pool.as_ref().map(|it| WithPath(it, at("connectionPool"))).or(self.connection_pool);
-        self.outlier_detection =
-            policy.outlier_detection.as_ref().map(|it| WithPath(it, at("outlierDetection"))).or(self.outlier_detection);
-        self.tls = policy.tls.as_ref().map(|it| WithPath(it, at("tls"))).or(self.tls);
-        self.tunnel = policy.tunnel.as_ref().map(|it| WithPath(it, at("tunnel"))).or(self.tunnel);
-        self.proxy_protocol =
-            policy.proxy_protocol.as_ref().map(|it| WithPath(it, at("proxyProtocol"))).or(self.proxy_protocol);
-        self.retry_budget =
-            policy.retry_budget.as_ref().map(|it| WithPath(it, at("retryBudget"))).or(self.retry_budget);
+        self.load_balancer = part(&policy.load_balancer, path, "loadBalancer").or(self.load_balancer);
+        self.connection_pool = part(&policy.connection_pool, path, "connectionPool").or(self.connection_pool);
+        self.outlier_detection = part(&policy.outlier_detection, path, "outlierDetection").or(self.outlier_detection);
+        self.tls = part(&policy.tls, path, "tls").or(self.tls);
+        self.tunnel = part(&policy.tunnel, path, "tunnel").or(self.tunnel);
+        self.proxy_protocol = part(&policy.proxy_protocol, path, "proxyProtocol").or(self.proxy_protocol);
+        self.retry_budget = part(&policy.retry_budget, path, "retryBudget").or(self.retry_budget);
         let settings = policy.port_level_settings.iter().enumerate().find(|(_, settings)| {
             port.is_some() && settings.port.as_ref().and_then(|it| u16::try_from(it.number).ok()) == port
         });
         if let Some((index, settings)) = settings {
             // A port does not inherit these four: absent ones have their defaults.
-            let at = |field: &str| format!("{path}.portLevelSettings[{index}].{field}");
-            self.load_balancer = settings.load_balancer.as_ref().map(|it| WithPath(it, at("loadBalancer")));
-            self.connection_pool = settings.connection_pool.as_ref().map(|it| WithPath(it, at("connectionPool")));
-            self.outlier_detection = settings.outlier_detection.as_ref().map(|it| WithPath(it, at("outlierDetection")));
-            self.tls = settings.tls.as_ref().map(|it| WithPath(it, at("tls")));
+            let path = &format!("{path}.portLevelSettings[{index}]");
+            self.load_balancer = part(&settings.load_balancer, path, "loadBalancer");
+            self.connection_pool = part(&settings.connection_pool, path, "connectionPool");
+            self.outlier_detection = part(&settings.outlier_detection, path, "outlierDetection");
+            self.tls = part(&settings.tls, path, "tls");
         }
         self
     }
@@ -136,7 +135,7 @@ impl<'a> EffectivePolicy<'a> {
                 .tls
                 .map(|WithPath(it, path)| client_tls::client_tls(it, &path, secrets, notes))
                 .unwrap_or(of_mesh),
-            retry_budget: self.retry_budget.map(|WithPath(it, path)| retry_budget(it, &path, notes)),
+            retry_budget: self.retry_budget.map(|WithPath(it, _)| retry_budget(it)),
             proxy_protocol: self.proxy_protocol.map(|WithPath(it, _)| match it.version {
                 crd::ProxyProtocolVersion::V1 => 1,
                 crd::ProxyProtocolVersion::V2 => 2,
@@ -206,26 +205,24 @@ fn outlier(spec: &crd::OutlierDetection, path: &str, notes: &mut Notes<'_>) -> O
     // Zero disables the detector, an absent count means its default.
     let detector = |found: Option<i64>, default: Option<u32>| found.map_or(default, count);
     let old = Some(spec.consecutive_errors).filter(|errors| *errors != 0);
-    let interval = duration(&spec.interval, &format!("{path}.interval"), notes);
-    let ejection = duration(&spec.base_ejection_time, &format!("{path}.baseEjectionTime"), notes);
     OutlierDetection {
         consecutive_5xx: detector(spec.consecutive_5xx_errors, default.consecutive_5xx),
         consecutive_gateway: detector(spec.consecutive_gateway_errors.or(old), default.consecutive_gateway),
         consecutive_local_origin: detector(spec.consecutive_local_origin_failures, default.consecutive_local_origin),
         split_local_origin: spec.split_external_local_origin_errors,
-        interval: interval.unwrap_or(default.interval),
-        base_ejection_time: ejection.unwrap_or(default.base_ejection_time),
+        interval: spec.interval.value().unwrap_or(default.interval),
+        base_ejection_time: spec.base_ejection_time.value().unwrap_or(default.base_ejection_time),
         max_ejection_percent: spec.max_ejection_percent.and_then(count).unwrap_or(default.max_ejection_percent),
         min_health_percent: u32::try_from(spec.min_health_percent).unwrap_or(default.min_health_percent),
         error_codes: spec.outlier_detection_http_error_codes.iter().filter_map(|it| u16::try_from(*it).ok()).collect(),
     }
 }
 
-fn retry_budget(spec: &crd::RetryBudget, path: &str, notes: &mut Notes<'_>) -> RetryBudget {
+fn retry_budget(spec: &crd::RetryBudget) -> RetryBudget {
     RetryBudget {
         percent: spec.percent.unwrap_or(20.0),
         min_concurrency: count(spec.min_retry_concurrency).unwrap_or(3),
-        interval: duration(&spec.budget_interval, &format!("{path}.budgetInterval"), notes).unwrap_or(Duration::ZERO),
+        interval: spec.budget_interval.value().unwrap_or(Duration::ZERO),
     }
 }
 

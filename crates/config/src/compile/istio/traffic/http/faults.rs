@@ -1,11 +1,11 @@
 //! `fault` and `mirrors`.
 
+use federation_crds::OptionalField as _;
 use federation_crds::istio::virtual_service as crd;
 use mesh::model::{AbortFault, AbortStatus, DelayFault, FaultInjection, FractionalPercent, Mirror};
 
 use crate::compile::istio::traffic::destination::{RuleContext, destination};
 use crate::compile::istio::traffic::objects::Notes;
-use crate::compile::istio::traffic::pool::duration;
 use crate::finding::codes;
 
 /// Compiles faults. Without a percentage none is injected, as in Istio.
@@ -20,19 +20,15 @@ fn delay(spec: &crd::FaultDelay, path: &str, notes: &mut Notes<'_>) -> Option<De
     if spec.percent.is_some() {
         notes.add(codes::DEPRECATED, format!("{path}.percent"), "is deprecated", "use percentage: {value: …} instead");
     }
-    let delay = duration(&spec.fixed_delay, &format!("{path}.fixedDelay"), notes)?;
+    let delay = spec.fixed_delay.value()?;
     #[expect(clippy::cast_precision_loss, reason = "0 to 100")]
     let percent = spec.percentage.as_ref().map(|it| it.value).or(spec.percent.map(|percent| percent as f64));
     Some(DelayFault { share: share(percent, path, notes)?, delay })
 }
 
 fn abort(spec: &crd::FaultAbort, path: &str, notes: &mut Notes<'_>) -> Option<AbortFault> {
-    let with = match (spec.http_status, &spec.grpc_status) {
-        (Some(status), _) => u16::try_from(status).ok().map(AbortStatus::Http),
-        (None, Some(status)) => grpc_status(status).map(AbortStatus::Grpc),
-        (None, None) => None,
-    };
-    let Some(with) = with else {
+    let http = spec.http_status.and_then(|status| u16::try_from(status).ok()).map(AbortStatus::Http);
+    let Some(with) = http.or(spec.grpc_status.value()) else {
         notes.add(codes::WITHOUT_EFFECT, path, "specifies no status", "add httpStatus or grpcStatus");
         return None;
     };
@@ -50,17 +46,7 @@ fn share(percent: Option<f64>, path: &str, notes: &mut Notes<'_>) -> Option<Frac
         );
         return None;
     };
-    let share = FractionalPercent::of_percent(percent);
-    if share.is_none() {
-        notes.not_compiled(format!("{path}.percentage"), format!("{percent} is not between 0 and 100"));
-    }
-    share
-}
-
-/// A gRPC status by name, or by number.
-fn grpc_status(name: &str) -> Option<u32> {
-    let index = federation_crds::istio::GRPC_STATUSES.iter().position(|status| *status == name)?;
-    u32::try_from(index).ok()
+    FractionalPercent::of_percent(percent)
 }
 
 /// `mirrors`, or `mirror` with its percentage; 100 % by default.

@@ -2,12 +2,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use federation_crds::OptionalField as _;
 use federation_crds::istio::virtual_service as crd;
 use mesh::model::{CorsPolicy, DirectResponse, Redirect, RedirectPort, StringMatch};
 
-use crate::compile::istio::traffic::http_match::text_match;
 use crate::compile::istio::traffic::objects::Notes;
-use crate::compile::istio::traffic::pool::duration;
 use crate::finding::codes;
 
 /// Compiles a redirect; its default status is 301.
@@ -55,7 +54,7 @@ pub(super) fn cors(spec: &crd::CorsPolicy, path: &str, notes: &mut Notes<'_>) ->
         }
     }
     for (index, origin) in spec.allow_origins.iter().enumerate() {
-        match (&origin.exact, text_match(origin)) {
+        match (&origin.exact, origin.read()) {
             (Some(exact), _) => allow_origins.push(origin_match(exact)),
             (None, Ok(origin)) => allow_origins.push(origin),
             (None, Err(why)) => notes.not_compiled(format!("{path}.allowOrigins[{index}]"), why),
@@ -66,7 +65,7 @@ pub(super) fn cors(spec: &crd::CorsPolicy, path: &str, notes: &mut Notes<'_>) ->
         allow_methods: spec.allow_methods.clone(),
         allow_headers: spec.allow_headers.clone(),
         expose_headers: spec.expose_headers.clone(),
-        max_age: duration(&spec.max_age, &format!("{path}.maxAge"), notes),
+        max_age: spec.max_age.value(),
         allow_credentials: spec.allow_credentials,
         answer_unmatched_preflights: spec.unmatched_preflights == crd::UnmatchedPreflights::Ignore,
     }
