@@ -22,7 +22,7 @@ fn main() {
     divan::main();
 }
 
-/// As at the start, and at a change of configuration.
+/// As at the start, and at a change of MeshConfig.
 #[divan::bench(sample_count = 10)]
 fn everything(bencher: Bencher<'_, '_>) {
     let inventory = Arc::new(cluster().into());
@@ -54,7 +54,7 @@ fn back_and_forth(bencher: Bencher<'_, '_>, change: fn(&mut Inventory)) {
     bencher.bench_local(|| {
         let inventory = std::mem::replace(&mut next, Arc::clone(&sources.content.inventory));
         sources.content = Arc::new(sources.content.followed_by(inventory, &sources.mesh.trust_domain));
-        assert_ne!(compiler.update(sources.clone(), &mut |_| BTreeMap::new()), Recompiled::Everything);
+        assert_eq!(compiler.update(sources.clone(), &mut |_| BTreeMap::new()).services, 1);
         assert!(published != *compiler.snapshot());
         published = compiler.snapshot().clone();
     });

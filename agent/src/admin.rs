@@ -16,7 +16,7 @@ use admin_api::agent::{
     Progress, Source,
 };
 use admin_api::view::MeshIdentity;
-use config::{Finding, LocalCluster, Severity};
+use config::{Finding, FindingSet, LocalCluster, Severity};
 use discovery::Kind;
 use discovery::server::{ConnectedClients, Snapshot};
 use mesh::CollectTree as _;
@@ -42,7 +42,7 @@ pub(crate) struct DebugState {
     pub(crate) data_dir: PathBuf,
     pub(crate) files: watch::Receiver<Arc<Files>>,
     pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
-    pub(crate) findings: watch::Receiver<Arc<Vec<Finding>>>,
+    pub(crate) findings: watch::Receiver<FindingSet>,
     pub(crate) in_force: watch::Receiver<Arc<BTreeMap<String, String>>>,
     pub(crate) compiled: watch::Receiver<Option<Arc<InForce>>>,
     pub(crate) signed_exports: watch::Receiver<Arc<SignedExports>>,

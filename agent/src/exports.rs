@@ -60,10 +60,10 @@ pub fn plan_exports(
     now: u64,
 ) -> Vec<ExportChange> {
     let mut steps = Vec::new();
-    for (name, service) in &local.services {
+    // A new export waits for its routes, or a canary would get requests meanwhile.
+    for (name, config) in configs {
+        let Some(service) = local.services.get(name) else { continue };
         let Some(requested) = &service.export else { continue };
-        // A new export waits for its routes, or a canary would get requests meanwhile.
-        let Some(config) = configs.get(name) else { continue };
         let routing = config::exported_routing(cluster, local, name, config);
         let previous = signed.get(name);
         let created_at = requested.created_at.or(previous.map(|previous| previous.created_at)).unwrap_or(now);

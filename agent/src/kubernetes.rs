@@ -1,6 +1,7 @@
 //! The agent in a Kubernetes cluster: it reads the API server, and keeps its own state there.
 
 pub(crate) mod accepted;
+mod certificate_checks;
 mod cluster_domain;
 mod gateway_api;
 pub(crate) mod imports;

@@ -6,7 +6,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use config::{Finding, LostObject};
+use config::{FindingSet, LostObject};
 use discovery::server::Snapshot;
 use identity::bootstrap::RegistrationRecord;
 use mesh::CollectTree as _;
@@ -14,7 +14,7 @@ use mesh::model::{ClusterName, Connectivity, MeshId, MeshInfo};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::compile::{Compiler, LeavingPods, Recompiled, Sources, WorkloadRegistration};
+use crate::compile::{Compiler, LeavingPods, Sources, WorkloadRegistration};
 use crate::exports::ExportedConfigs;
 use crate::facts::{RemoteFacts, now_ms};
 use crate::instance::{Fence, OwnInstance};
@@ -30,7 +30,7 @@ use crate::trust::peer_trust::PeerTrust;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a compilation. A single change is compiled at once, and those of a burst together.
 const DEBOUNCE: Duration = Duration::from_millis(20);
-/// How long revocations, roots and endpoints wait for a compilation of everything. A shorter compilation is published as
+/// How long revocations, roots and endpoints wait for a compilation. A shorter compilation is published as
 /// one change.
 const INTERIM_AFTER: Duration = Duration::from_millis(500);
 /// How often they are looked at during a longer one.
@@ -49,7 +49,7 @@ pub(crate) struct Publisher {
     pub(crate) own: watch::Receiver<OwnInstance>,
     pub(crate) snapshots: watch::Sender<Option<Arc<Snapshot>>>,
     /// What is wrong with the configuration.
-    pub(crate) findings: watch::Sender<Arc<Vec<Finding>>>,
+    pub(crate) findings: watch::Sender<FindingSet>,
     /// What the newest snapshot was compiled from, for the conditions of the objects.
     pub(crate) compiled: watch::Sender<Option<Arc<InForce>>>,
     /// For the weights in the exports.
@@ -57,7 +57,7 @@ pub(crate) struct Publisher {
     /// The files that the newest snapshot was compiled from, with hashes.
     pub(crate) in_force: watch::Sender<Arc<BTreeMap<String, String>>>,
     pub(crate) revisions: RevisionAllocator,
-    /// Shared with the thread that compiles everything.
+    /// The compilation has it while interim snapshots are sent.
     pub(crate) listeners: Arc<Mutex<PortAllocator>>,
     pub(crate) metrics: Metrics,
     /// What the newest snapshot was compiled from, and the compiler that has it.
@@ -216,35 +216,40 @@ impl Publisher {
         let listeners = Arc::clone(&self.listeners);
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let mut allocate = move |wanted: &_| lock(&listeners).allocate(wanted, now);
-        let mut previous = self.last.take().map(|(_, compiler)| compiler);
-        let touched = previous.as_mut().and_then(|compiler| compiler.update_touched(&sources, &mut allocate));
-        let (compiler, was_slow) = match previous {
-            Some(compiler) if touched.is_some() => (compiler, false),
-            Some(previous) => with_interludes(
-                move || Compiler::new(sources, &mut allocate),
-                || {
-                    self.send(previous.interim(&self.newest_sources(&from)));
-                },
-            ),
+        let (compiler, was_slow) = match self.last.take() {
+            Some((_, mut compiler)) => {
+                let previous = compiler.to_previous();
+                let interlude = || self.send(previous.interim(&self.newest_sources(&from)));
+                let (recompiled, was_slow) = with_interludes(|| compiler.update(sources, &mut allocate), interlude);
+                tracing::debug!(?recompiled, "compiled the configuration");
+                (compiler, was_slow)
+            }
             None => (Compiler::new(sources, &mut allocate), false),
         };
-        let recompiled = touched.unwrap_or(Recompiled::Everything);
-        tracing::debug!(?recompiled, "compiled the configuration");
-        if matches!(recompiled, Recompiled::Everything | Recompiled::Routes) {
-            self.report(compiler.findings().to_vec());
-            self.report_lost(&content.inventory.lost);
-            let configs = compiler.exported_configs();
-            if configs != **self.exported_configs.borrow() {
-                self.exported_configs.send_replace(Arc::new(configs));
-            }
+        let configured = compiler.config().configured();
+        self.report(&configured.findings);
+        self.report_lost(&content.inventory.lost);
+        if !Arc::ptr_eq(compiler.exported_configs(), &self.exported_configs.borrow()) {
+            self.exported_configs.send_replace(Arc::clone(compiler.exported_configs()));
         }
         // What an interim snapshot has revoked must not come back.
-        self.send(if was_slow { compiler.interim(&self.newest_sources(&from)) } else { compiler.snapshot().clone() });
+        self.send(if was_slow {
+            compiler.to_previous().interim(&self.newest_sources(&from))
+        } else {
+            compiler.snapshot().clone()
+        });
         let revision = self.snapshots.borrow().as_ref().map_or(0, |snapshot| snapshot.revision);
-        let (inventory, findings) = (Arc::clone(&content.inventory), Arc::clone(&self.findings.borrow()));
-        let (local, imported, mesh) = (Arc::clone(&content.local), compiler.imported(), Some(mesh));
-        let in_force =
-            InForce { revision, inventory, findings, local, imported, mesh, gateway_api: compiler.gateway_api() };
+        let in_force = InForce {
+            revision,
+            inventory: Arc::clone(&content.inventory),
+            findings: configured.findings.clone(),
+            local: Arc::clone(&content.local),
+            imported: compiler.imported(),
+            mesh: Some(mesh),
+            gateway_api: Arc::clone(&configured.gateway_api),
+            compiler: Some(compiler.config().clone()),
+            analyzer: self.compiled.borrow().as_ref().map(|it| Arc::clone(&it.analyzer)).unwrap_or_default(),
+        };
         self.compiled.send_replace(Some(Arc::new(in_force)));
         // After the snapshot: a file that is listed here is in effect there.
         self.in_force.send_if_modified(|current| {
@@ -269,22 +274,23 @@ impl Publisher {
     }
 }
 
-/// Does `work` on another thread, and calls `interlude` at intervals while it takes longer than [`INTERIM_AFTER`]. Returns
+/// Does `work`, while another thread calls `interlude` at intervals if that takes longer than [`INTERIM_AFTER`]. Returns
 /// the result, and whether there was an interlude.
-fn with_interludes<T: Send>(work: impl FnOnce() -> T + Send, mut interlude: impl FnMut()) -> (T, bool) {
-    let (running, ended) = mpsc::channel::<()>();
+fn with_interludes<T>(work: impl FnOnce() -> T, mut interlude: impl FnMut() + Send) -> (T, bool) {
     std::thread::scope(|scope| {
-        let worker = scope.spawn(move || {
-            let _running = running;
-            work()
+        let (running, ended) = mpsc::channel::<()>();
+        let timer = scope.spawn(move || {
+            let mut was_slow = false;
+            let pause = |was_slow| if was_slow { INTERIM_INTERVAL } else { INTERIM_AFTER };
+            while ended.recv_timeout(pause(was_slow)) == Err(RecvTimeoutError::Timeout) {
+                was_slow = true;
+                interlude();
+            }
+            was_slow
         });
-        let mut was_slow = false;
-        let pause = |was_slow| if was_slow { INTERIM_INTERVAL } else { INTERIM_AFTER };
-        while ended.recv_timeout(pause(was_slow)) == Err(RecvTimeoutError::Timeout) {
-            was_slow = true;
-            interlude();
-        }
-        (worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), was_slow)
+        let result = work();
+        drop(running);
+        (result, timer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })
 }
 
@@ -305,17 +311,12 @@ impl Publisher {
         self.metrics.lost_objects(lost.len());
     }
 
-    /// Logs new findings, publishes all. They are sorted.
-    fn report(&self, findings: Vec<Finding>) {
-        let known = Arc::clone(&self.findings.borrow());
-        for finding in findings.iter().filter(|finding| known.binary_search(finding).is_err()) {
+    /// Logs new findings, publishes all.
+    fn report(&self, findings: &FindingSet) {
+        let known = self.findings.send_replace(findings.clone());
+        for finding in findings.changed_since(&known).filter(|it| findings.contains(it)) {
             tracing::warn!(object = %finding.object, code = %finding.code, path = finding.path, "{}", finding.message);
         }
-        self.findings.send_if_modified(|current| {
-            let changed = **current != findings;
-            *current = Arc::new(findings);
-            changed
-        });
     }
 }
 

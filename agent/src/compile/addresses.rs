@@ -21,13 +21,14 @@ pub(super) struct AddressIndex {
 }
 
 impl AddressIndex {
-    /// Replaces the addresses of a service.
-    pub(super) fn set(&mut self, service: &Service) {
-        let known = self.by_service.entry(service.name.clone()).or_default();
-        for address in known.drain(..) {
-            self.owners.entry(address).or_default().retain(|(name, _)| *name != service.name);
+    /// Replaces or removes the addresses of a service.
+    pub(super) fn set(&mut self, name: &ServiceName, service: Option<&Service>) {
+        for address in self.by_service.remove(name).unwrap_or_default() {
+            self.owners.entry(address).or_default().retain(|(owner, _)| owner != name);
             self.changed.insert(address);
         }
+        let Some(service) = service else { return };
+        let known = self.by_service.entry(name.clone()).or_default();
         let remote = service.imports.values().flat_map(|import| &import.pods).flat_map(|pod| &pod.addresses);
         let own = service.cluster_addresses.iter().chain(&service.clusterset_addresses).chain(remote);
         let endpoints = service.endpoints.iter().filter(|endpoint| endpoint.belongs_to(service.name.namespace()));

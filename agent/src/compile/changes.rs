@@ -3,55 +3,45 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use config::LocalCluster;
-use config::incremental::{affects_configuration, changes_owners_of_backends};
+use config::LocalService;
+use mesh::CollectTree as _;
+
 use mesh::model::{Endpoint, ServiceName, changed_keys, changed_shared_keys};
 
 use super::sources::Sources;
 
-/// What has to be compiled again.
+/// What has to be put into the snapshot again.
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     pub(super) services: BTreeSet<ServiceName>,
     /// Changed workloads, as `<namespace>/<name>`, including deleted workloads.
     pub(super) workloads: BTreeSet<String>,
-    /// Whether any route came, went or changed.
-    pub(super) has_routes: bool,
 }
 
 impl Changes {
-    /// `None` if configuration other than routes changed, or a service, an export or a cluster came or went.
-    pub(super) fn between(before: &Sources, after: &Sources) -> Option<Self> {
-        let (old, new) = (&before.content.inventory, &after.content.inventory);
-        if before.mesh != after.mesh || !old.is_configured_like_except_routes(new) {
-            return None;
+    /// It leaves out what changes with the users' objects, which their compiler reports.
+    pub(super) fn between(before: &Sources, after: &Sources) -> Self {
+        let mut changes = Self::default();
+        changes.add_local(before, after);
+        changes.add_remote(before, after);
+        if concerns_everything(before, after) {
+            let nothing = Sources::new(after.mesh.clone(), Arc::default());
+            changes.add_local(&nothing, after);
+            changes.add_remote(&nothing, after);
         }
-        if before.revocations != after.revocations || before.trust.revoked != after.trust.revoked {
-            return None;
-        }
-        let mut changes = Self { has_routes: old.manifests != new.manifests, ..Self::default() };
-        changes.add_local(before, after)?;
-        changes.add_remote(before, after)?;
         let addresses = [
             changed_keys(&before.addresses, &after.addresses),
             changed_keys(&before.content.addresses, &after.content.addresses),
         ];
         changes.services.extend(addresses.into_iter().flatten().cloned());
-        Some(changes)
+        changes
     }
 
-    fn add_local(&mut self, before: &Sources, after: &Sources) -> Option<()> {
+    fn add_local(&mut self, before: &Sources, after: &Sources) {
         let (old, new) = (&before.content.local, &after.content.local);
-        if changes_owners_of_backends(&after.content.inventory, old, new) {
-            return None;
-        }
         for name in changed_shared_keys(&old.services, &new.services) {
-            let (old, new) = (&old.services.get(name)?.endpoints, &new.services.get(name)?.endpoints);
-            if affects_configuration(&after.content.inventory.manifests, name, old, new) {
-                return None;
-            }
             self.services.insert(name.clone());
-            let (old, new) = (memberships(old), memberships(new));
+            let [old, new] = [old, new].map(|it| it.services.get(name).map(memberships).unwrap_or_default());
             self.workloads.extend(changed_keys(&old, &new).iter().map(|pod| format!("{}/{pod}", name.namespace())));
         }
         let workloads = [
@@ -60,45 +50,46 @@ impl Changes {
             changed_keys(&before.registrations, &after.registrations),
         ];
         self.workloads.extend(workloads.into_iter().flatten().cloned());
-        let pods = changed_shared_keys(&old.pods, &new.pods).into_iter();
-        self.workloads.extend(pods.filter(|key| proxy_of(old, key) != proxy_of(new, key)).cloned());
-        Some(())
     }
 
-    fn add_remote(&mut self, before: &Sources, after: &Sources) -> Option<()> {
+    fn add_remote(&mut self, before: &Sources, after: &Sources) {
         let (old, new, own) = (&before.accepted.members, &after.accepted.members, &after.mesh.cluster);
-        if !old.keys().eq(new.keys()) {
-            return None;
-        }
-        for (old, new) in old.values().zip(new.values()).filter(|(old, new)| !Arc::ptr_eq(old, new)) {
-            if !old.offered_to(own).map(as_configured).eq(new.offered_to(own).map(as_configured)) {
-                return None;
+        for cluster in old.keys().chain(new.keys().filter(|it| !old.contains_key(*it))) {
+            let (old, new) = (old.get(cluster), new.get(cluster));
+            if old.zip(new).is_some_and(|(old, new)| Arc::ptr_eq(old, new)) {
+                continue;
             }
-            self.services.extend(changed_keys(&old.exports, &new.exports).into_iter().cloned());
+            let [old, new]: [BTreeMap<_, _>; 2] = [old, new].map(|member| {
+                let offers = member
+                    .into_iter()
+                    .flat_map(|it| it.offered_to(own).map(|(name, export)| (name, (export, it.trust.trust_domain()))));
+                offers.collect_tree()
+            });
+            self.services.extend(changed_keys(&old, &new).into_iter().copied().cloned());
         }
         if before.pods != after.pods {
             let exports = new.values().flat_map(|member| member.offered_to(own));
             self.services.extend(exports.filter(|(_, export)| !export.pods.is_empty()).map(|(name, _)| name.clone()));
         }
-        Some(())
     }
 }
 
-/// The endpoints of each workload. Policies that target the service and its export apply to it, ready or not.
-fn memberships(endpoints: &[Endpoint]) -> BTreeMap<&str, Vec<Endpoint>> {
-    let mut all: BTreeMap<&str, Vec<Endpoint>> = BTreeMap::new();
-    for endpoint in endpoints {
-        all.entry(&endpoint.name).or_default().push(Endpoint { ready: true, ..endpoint.clone() });
+fn concerns_everything(before: &Sources, after: &Sources) -> bool {
+    let (old, new) = (&before.content, &after.content);
+    before.mesh != after.mesh
+|| before.revocations != after.revocations
+|| before.trust.revoked != after.trust.revoked
+|| old.local.network != new.local.network
+|| old.inventory.lost != new.inventory.lost
+// What a lost object may have guarded is decided from all objects.
+|| (!new.inventory.lost.is_empty() && old.inventory.manifests != new.inventory.manifests)
+}
+
+/// All that the exported ports of each of a service's workloads follow from. Readiness does not matter.
+fn memberships(service: &LocalService) -> BTreeMap<&str, Vec<impl PartialEq>> {
+    let mut all: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+    for Endpoint { name, ports, identity, unmeshed_identity, .. } in &service.endpoints {
+        all.entry(name).or_default().push((&service.export, &service.ports, ports, identity, unmeshed_identity));
     }
     all
-}
-
-/// What of an export the compiled configuration depends on.
-fn as_configured<'a>((name, export): (&'a ServiceName, &'a api::trust::Export)) -> (&'a ServiceName, u64, &'a str) {
-    (name, export.created_at, &export.traffic_distribution)
-}
-
-/// What a workload's configuration takes from its pod directly: whether it has a sidecar, and the settings of its proxy.
-fn proxy_of<'a>(local: &'a LocalCluster, key: &str) -> (bool, Option<&'a str>) {
-    local.pods.get(key).map_or((false, None), |pod| (pod.has_sidecar, pod.proxy_config.as_deref()))
 }

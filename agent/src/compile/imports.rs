@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::Compiled;
+use config::Configured;
 use config::local::distribution::TrafficDistribution;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterExport, ClusterName, Group, Import, Protocol, ServiceName};
@@ -42,7 +42,7 @@ pub(super) fn imported(sources: &Sources) -> BTreeMap<ServiceName, config::Impor
 }
 
 /// Ports of imported services that unmeshed clients may use at the gateways, by their ClusterTrafficPolicy.
-pub(super) fn unmeshed_ports(configured: &Compiled, sources: &Sources) -> BTreeSet<ServicePortKey> {
+pub(super) fn unmeshed_ports(configured: &Configured, sources: &Sources) -> BTreeSet<ServicePortKey> {
     let rules = |name: &ServiceName| configured.services.get(name)?.clusters.as_ref();
     let imported = sources.accepted.members.values().flat_map(|member| member.offered_to(&sources.mesh.cluster));
     let allowed = imported.filter(|(name, _)| rules(name).is_some_and(|rules| rules.unmeshed_clients));

@@ -1,19 +1,42 @@
 //! What proxies get while the configuration is being compiled: the previous configuration, with the newest revocations,
 //! roots, gateways and endpoints. None of those may wait for the objects of a namespace.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use config::{LocalCluster, LocalService};
+use config::{Configured, ImportedService, LocalCluster, LocalService};
 use discovery::server::Snapshot;
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{ServiceName, changed_keys, changed_shared_keys};
 
 use super::sources::{Inputs, Sources};
 use super::{Compiler, services, topology, trust};
+use crate::listeners::ServicePortKey;
 use crate::source::Content;
 
+/// The result of a compilation, for the time of the next one.
+pub(crate) struct Previous {
+    sources: Sources,
+    imported: OrdMap<ServiceName, ImportedService>,
+    configured: Configured,
+    listeners: BTreeMap<ServicePortKey, u16>,
+    pub(super) snapshot: Snapshot,
+}
+
 impl Compiler {
+    pub(crate) fn to_previous(&self) -> Previous {
+        Previous {
+            sources: self.sources.clone(),
+            imported: self.imported(),
+            configured: self.config.configured().clone(),
+            listeners: self.listeners.clone(),
+            snapshot: self.snapshot.clone(),
+        }
+    }
+}
+
+impl Previous {
     /// The snapshot with whatever of `newest` needs no compilation of the users' objects, at revision 0.
     ///
     /// Services and workloads neither come nor go. A new pod gets its policies, and becomes ready, only afterwards.
@@ -32,9 +55,8 @@ impl Compiler {
         let mut snapshot = self.snapshot.clone();
         topology::put(&mut snapshot, &inputs);
         trust::put(&mut snapshot, sources);
-        for mut service in services::compile(&inputs, &changed) {
-            trust::drop_revoked_servers(&mut service, sources);
-            services::put(&mut snapshot, &inputs, &service);
+        for (name, service) in services::compile(&inputs, &changed).filter(|(_, it)| it.is_some()) {
+            services::put(&mut snapshot, &inputs, name, service.as_ref());
         }
         snapshot
     }

@@ -86,7 +86,7 @@ impl LeavingPod {
     ) -> Option<Self> {
         let decode = |bytes: &[u8]| wire::Workload::decode(bytes).ok();
         // One policy can change every workload of a cluster, and parsing all their configurations would take long.
-        if left.is_empty() && decode(&before.bytes)?.ports == decode(&after.bytes)?.ports {
+        if left.is_empty() && decode(before.outline())?.ports == decode(after.outline())?.ports {
             return None;
         }
         let (before, workload) = (decode(&before.bytes)?, decode(after.whole())?);

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use config::LostObject;
 use config::resolve::lost::{Losses, Names};
 use discovery::Kind;
-use mesh::model::{AuthorizationAction, AuthorizationRule, AuthorizationRules, ObjectRef, Origin, WorkloadConfig};
+use mesh::model::{AuthorizationAction, AuthorizationRule, AuthorizationRules, ObjectRef, Origin};
 
 /// The resources that proxies keep. Trust and gateways are never among them: a cluster can be cut off meanwhile.
 pub(super) fn held(losses: &Losses<'_>) -> BTreeMap<Kind, BTreeSet<String>> {
@@ -26,14 +26,10 @@ pub(super) fn held(losses: &Losses<'_>) -> BTreeMap<Kind, BTreeSet<String>> {
     held
 }
 
-/// Makes those of the workloads (`<namespace>/<name>`) deny everything that a lost object may have guarded.
-pub(super) fn close(configs: &mut BTreeMap<String, WorkloadConfig>, keys: &BTreeSet<String>, losses: &Losses<'_>) {
-    for key in keys {
-        if let Some((lost, _)) = losses.all.iter().find(|(_, reach)| reach.guarded.contains(key)) {
-            let deny = deny_all(lost, key.split('/').next().unwrap_or_default());
-            configs.entry(key.clone()).or_default().inbound.authorization.push(Arc::new(deny));
-        }
-    }
+/// The policy that denies everything, if a lost object may have guarded a workload (`<namespace>/<name>`).
+pub(super) fn guard(key: &str, losses: &Losses<'_>) -> Option<Arc<AuthorizationRules>> {
+    let (lost, _) = losses.all.iter().find(|(_, reach)| reach.guarded.contains(key))?;
+    Some(Arc::new(deny_all(lost, key.split('/').next().unwrap_or_default())))
 }
 
 /// It bears the name of the object, which access logs and `hubctl explain` then show.

@@ -15,25 +15,35 @@ use super::imports::{ClusterImport, imports_of};
 use super::sources::Inputs;
 use crate::exports::is_exported;
 
-/// The services of these names, as far as they are local or imported.
-pub(super) fn compile(inputs: &Inputs<'_>, names: &BTreeSet<ServiceName>) -> impl Iterator<Item = Service> {
-    imports_of(inputs, names).into_iter().filter_map(move |(name, imports)| {
+/// The service of each name, if it is local or imported.
+pub(super) fn compile<'a>(
+    inputs: &Inputs<'_>,
+    names: &'a BTreeSet<ServiceName>,
+) -> impl Iterator<Item = (&'a ServiceName, Option<Service>)> {
+    imports_of(inputs, names).into_iter().map(move |(name, imports)| {
         let exists = !imports.is_empty() || inputs.sources.content.local.services.contains_key(name);
-        exists.then(|| service(inputs, name, &imports))
+        let mut service = exists.then(|| service(inputs, name, &imports));
+        service.iter_mut().for_each(|it| super::trust::drop_revoked_servers(it, inputs.sources));
+        (name, service)
     })
 }
 
-/// Adds or replaces a service and its names in DNS.
-pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>, service: &Service) {
-    let name = service.name.to_string();
-    if service.export.is_some() || !service.imports.is_empty() {
-        snapshot.shared_services.insert(name.clone());
-    }
-    match hosts::entry(inputs, service).as_ref().or_else(|| inputs.configured.hosts.get(&service.name)) {
+/// Adds, replaces or removes a service and its names in DNS.
+pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>, key: &ServiceName, service: Option<&Service>) {
+    let name = key.to_string();
+    match service.is_some_and(|it| it.export.is_some() || !it.imports.is_empty()) {
+        true => snapshot.shared_services.insert(name.clone()),
+        false => snapshot.shared_services.remove(&name),
+    };
+    match service.and_then(|it| hosts::entry(inputs, it)).as_ref().or_else(|| inputs.configured.entries.hosts.get(key))
+    {
         Some(host) => snapshot.insert(Kind::HostEntry, name.clone(), &api::discovery::HostEntry::from(host)),
         None => snapshot.remove(Kind::HostEntry, &name),
     }
-    snapshot.insert(Kind::Service, name, &api::discovery::Service::from(service));
+    match service {
+        Some(service) => snapshot.insert(Kind::Service, name, &api::discovery::Service::from(service)),
+        None => snapshot.remove(Kind::Service, &name),
+    }
 }
 
 fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterName, ClusterImport>) -> Service {
@@ -57,7 +67,7 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
         endpoint.plain_ports = ports.filter(|port| plain.contains(*port)).collect_tree();
     }
     let headless = headless.or(merged.as_ref().map(|merged| merged.headless)).unwrap_or(false);
-    let mut config = inputs.configured.services.get(name).cloned().unwrap_or_default();
+    let mut config = inputs.configured.services.get(name).cloned().map(Arc::unwrap_or_clone).unwrap_or_default();
     config.session_affinity = match local {
         Some(local) => local.session_affinity,
         None => merged.as_ref().and_then(|merged| merged.session_affinity),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use config::Compiled;
+use config::Configured;
 use mesh::model::{ClusterName, Connectivity, MeshInfo, Namespace, Revocations, ServiceName};
 
 use crate::imports::AcceptedFacts;
@@ -86,7 +86,7 @@ pub struct WorkloadRegistration {
 pub(super) struct Inputs<'a> {
     pub(super) sources: &'a Sources,
     /// The users' configuration.
-    pub(super) configured: &'a Compiled,
+    pub(super) configured: &'a Configured,
     /// Ports of the gateways for unmeshed clients.
     pub(super) listeners: &'a BTreeMap<ServicePortKey, u16>,
 }

@@ -7,6 +7,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use api::trust::{Bundle, Export, Gateway, GatewaySet, Signed};
+use discovery::Kind;
 use discovery::server::Peer;
 use identity::{ClusterCa, TrustBundle};
 use mesh::model::{

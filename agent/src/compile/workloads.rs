@@ -1,64 +1,56 @@
 //! Workloads: pods with a sidecar, registered ones, and unmeshed pods that gateways serve.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use config::resolve::addresses::own_workload_key;
+use config::resolve::addresses::workload_key;
+use config::resolve::lost::Losses;
 use config::{LocalCluster, LocalService};
 use discovery::Kind;
 use discovery::server::{Enforcer, Snapshot};
 use imbl::OrdMap;
 use mesh::CollectTree as _;
-use mesh::model::{
-    MtlsMode, SYSTEM_NAMESPACE, ServiceName, SpiffeId, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
-};
+use mesh::model::{MtlsMode, SYSTEM_NAMESPACE, ServiceName, SpiffeId, UnmeshedWorkload, Workload, WorkloadPort};
 
 use super::services::export_policy;
-use super::sources::{Sources, WorkloadRegistration};
+use super::sources::{Inputs, Sources, WorkloadRegistration};
 
-/// `<namespace>/<name>` of every workload.
-pub(super) fn all(sources: &Sources) -> BTreeSet<String> {
+/// Updates some keys among all workloads. Gateways serve unmeshed pods as their sidecars would, so those are configured
+/// like all others.
+pub(super) fn update(all: &mut OrdMap<String, Workload>, sources: &Sources, keys: &BTreeSet<String>) {
     let local = &sources.content.local;
-    local
-        .workloads
-        .keys()
-        .chain(local.unmeshed_workloads.keys())
-        .chain(sources.registrations.keys())
-        .cloned()
-        .collect_tree()
-}
-
-/// Makes these the workloads of `local`, as far as they exist. Those that only registered are configured like all others.
-pub(super) fn select(local: &mut LocalCluster, sources: &Sources, keys: &BTreeSet<String>) {
-    let all = &sources.content.local;
-    local.pods = all.pods.clone();
-    local.pod_addresses = all.pod_addresses.clone();
-    local.workloads = only(&all.workloads, keys.iter());
-    add_registered(&mut local.workloads, keys.iter().filter_map(|key| sources.registrations.get_key_value(key)));
-    // Gateways serve them as their sidecars would, so they are configured like all others. A registered pod is meshed.
-    local.unmeshed_workloads =
-        only(&all.unmeshed_workloads, keys.iter().filter(|key| !local.workloads.contains_key(*key)));
-    for (key, stand_in) in &local.unmeshed_workloads {
-        local.workloads.insert(key.clone(), stand_in.workload.clone());
+    if sources.registrations.is_empty() && local.unmeshed_workloads.is_empty() {
+        // This saves the memory of a copy.
+        return all.clone_from(&local.workloads);
     }
-    add_exported_ports(&mut local.workloads, &local.services);
+    for key in keys {
+        match meshed(sources, key).or_else(|| Some(local.unmeshed_workloads.get(key)?.workload.clone())) {
+            Some(workload) => all.insert(key.clone(), workload),
+            None => all.remove(key),
+        };
+    }
 }
 
-/// Moves the selected workloads from `local` into the snapshot, and removes those that no longer exist.
+/// Puts some workloads into the snapshot, and removes those that no longer exist.
 pub(super) fn put(
     snapshot: &mut Snapshot,
-    sources: &Sources,
-    local: &mut LocalCluster,
-    mut configs: BTreeMap<String, WorkloadConfig>,
+    Inputs { sources, configured, .. }: &Inputs<'_>,
+    all: &OrdMap<String, Workload>,
+    losses: &Losses<'_>,
     keys: &BTreeSet<String>,
 ) {
+    let local = &sources.content.local;
     let deny_revoked = super::trust::deny_policy(sources);
+    let unconfigured = Arc::default();
     for key in keys {
-        configs.entry(key.clone()).or_default().inbound.authorization.extend(deny_revoked.clone());
-        let config = Arc::new(configs.remove(key).unwrap_or_default());
-        let mut workload = local.workloads.remove(key).map(|workload| Workload { config, ..workload });
-        let unmeshed = local.unmeshed_workloads.remove(key);
-        let unmeshed = unmeshed.and_then(|pod| Some(UnmeshedWorkload { workload: workload.take()?, ..pod }));
+        let mut config = Arc::clone(configured.workloads.get(key).unwrap_or(&unconfigured));
+        for policy in super::lost::guard(key, losses).into_iter().chain(deny_revoked.clone()) {
+            Arc::make_mut(&mut config).inbound.authorization.push(policy);
+        }
+        let mut workload = all.get(key).map(|it| with_exported_ports(Workload { config, ..it.clone() }, local));
+        // A registered pod is meshed.
+        let unmeshed = local.unmeshed_workloads.get(key).filter(|_| meshed(sources, key).is_none());
+        let unmeshed = unmeshed.and_then(|pod| Some(UnmeshedWorkload { workload: workload.take()?, ..pod.clone() }));
         snapshot.shared_limits.set(Enforcer::Gateways(key.clone()), unmeshed.as_ref().map(|pod| &*pod.workload.config));
         snapshot.shared_limits.set(Enforcer::Own(key.clone()), workload.as_ref().map(|pod| &*pod.config));
         match unmeshed {
@@ -77,56 +69,52 @@ pub(super) fn put(
     }
 }
 
-/// The services of which a workload is an endpoint.
-pub(super) fn services_of<'a>(local: &'a LocalCluster, key: &'a str) -> impl Iterator<Item = &'a ServiceName> {
-    let (namespace, pod) = key.split_once('/').unwrap_or_default();
-    let has = move |(name, service): &(&ServiceName, &LocalService)| {
-        let wanted = if name.namespace().as_str() == namespace { pod } else { key };
-        service.endpoints.iter().any(|endpoint| endpoint.name == wanted)
+/// The services of which one of these workloads is an endpoint.
+pub(super) fn services_of<'a>(
+    local: &'a LocalCluster,
+    keys: &'a BTreeSet<String>,
+) -> impl Iterator<Item = &'a ServiceName> {
+    let has = |(name, service): &(&ServiceName, &LocalService)| {
+        service.endpoints.iter().any(|endpoint| keys.contains(&workload_key(name.namespace(), endpoint)))
     };
     local.services.iter().filter(has).map(|(name, _)| name)
 }
 
-fn only<'a, T: Clone>(all: &OrdMap<String, T>, keys: impl Iterator<Item = &'a String>) -> OrdMap<String, T> {
-    keys.filter_map(|key| all.get(key).map(|value| (key.clone(), value.clone()))).collect()
+/// A workload with a sidecar. One that has registered but has no EndpointSlice offers no port.
+fn meshed(sources: &Sources, key: &str) -> Option<Workload> {
+    let known = sources.content.local.workloads.get(key).cloned();
+    let (namespace, name) = key.split_once('/')?;
+    let is_valid = |it: &&WorkloadRegistration| namespace == it.namespace.as_str() && namespace != SYSTEM_NAMESPACE;
+    let Some(registration) = sources.registrations.get(key).filter(is_valid) else { return known };
+    let workload = known.unwrap_or_else(|| Workload {
+        namespace: registration.namespace.clone(),
+        name: name.to_owned(),
+        service_account: registration.account.clone(),
+        labels: canonical_labels::completed(&registration.labels, canonical_labels::workload_of(name)),
+        ports: Vec::new(),
+        mtls: MtlsMode::Permissive,
+        locality: registration.locality.clone(),
+        config: Arc::default(),
+    });
+    // The registration determines the identity of the workload, not the slice.
+    Some(Workload { service_account: registration.account.clone(), ..workload })
 }
 
-/// Registered workloads without an EndpointSlice: they offer no port but have a sidecar.
-fn add_registered<'a>(
-    workloads: &mut OrdMap<String, Workload>,
-    registrations: impl Iterator<Item = (&'a String, &'a WorkloadRegistration)>,
-) {
-    for (key, registration) in registrations {
-        let Some((namespace, name)) = key.split_once('/') else { continue };
-        if namespace != registration.namespace.as_str() || namespace == SYSTEM_NAMESPACE {
-            continue;
-        }
-        let workload = workloads.entry(key.clone()).or_insert_with(|| Workload {
-            namespace: registration.namespace.clone(),
-            name: name.to_owned(),
-            service_account: registration.account.clone(),
-            labels: canonical_labels::completed(&registration.labels, canonical_labels::workload_of(name)),
-            ports: Vec::new(),
-            mtls: MtlsMode::Permissive,
-            locality: registration.locality.clone(),
-            config: Arc::default(),
-        });
-        // The registration determines the identity of the workload, not the slice.
-        workload.service_account.clone_from(&registration.account);
-    }
-}
-
-/// Adds to each workload the ports that exported services map to: its sidecar opens no other port to other clusters.
-fn add_exported_ports(workloads: &mut OrdMap<String, Workload>, services: &OrdMap<ServiceName, LocalService>) {
-    for (name, service) in services {
+/// Adds the ports that exported services map to: the workload's sidecar opens no other port to other clusters.
+fn with_exported_ports(mut workload: Workload, local: &LocalCluster) -> Workload {
+    let names: BTreeSet<ServiceName> = workload.ports.iter().flat_map(|port| &port.services).cloned().collect_tree();
+    for service in
+        names.iter().filter(|it| *it.namespace() == workload.namespace).filter_map(|it| local.services.get(it))
+    {
         let Some(policy) = export_policy(service) else { continue };
-        for endpoint in &service.endpoints {
-            let Some(key) = own_workload_key(name.namespace(), endpoint) else { continue };
+        let first = service.endpoints.partition_point(|it| it.name < workload.name);
+        let own = service.endpoints[first..].iter().take_while(|it| it.name == workload.name);
+        for endpoint in own.filter(|it| it.belongs_to(&workload.namespace)) {
             // A gateway must not serve an export that does not let it act for the pod.
             if endpoint.identity.is_none() && endpoint.unmeshed_identity.is_none() {
                 continue;
             }
-            let Some(workload) = workloads.get_mut(&key) else { continue };
+
             for offered in &service.ports {
                 let Some(number) = endpoint.ports.get(&offered.number) else { continue };
                 let leads = |port: &&mut WorkloadPort| {
@@ -140,4 +128,5 @@ fn add_exported_ports(workloads: &mut OrdMap<String, Workload>, services: &OrdMa
             }
         }
     }
+    workload
 }

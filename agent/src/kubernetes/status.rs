@@ -10,19 +10,22 @@
 
 mod analysis;
 mod conditions;
+mod in_force;
 mod plan;
+mod round;
 mod warnings;
 mod writer;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use config::{LocalCluster, Severity};
+use config::LocalCluster;
 use federation_crds::ManifestKey;
 use k8s_openapi::jiff::Timestamp;
 use kube::Client;
 use mesh::CollectTree as _;
+use round::Round;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -32,9 +35,9 @@ use crate::facts::RemoteFacts;
 use crate::kubernetes::retries::Retries;
 use crate::kubernetes::watch::Objects;
 pub(crate) use conditions::dated;
-pub(crate) use plan::InForce;
-use plan::{Analysis, Inputs, plan};
-use warnings::{Warning, warnings};
+pub(crate) use in_force::InForce;
+use plan::{Analysis, outdated, plan};
+use warnings::Warning;
 use writer::{Conditions, Writer};
 
 /// Changes that follow each other closely, such as those of `kubectl apply -f DIRECTORY`, are written together.
@@ -65,14 +68,16 @@ pub(crate) struct StatusSources {
 /// Keeps the conditions in sync until shutdown.
 pub(crate) async fn run(client: Client, sources: StatusSources, shutdown: CancellationToken) {
     let (results, analysis) = watch::channel(Arc::default());
-    let analyzing = analysis::run(sources.in_force.clone(), sources.may_write.clone(), results);
+    let analyzing = analysis::run(sources.in_force.clone(), results);
     let mut reporter = Reporter {
         analysis,
         writer: Writer::new(client),
         sources,
         known: None,
         retries: Retries::default(),
-        uids: BTreeMap::new(),
+        last: None,
+        unwritten: BTreeSet::new(),
+        warnings: BTreeSet::new(),
         warned: BTreeSet::new(),
     };
     let work = async {
@@ -123,8 +128,11 @@ struct Reporter {
     analysis: watch::Receiver<Arc<Analysis>>,
     known: Option<Known>,
     retries: Retries<ManifestKey, ()>,
-    /// The objects of the last round.
-    uids: BTreeMap<ManifestKey, Option<String>>,
+    last: Option<Round>,
+    /// The objects whose conditions could not be written yet.
+    unwritten: BTreeSet<ManifestKey>,
+    /// The warnings that hold.
+    warnings: BTreeSet<Warning>,
     /// The warnings that were recorded and still hold.
     warned: BTreeSet<Warning>,
 }
@@ -137,13 +145,13 @@ impl Reporter {
         let in_force = self.sources.in_force.borrow_and_update().clone();
         if !*self.sources.may_write.borrow_and_update() {
             // Another agent writes from now on: what is known here becomes outdated.
-            self.known = None;
+            (self.known, self.last) = (None, None);
             return later;
         }
         let Some(in_force) = in_force else { return later };
         if self.known.as_ref().is_none_or(|known| known.outdated_at <= now) {
             match self.writer.list().await {
-                Ok(conditions) => self.known = Some(Known { conditions, outdated_at: later }),
+                Ok(conditions) => (self.known, self.last) = (Some(Known { conditions, outdated_at: later }), None),
                 Err(error) => {
                     tracing::warn!(error = &error as &dyn std::error::Error, "cannot determine the status of objects");
                     return now + PAUSE;
@@ -151,39 +159,37 @@ impl Reporter {
             }
         }
         let Some(known) = &mut self.known else { return later };
-        let refused = self.sources.objects.borrow_and_update().refused.clone();
-        // An object that was deleted and made again has no conditions, although name and generation are the same.
-        let objects =
-            in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
-        let objects = objects.map(|manifest| (manifest.key(), manifest.metadata().uid.clone()));
-        let uids = refused.keys().map(|key| (key.clone(), None)).chain(objects).collect_tree();
-        for (key, uid) in std::mem::replace(&mut self.uids, uids) {
-            if self.uids.get(&key).is_none_or(|now| uid.is_some() && *now != uid) {
-                known.conditions.remove(&key);
-            }
-        }
-        let analysis = Arc::clone(&self.analysis.borrow_and_update());
-        let mut changes = {
-            let inputs = Inputs {
-                in_force: &in_force,
-                analysis: &analysis,
-                refused: &refused,
-                local: &self.sources.local.borrow_and_update(),
-                signed_exports: &self.sources.signed_exports.borrow_and_update(),
-                accepted: &self.sources.facts.borrow_and_update().accepted,
-            };
-            plan(&inputs, &known.conditions, Timestamp::now())
+        let round = Round {
+            in_force,
+            analysis: Arc::clone(&self.analysis.borrow_and_update()),
+            objects: Arc::clone(&self.sources.objects.borrow_and_update()),
+            local: Arc::clone(&self.sources.local.borrow_and_update()),
+            signed_exports: Arc::clone(&self.sources.signed_exports.borrow_and_update()),
+            facts: Arc::clone(&self.sources.facts.borrow_and_update()),
         };
+        for key in self.last.iter().flat_map(|last| round.deleted_since(last)) {
+            known.conditions.remove(key);
+        }
+        if self.last.as_ref().is_none_or(|last| round.may_have_other_warnings(last)) {
+            self.warnings = round.warnings();
+        }
+        let keys = &outdated(&round.inputs(), self.last.as_ref().map(Round::inputs).as_ref()) | &self.unwritten;
+        let mut changes = plan(&round.inputs(), keys, &known.conditions, Timestamp::now());
+        self.unwritten = changes.iter().map(|change| change.key.clone()).collect_tree();
+        self.last = Some(round);
         // A kind whose CRD was installed since the list.
         if changes.iter().any(|change| !self.writer.serves(change.key.kind)) {
             changes.retain(|change| self.writer.serves(change.key.kind));
             known.outdated_at = known.outdated_at.min(now + PAUSE);
         }
-        self.retries.retain(|key| changes.iter().any(|change| change.key == *key));
+        self.retries.retain(|key| self.unwritten.contains(key) && self.writer.serves(key.kind));
         changes.retain(|change| self.retries.may_try(&change.key, &(), now));
         for (key, outcome) in self.writer.write_all(changes).await {
             match outcome {
-                Ok(conditions) => drop(known.conditions.insert(key, conditions)),
+                Ok(conditions) => {
+                    self.unwritten.remove(&key);
+                    known.conditions.insert(key, conditions);
+                }
                 Err(error) => {
                     if self.retries.handle_failure(&key, (), now, &mut rand::rng()) {
                         tracing::warn!(object = %key, error = &error as &dyn std::error::Error, "failed to write the object's status");
@@ -192,15 +198,12 @@ impl Reporter {
             }
         }
         let next = self.retries.next().unwrap_or(later).min(known.outdated_at);
-        // Most Services have an informational finding, which is no reason for a warning.
-        let serious = analysis.findings.iter().filter(|finding| finding.severity != Severity::Info);
-        let warnings =
-            warnings(in_force.findings.iter().chain(serious), &refused, &self.sources.facts.borrow().refused);
-        if self.warn(&warnings).await { next } else { next.min(now + PAUSE) }
+        if self.warn().await { next } else { next.min(now + PAUSE) }
     }
 
     /// Records warnings that are new; returns whether none is left.
-    async fn warn(&mut self, warnings: &BTreeSet<Warning>) -> bool {
+    async fn warn(&mut self) -> bool {
+        let warnings = &self.warnings;
         self.warned.retain(|warning| warnings.contains(warning));
         let new: Vec<Warning> = warnings.difference(&self.warned).take(MAX_WARNINGS).cloned().collect();
         for warning in new {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use config::{Finding, LocalCluster};
+use config::{FindingSet, LocalCluster};
 use discovery::server::Snapshot;
 use hub_client::HubClient;
 use tokio::sync::watch;
@@ -38,7 +38,7 @@ pub(super) struct Receivers {
     /// The newest configuration for proxies.
     pub(super) snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
     /// The problems that the last compilation found.
-    pub(super) findings: watch::Receiver<Arc<Vec<Finding>>>,
+    pub(super) findings: watch::Receiver<FindingSet>,
     /// What the newest snapshot was compiled from, for object status and the webhooks.
     pub(super) compiled: watch::Receiver<Option<Arc<InForce>>>,
     /// The compiled routes and DestinationRules of the exported services.
@@ -64,7 +64,7 @@ pub(super) struct Senders {
 /// The outputs of a compilation. [`Receivers`] describes each channel.
 pub(super) struct PublisherSenders {
     pub(super) snapshots: watch::Sender<Option<Arc<Snapshot>>>,
-    pub(super) findings: watch::Sender<Arc<Vec<Finding>>>,
+    pub(super) findings: watch::Sender<FindingSet>,
     pub(super) compiled: watch::Sender<Option<Arc<InForce>>>,
     pub(super) exported_configs: watch::Sender<Arc<ExportedConfigs>>,
     pub(super) in_force: watch::Sender<Arc<BTreeMap<String, String>>>,
@@ -94,7 +94,7 @@ pub(super) fn open(restored: RestoredState, own: OwnInstance) -> (Senders, Recei
         trust: watch::Sender::new(Arc::default()),
         publisher: PublisherSenders {
             snapshots: watch::Sender::new(None),
-            findings: watch::Sender::new(Arc::default()),
+            findings: watch::Sender::default(),
             compiled: watch::Sender::new(None),
             exported_configs: watch::Sender::new(Arc::default()),
             in_force: watch::Sender::new(Arc::default()),

@@ -82,7 +82,7 @@ fn document<T: DeserializeOwned + Default>(
 }
 
 /// Encodes a configuration document; the default is empty.
-fn to_document<T: Serialize + Default + PartialEq>(value: &T) -> Vec<u8> {
+pub fn to_document<T: Serialize + Default + PartialEq>(value: &T) -> Vec<u8> {
     if *value == T::default() {
         return Vec::new();
     }

@@ -5,8 +5,9 @@
 
 mod access_differences;
 mod aliases;
+mod analyzer;
 mod calls;
-mod candidate;
+
 mod captures;
 mod checks;
 mod clusters;
@@ -32,9 +33,9 @@ mod subsets;
 mod unmeshed_exports;
 
 pub use crate::finding::codes;
-pub use candidate::of_candidate;
-pub use clusters::{ClusterManifests, analyze_mesh, imports};
-pub use credentials::{check_key_pairs, of_running_cluster};
+pub use analyzer::{Analyzer, of_running_cluster};
+pub use clusters::{ClusterManifests, analyze_mesh, check_key_pairs, imports};
+
 pub use effect::{not_in_effect, rejected};
 pub use excerpt::Gaps;
 

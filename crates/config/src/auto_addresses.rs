@@ -12,6 +12,16 @@ pub(crate) enum AddressRange {
     Services,
 }
 
+impl AddressRange {
+    pub(crate) fn contains(self, address: IpAddr) -> bool {
+        let slot = match address {
+            IpAddr::V4(address) => address.to_ipv6_mapped().segments()[7],
+            IpAddr::V6(address) => address.segments()[7],
+        };
+        addresses(self, slot).contains(&address)
+    }
+}
+
 /// The last usable slot of a /16; the first and the last address are not used.
 const MAX_SLOT: u16 = u16::MAX - 1;
 

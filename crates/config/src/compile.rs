@@ -4,104 +4,85 @@
 //! hold what they share, and the limits on the result.
 
 pub(crate) mod compiled;
+pub(crate) mod configured;
 pub mod exported;
 mod failing;
 pub mod gateway_api;
 pub(crate) mod istio;
 mod json_size;
-mod memo;
+
 mod pod_listeners;
 mod proxy_protocol;
 mod request_limits;
 mod responses;
 pub(crate) mod secrets;
 mod size_limit;
+pub(crate) mod steps;
 mod unprotected;
 mod widen;
+pub(crate) mod workload;
 
-use crate::resolve::Resolved;
-use crate::resolve::input::Input;
+use crate::resolve::input::{Input, SharedInput};
+use crate::resolve::stage::Subject;
+use crate::resolve::store::Store;
 use compiled::Compiled;
-use istio::gateways::{self, Bindings, Party};
-use istio::{security, telemetry, traffic};
-use memo::Memo;
-
-/// The compiled routes of one compilation. They are valid for the next if it has the same other objects and services.
-#[derive(Debug, Default)]
-pub(crate) struct RouteMemo {
-    virtual_services: Memo<traffic::Remembered>,
-    gateway_api: Memo<gateway_api::Remembered>,
-    sizes: size_limit::RuleSizes,
-}
+use configured::{Changed, Configured};
+use size_limit::RuleSizes;
 
 /// Compiles the configuration of a cluster. It never fails and does not depend on the order of the manifests.
 pub fn compile(input: &Input<'_>) -> Compiled {
-    compile_resolved(&Resolved::new(input))
+    Compiler::new(&input.into()).configured.to_compiled()
 }
 
-pub(crate) fn compile_resolved(resolved: &Resolved<'_>) -> Compiled {
-    compile_remembering(resolved, &mut RouteMemo::default())
+/// Follows a cluster. A clone takes constant time, and can then follow other changes.
+#[derive(Debug, Clone)]
+pub struct Compiler {
+    pub(crate) store: Store,
+    configured: Configured,
+    sizes: RuleSizes,
 }
 
-pub(crate) fn compile_remembering(resolved: &Resolved<'_>, memo: &mut RouteMemo) -> Compiled {
-    let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
-    let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
-    traffic::compile_policies(resolved, &mut compiled);
-    add_listeners(resolved, &routes, memo, &mut compiled);
-    size_limit::limit_routes(&mut memo.sizes, &mut compiled);
-    size_limit::limit_destination_rules(&mut compiled);
-    add_workloads(resolved, compiled)
-}
-
-/// Runs only the steps that read routes. Of the rest, a step may depend on routes only through `entries`.
-pub(crate) fn compile_routes(resolved: &Resolved<'_>, memo: &mut RouteMemo) -> Compiled {
-    let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
-    let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
-    add_listeners(resolved, &routes, memo, &mut compiled);
-    size_limit::limit_routes(&mut memo.sizes, &mut compiled);
-    compiled.findings.sort();
-    compiled
-}
-
-/// Compiles workloads that run no Gateway. It skips the steps that visit every service, so services get no configuration.
-pub(crate) fn compile_sidecars(resolved: &Resolved<'_>) -> Compiled {
-    let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
-    traffic::compile_for_sidecars(resolved, &mut compiled);
-    add_workloads(resolved, compiled)
-}
-
-/// Earlier servers win a conflict, so that no other namespace can displace those of a pod's owners.
-fn add_listeners(
-    resolved: &Resolved<'_>,
-    routes: &[traffic::BoundRoutes],
-    memo: &mut RouteMemo,
-    compiled: &mut Compiled,
-) {
-    let bindings = Bindings::new(routes);
-    gateways::compile(resolved, &bindings, Party::Owners, compiled);
-    let placeholders = gateway_api::compile(resolved, &mut memo.gateway_api, compiled);
-    gateways::compile(resolved, &bindings, Party::Guests, compiled);
-    for config in compiled.workloads.values_mut().flat_map(|it| &mut it.gateway) {
-        pod_listeners::finish(config, &placeholders);
+impl Compiler {
+    /// Compiles everything.
+    pub fn new(input: &SharedInput) -> Self {
+        let mut compiler =
+            Self { store: Store::new(input), configured: Configured::default(), sizes: RuleSizes::default() };
+        compiler.settle(&compiler.store.subjects(), &mut Changed::default());
+        compiler
     }
-}
 
-fn add_workloads(resolved: &Resolved<'_>, mut compiled: Compiled) -> Compiled {
-    gateways::set_trusted_hops(resolved, &mut compiled);
-    traffic::set_default_retry(resolved, &mut compiled);
-    security::compile(resolved, &mut compiled);
-    responses::compile(resolved, &mut compiled);
-    telemetry::compile(resolved, &mut compiled);
-    let mesh_config = &resolved.mesh_config;
-    if !mesh_config.paths.is_default() || mesh_config.istio_access_log || resolved.local.cluster_domain.is_some() {
-        for key in resolved.local.workloads.keys() {
-            let config = compiled.workloads.entry(key.clone()).or_default();
-            config.paths = mesh_config.paths;
-            config.istio_access_log = mesh_config.istio_access_log;
-            config.cluster_domain.clone_from(&resolved.local.cluster_domain);
+    /// Compiles what depends on the difference from the previous input.
+    pub fn update(&mut self, input: &SharedInput) -> Changed {
+        let (subjects, mut changed) = self.take_input(input);
+        self.settle(&subjects, &mut changed);
+        changed
+    }
+
+    /// The result for the newest input.
+    pub fn configured(&self) -> &Configured {
+        &self.configured
+    }
+
+    /// The computations, for their statistics.
+    pub fn graph(&self) -> &incremental::Graph {
+        &self.store.graph
+    }
+
+    /// Returns the subjects that may have come or gone, and the results that were discarded.
+    pub(crate) fn take_input(&mut self, input: &SharedInput) -> (Vec<Subject>, Changed) {
+        if self.store.has_settings_of(input) {
+            return (self.store.update(input), Changed::default());
+        }
+        self.store = Store::new(input);
+        (self.store.subjects(), std::mem::take(&mut self.configured).keys())
+    }
+
+    pub(crate) fn settle(&mut self, subjects: &[Subject], changed: &mut Changed) {
+        for subject in subjects {
+            steps::follow(&self.store, subject, &self.sizes);
+        }
+        for change in self.store.graph.settle(&self.store) {
+            self.configured.apply(change, changed);
         }
     }
-    compiled.findings.sort();
-    compiled.findings.dedup();
-    compiled
 }

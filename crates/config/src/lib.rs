@@ -6,7 +6,7 @@
 //! 2. [`resolve`] builds the cluster's services, endpoints, workloads and exports ([`local::build`]), and follows the
 //!    references between objects.
 //! 3. [`compile()`] compiles the users' configuration (the kinds of Istio, the Gateway API and Isthmus) into the neutral
-//!    model of `mesh`. [`incremental`] repeats only the steps that a change affects.
+//!    model of `mesh`. A [`Compiler`] follows a cluster, and repeats only what has read a changed input (ADR 44).
 //! 4. [`analyze`] checks a set of manifests as a whole.
 //!
 //! The agent compiles; `hubctl analyze` and `hubctl fleet apply` use the same functions.
@@ -24,6 +24,7 @@
 // These modules depend on no stage.
 mod auto_addresses;
 pub mod finding;
+mod finding_set;
 mod gateway_status;
 pub mod mesh_config;
 mod object;
@@ -36,17 +37,18 @@ mod inventory;
 pub mod resolve;
 
 pub mod compile;
-pub mod incremental;
 
 pub mod analyze;
 
-pub use compile::compiled::{Compiled, SharedSecret};
+pub use compile::compiled::{Compiled, Entries, SharedSecret};
+pub use compile::configured::{Changed, Configured};
 pub use compile::exported::{ExportedRouting, exported_routing};
 pub use compile::secrets::read_secret;
-pub use compile::{compile, gateway_api};
+pub use compile::{Compiler, compile, gateway_api};
 pub use finding::{Code, Finding, Severity};
+pub use finding_set::FindingSet;
 pub use inventory::{Configuration, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, Unread, is_route};
 pub use object::{key_of, reference_of};
 pub use resolve::gateways::GATEWAY_ROLE_LABEL;
-pub use resolve::input::{ImportedGroup, ImportedService, Input};
+pub use resolve::input::{ImportedGroup, ImportedService, Input, SharedInput};
 pub use resolve::local::{self, InvalidExport, LocalCluster, LocalExport, LocalService};

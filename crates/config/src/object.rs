@@ -1,6 +1,6 @@
 //! Helpers for all kinds: references, age, visibility.
 
-use federation_crds::{Kind, ManifestKey};
+use federation_crds::{Kind, Manifest, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::{Labels, Namespace, ObjectRef, ServiceName};
 
@@ -19,6 +19,10 @@ pub fn reference_of(key: ManifestKey) -> ObjectRef {
 /// The key of the object that a finding or a rule refers to.
 pub fn key_of(reference: &ObjectRef) -> Option<ManifestKey> {
     ManifestKey::parse(&reference.kind, &reference.namespace, &reference.name)
+}
+
+pub(crate) fn key(kind: Kind, namespace: &str, name: &str) -> ManifestKey {
+    ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() }
 }
 
 /// The namespace of an object.
@@ -40,6 +44,11 @@ pub(crate) fn has_labels(labels: &Labels, wanted: &Labels) -> bool {
 pub(crate) fn age(metadata: &ObjectMeta) -> (i64, &str, &str) {
     let created = metadata.creation_timestamp.as_ref().map_or(i64::MAX, |time| time.0.as_second());
     (created, metadata.name.as_deref().unwrap_or_default(), namespace(metadata))
+}
+
+/// Orders objects by [`age`].
+pub(crate) fn by_age(one: &Manifest, other: &Manifest) -> std::cmp::Ordering {
+    age(one.metadata()).cmp(&age(other.metadata()))
 }
 
 /// A finding about a field of an object, with the severity of its code.

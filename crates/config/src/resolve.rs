@@ -1,7 +1,7 @@
 //! Resolves the references between the objects of a cluster, each to its outcome or to the reason why it has none.
 //!
 //! [`local`] comes first: it joins Services, EndpointSlices and pods by the rules of [`addresses`] and [`scoping`]. The
-//! other references are resolved against its result, which the caller keeps and passes in the [`Input`].
+//! other references are resolved against its result, on request, and the [`Store`] records what each request reads.
 //!
 //! **Invariant:** the rules about what may cross a namespace are here and nowhere else. The compiler, the analyzer, the
 //! agent's Secret watch and `hubctl` read the result.
@@ -28,98 +28,85 @@ pub(crate) mod gateway_api;
 pub(crate) mod gateway_names;
 pub(crate) mod gateway_ports;
 pub(crate) mod gateways;
+pub(crate) mod host_index;
 pub(crate) mod hosts;
 pub(crate) mod input;
 pub mod local;
 pub mod lost;
 pub(crate) mod owners;
 pub(crate) mod policies;
+pub(crate) mod policy_index;
 pub(crate) mod routes;
 pub(crate) mod scoping;
 pub mod secrets;
+mod service_outline;
+pub(crate) mod stage;
+pub(crate) mod store;
 
-use std::collections::BTreeMap;
+use std::hash::Hash;
+use std::ops::Deref;
+use std::sync::Arc;
 
-use federation_crds::{CostlyPattern, Kind, Manifest, costly_pattern};
-use mesh::model::{Labels, MeshInfo, ServiceName};
+use federation_crds::{CostlyPattern, Kind, Manifest, ManifestKey, costly_pattern};
+use mesh::model::{Labels, ServiceName};
 
 use crate::finding::{Finding, codes};
-use crate::mesh_config::MeshConfig;
 use crate::object::{self, has_labels, namespace_of_key};
 use calls::Calls;
-use gateway_api::GatewayApi;
 use gateway_ports::GatewayPorts;
-use gateways::{Gateways, Proxy};
+use gateways::Gateways;
 use hosts::Hosts;
-use input::{ImportedService, Input};
-use local::LocalCluster;
 use owners::Owners;
-use policies::Policies;
-use scoping::Scoping;
 use secrets::Secrets;
+use stage::Stage;
+use store::Store;
 
 /// The objects of a cluster and what their references lead to.
 pub(crate) struct Resolved<'a> {
-    /// The objects that configure the mesh.
-    pub(crate) manifests: Vec<&'a Manifest>,
-    /// The services, endpoints and workloads of the cluster.
-    pub(crate) local: &'a LocalCluster,
-    /// The local mesh, cluster and trust domain.
-    pub(crate) mesh: &'a MeshInfo,
-    /// Services that remote clusters export to this one.
-    pub(crate) imported: &'a BTreeMap<ServiceName, ImportedService>,
-    pub(crate) mesh_config: MeshConfig,
-    pub(crate) scoping: Scoping,
+    store: &'a Store,
     pub(crate) hosts: Hosts<'a>,
-    pub(crate) gateways: Gateways<'a>,
-    pub(crate) gateway_api: GatewayApi<'a>,
     pub(crate) gateway_ports: GatewayPorts<'a>,
     pub(crate) owners: Owners<'a>,
-    pub(crate) policies: Policies<'a>,
     pub(crate) secrets: Secrets<'a>,
-    /// What is wrong with MeshConfig and with the targets of policies, and which objects are ignored.
-    pub(crate) findings: Vec<Finding>,
+}
+
+impl Deref for Resolved<'_> {
+    type Target = Store;
+
+    fn deref(&self) -> &Store {
+        self.store
+    }
 }
 
 impl<'a> Resolved<'a> {
-    /// Resolves everything. It never fails, and does not depend on the order of the manifests.
-    pub(crate) fn new(input: &Input<'a>) -> Self {
-        let Input { manifests, local, mesh, imported } = *input;
-        let mut findings = Vec::new();
-        let mut mesh_config = MeshConfig::read(manifests, &mut findings);
-        let root = &mesh_config.root_namespace.clone();
-        let scoping = Scoping::new(manifests, &mesh_config);
-        let (ignored, manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
-        findings.extend(ignored.into_iter().map(not_discovered));
-        findings.extend(manifests.iter().copied().filter_map(too_costly));
-        let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
-        let gateway_api = GatewayApi::resolve(&manifests, &mesh_config, local.cluster_domain.as_deref());
-        let gateways = Gateways::resolve(&manifests, &gateway_api, proxies, root);
-        let policies = Policies::resolve(&manifests, local, &gateways, root, &mut findings);
-        let hosts = Hosts::new(&manifests, local, imported, &scoping);
-        calls::resolve_collectors(&mut mesh_config, Calls { hosts: &hosts, local, root }, &mut findings);
-        let secrets = Secrets::resolve(&manifests, &gateways, root, &local.unread);
+    pub(crate) fn new(store: &'a Store) -> Self {
         Self {
-            gateway_ports: GatewayPorts::new(&manifests, local),
-            owners: Owners::new(local),
-            manifests,
-            local,
-            mesh,
-            imported,
-            mesh_config,
-            scoping,
-            hosts,
-            gateways,
-            gateway_api,
-            policies,
-            secrets,
-            findings,
+            store,
+            hosts: Hosts { store },
+            gateway_ports: GatewayPorts { store },
+            owners: Owners { store },
+            secrets: Secrets { store },
         }
+    }
+
+    /// The shared result of a function for a key. The function can add findings to its last argument.
+    pub(crate) fn memo<K, V, F>(&self, stage: Stage, key: &K, function: F) -> Arc<V>
+    where
+        K: Hash + Clone + Send + Sync + 'static,
+        V: PartialEq + Send + Sync + 'static,
+        F: Fn(&Resolved<'_>, &K, &mut Vec<Finding>) -> V + Send + Sync + 'static,
+    {
+        self.store.memo(stage, key, move |store, key| {
+            let mut findings = Vec::new();
+            let value = function(&Resolved::new(store), key, &mut findings);
+            store.report(findings);
+            value
+        })
     }
 
     /// Resolves the hosts that proxies call for themselves.
     pub(crate) fn calls(&self) -> Calls<'_> {
-        Calls { hosts: &self.hosts, local: self.local, root: &self.mesh_config.root_namespace }
+        Calls { hosts: &self.hosts, store: self.store, root: &self.mesh_config.root_namespace }
     }
 
     /// Whether a namespace has the last word about a pod (`<namespace>/<name>`).
@@ -129,27 +116,31 @@ impl<'a> Resolved<'a> {
 
     /// Whether clients of a service prefer the nearest locality. A local Service decides that for its cluster.
     pub(crate) fn nearest_first(&self, name: &ServiceName) -> bool {
-        match self.local.services.get(name) {
-            Some(local) => local.traffic_distribution.is_some(),
-            None => self.imported.get(name).is_some_and(|imported| imported.nearest_first),
+        match self.services().get(name) {
+            Some(local) => local.nearest_first,
+            None => self.imported().get(name).is_some_and(|imported| imported.nearest_first),
         }
     }
 
     /// The workloads that may read the Secret `key` for a DestinationRule of `namespace`. A rule without a selector gives
     /// it only to gateways, as in Istio. A selector reaches only the rule's own namespace.
-    pub(crate) fn readers_for_rule(&self, key: &str, namespace: &str, selector: &Labels) -> Vec<&str> {
+    pub(crate) fn readers_for_rule(&self, key: &str, namespace: &str, selector: &Labels) -> Vec<String> {
         let home = namespace_of_key(key);
-        let near = self.local.workloads.iter().filter(|(_, workload)| workload.namespace.as_str() == home);
-        let readers = near.filter(|(pod, workload)| match selector.is_empty() {
-            true => self.gateways.is_gateway(pod),
-            false => home == namespace && has_labels(&workload.labels, selector),
-        });
-        readers.map(|(pod, _)| pod.as_str()).collect()
+        if selector.is_empty() {
+            return Gateways::of(self)
+                .gateway_pods
+                .iter()
+                .filter(|pod| namespace_of_key(pod) == home)
+                .cloned()
+                .collect();
+        }
+        let readers = self.workloads_in(home).filter(|(_, it)| home == namespace && has_labels(&it.labels, selector));
+        readers.map(|(pod, _)| pod.clone()).collect()
     }
 }
 
 /// Such an object is stored only if it bypassed admission. The compiler reports those of the other kinds.
-fn too_costly(manifest: &Manifest) -> Option<Finding> {
+pub(crate) fn too_costly(manifest: &Manifest) -> Option<Finding> {
     let CostlyPattern { path, message } =
         (!matches!(manifest.kind(), Kind::Telemetry | Kind::HttpRoute | Kind::GrpcRoute))
             .then(|| costly_pattern(manifest))??;
@@ -161,10 +152,10 @@ fn too_costly(manifest: &Manifest) -> Option<Finding> {
     Some(finding.hint(CostlyPattern::HINT))
 }
 
-fn not_discovered(manifest: &Manifest) -> Finding {
+pub(crate) fn not_discovered(key: &ManifestKey) -> Finding {
     let message =
-        format!("the object is ignored: no discoverySelector in MeshConfig matches namespace {}", manifest.namespace());
-    let finding = object::finding(&object::reference_of(manifest.key()), "", codes::NOT_DISCOVERED, message);
+        format!("the object is ignored: no discoverySelector in MeshConfig matches namespace {}", key.namespace);
+    let finding = object::finding(&object::reference_of(key.clone()), "", codes::NOT_DISCOVERED, message);
     finding.hint("label the namespace so that a selector matches it")
 }
 

@@ -13,8 +13,8 @@ mod standby;
 mod subscription;
 
 pub use changes::Changes;
-pub use encoded::EncodedResource;
 pub(crate) use encoded::RESOURCE_BYTES_MAX;
+pub use encoded::{EncodedResource, Encoding};
 pub use incoming::{accept_anonymous, accept_mtls};
 pub use rate_limits::{BucketHolder, RateLimitServer};
 pub use service::{ClientState, ConnectedClients, Server};

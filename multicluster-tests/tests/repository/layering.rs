@@ -78,8 +78,9 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
         "serde_json",
         "thiserror",
     ];
-    let allowed: [(&str, &[&str]); 6] = [
+    let allowed: [(&str, &[&str]); 7] = [
         ("isthmus-canonical-labels", &[]),
+        ("isthmus-incremental", &["imbl"]),
         ("isthmus-quantity", &[]),
         ("isthmus-mesh", &OF_MODEL),
         ("isthmus-hub-state", &OF_MODEL),
@@ -133,7 +134,11 @@ fn libraries_point_down_only() {
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh", "isthmus-quantity"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
         ("isthmus-federation-crds", &["isthmus-mesh"]),
-        ("isthmus-config", &["isthmus-canonical-labels", "isthmus-federation-crds", "isthmus-mesh"]),
+        (
+            "isthmus-config",
+            &["isthmus-canonical-labels", "isthmus-federation-crds", "isthmus-incremental", "isthmus-mesh"],
+        ),
+        ("isthmus-incremental", &[]),
         ("isthmus-api", &["isthmus-mesh"]),
         ("isthmus-identity", &["isthmus-mesh"]),
         ("isthmus-apiserver", &[]),

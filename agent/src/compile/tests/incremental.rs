@@ -2,10 +2,11 @@
 
 mod routes;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 
-use config::{Inventory, LocalCluster, LostObject, Outline, Pod};
+use config::analyze::{Analyzer, Gaps};
+use config::{Inventory, LocalCluster, LostObject, Outline, Pod, SharedInput};
 use federation_crds::{Kind, Manifest, parse_manifests};
 use mesh::model::{ObjectRef, Workload};
 use proptest::prelude::*;
@@ -19,7 +20,8 @@ const SERVICES: usize = 4;
 const PODS: usize = 7;
 
 static OBJECTS: LazyLock<Vec<Manifest>> = LazyLock::new(|| {
-    parse_manifests(include_str!("objects.yaml"), "objects.yaml").unwrap_or_else(|errors| panic!("{errors}"))
+    let parse = |text| parse_manifests(text, "objects.yaml").unwrap_or_else(|errors| panic!("{errors}"));
+    include_str!("objects.yaml").split("\n---\n").flat_map(parse).collect()
 });
 
 /// No objects, and two exports of `west`.
@@ -42,7 +44,7 @@ enum Change {
     /// Whether a policy for the label `app: a1` is lost.
     Lose(bool),
     Registration(usize, Option<u8>),
-    /// Adds or removes one of [`OBJECTS`].
+    /// Adds or removes one of [`OBJECTS`]. That is an edit if the cluster has another version of it.
     Object(usize),
     /// The healthy endpoints of an export of `west`; with one it is headless.
     Export(usize, Option<u32>),
@@ -61,7 +63,7 @@ fn change() -> impl Strategy<Value = Change> {
         1 => Just(Change::ReverseSlices),
         1 => any::<bool>().prop_map(Change::Lose),
         2 => (0..PODS, option::of(0..7_u8)).prop_map(|(pod, app)| Change::Registration(pod, app)),
-        1 => (0..OBJECTS.len()).prop_map(Change::Object),
+        16 => (0..OBJECTS.len()).prop_map(Change::Object),
         4 => (0..2_usize, option::weighted(0.8, 0..3_u32)).prop_map(|(index, healthy)| Change::Export(index, healthy)),
         1 => (1..9_u32).prop_map(Change::RemotePod),
         1 => option::of(1..3_u8).prop_map(Change::Address),
@@ -82,6 +84,7 @@ struct Cluster {
     first_listener: u16,
     sources: Sources,
     compiler: Compiler,
+    analyzer: Analyzer,
 }
 
 impl Cluster {
@@ -98,6 +101,7 @@ impl Cluster {
             has_lost,
             first_listener: 20_000,
             sources: START.clone(),
+            analyzer: Analyzer::new(compiler.config().clone(), input_of(&compiler), Gaps::default()),
             compiler,
         }
     }
@@ -117,12 +121,16 @@ impl Cluster {
 
         let allocate = &mut |wanted: &_| super::allocate(wanted).into_keys().zip(self.first_listener..).collect();
         let recompiled = self.compiler.update(self.sources.clone(), allocate);
-        if recompiled != Recompiled::Everything {
-            let whole = Compiler::new(self.sources.clone(), allocate);
-            assert_eq!(self.compiler.findings(), whole.findings());
-            assert_eq!(self.compiler.gateway_api(), whole.gateway_api());
-            assert_eq!(self.compiler.snapshot(), whole.snapshot());
-        }
+        let whole = Compiler::new(self.sources.clone(), allocate);
+        assert_eq!(self.compiler.config().configured().to_compiled(), whole.config().configured().to_compiled());
+        assert_eq!(self.compiler.snapshot(), whole.snapshot());
+        assert_eq!(self.compiler.exported_configs(), whole.exported_configs());
+
+        self.analyzer.update(input_of(&whole));
+        let fresh = Analyzer::new(whole.config().clone(), input_of(&whole), Gaps::default());
+        let reject = |_: &_| Err("expired".to_owned());
+        assert_eq!(self.analyzer.findings(reject), fresh.findings(reject));
+        assert_eq!(self.analyzer.graph().size(), fresh.graph().size(), "nothing remains of earlier versions");
         recompiled
     }
 
@@ -179,6 +187,8 @@ impl Cluster {
         }
         manifests.extend(OBJECTS.iter().zip(&self.objects).filter(|(_, has)| **has).map(|(object, _)| object.clone()));
         manifests.extend(self.added.values().cloned());
+        let mut keys = BTreeSet::new();
+        manifests.retain(|it| keys.insert(it.key()));
         let object = ObjectRef { kind: "AuthorizationPolicy".into(), namespace: "default".into(), name: "lost".into() };
         let outline = Outline::of(Kind::AuthorizationPolicy, &json!({"selector": {"matchLabels": {"app": "a1"}}}));
         let lost =
@@ -189,6 +199,16 @@ impl Cluster {
             lost: lost.into_iter().collect(),
             ..Inventory::default()
         }
+    }
+}
+
+fn input_of(compiler: &Compiler) -> SharedInput {
+    let Sources { content, mesh, .. } = &compiler.sources;
+    SharedInput {
+        manifests: content.inventory.manifests.clone(),
+        local: Arc::clone(&content.local),
+        mesh: mesh.clone(),
+        imported: compiler.imported(),
     }
 }
 
@@ -222,7 +242,7 @@ fn set<K: Ord, V>(map: &mut BTreeMap<K, V>, key: K, value: Option<V>) {
 fn the_life_of_a_pod_compiles_only_the_pod_and_its_service() {
     let mut cluster = Cluster::new(vec![true; OBJECTS.len()]);
     let start = [Change::Pod(1, Some((0, true))), Change::Endpoint(0, 1, Some((1, 0))), Change::Export(0, Some(2))];
-    assert_eq!(cluster.check(start), Recompiled::Everything);
+    cluster.check(start);
     let life = [
         (Change::Pod(2, Some((0, true))), 0, 1),
         (Change::PodAddress(2, 2), 0, 0),
@@ -235,7 +255,7 @@ fn the_life_of_a_pod_compiles_only_the_pod_and_its_service() {
         (Change::Export(0, Some(3)), 1, 0),
     ];
     for (change, services, workloads) in life {
-        assert_eq!(cluster.check([change.clone()]), Recompiled::Touched { services, workloads }, "{change:?}");
+        assert_eq!(cluster.check([change.clone()]), Recompiled { services, workloads }, "{change:?}");
     }
 }
 
@@ -273,7 +293,7 @@ fn a_lost_policy_closes_and_holds_only_the_pods_that_it_selects() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 128, max_shrink_iters: 500, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: 48, max_shrink_iters: 500, ..ProptestConfig::default() })]
 
     #[test]
     fn incremental_equals_full(

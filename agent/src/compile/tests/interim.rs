@@ -1,3 +1,4 @@
+use crate::compile::interim::Previous;
 use identity::revocation_list::{Entry, Subject};
 
 use super::*;
@@ -8,20 +9,19 @@ const NEW_OBJECTS: &str = "---
 {apiVersion: v1, kind: Service, metadata: {name: new}, spec: {ports: [{port: 80}]}}
 ";
 
-/// A compiler of [`MANIFESTS`], and sources with other manifests that it cannot be updated to.
-fn compiling(manifests: &str) -> (Compiler, Sources) {
+/// A compiler of [`MANIFESTS`], and sources with other manifests.
+fn compiling(manifests: &str) -> (Previous, Sources) {
     let mut fixture = ClusterFixture::new();
-    let mut compiler = Compiler::new(fixture.sources(), &mut allocate);
+    let compiler = Compiler::new(fixture.sources(), &mut allocate);
     fixture.manifests = federation_crds::parse_manifests(&format!("{manifests}{NEW_OBJECTS}"), "new.yaml").unwrap();
     fixture.local = local::build(&Inventory::from_manifests(fixture.manifests.clone()), &fixture.mesh.trust_domain);
-    assert_eq!(compiler.update_touched(&fixture.sources(), &mut allocate), None);
-    (compiler, fixture.sources())
+    (compiler.to_previous(), fixture.sources())
 }
 
 #[test]
 fn no_part_of_the_new_configuration_is_in_an_interim_snapshot() {
     let (compiler, newest) = compiling(MANIFESTS);
-    assert_eq!(compiler.interim(&newest), *compiler.snapshot());
+    assert_eq!(compiler.interim(&newest), compiler.snapshot);
 }
 
 #[test]
@@ -31,7 +31,7 @@ fn endpoints_and_roots_do_not_wait_for_a_compilation() {
     let (interim, whole) = (compiler.interim(&newest), Compiler::new(newest, &mut allocate).snapshot);
     assert_eq!(service(&interim, "default/web").unwrap().endpoints[0].address.to_string(), "127.1.1.9");
     assert_eq!(interim.resources[&Kind::Mesh], whole.resources[&Kind::Mesh]);
-    assert_ne!(interim.resources[&Kind::Mesh], compiler.snapshot().resources[&Kind::Mesh]);
+    assert_ne!(interim.resources[&Kind::Mesh], compiler.snapshot.resources[&Kind::Mesh]);
 }
 
 #[test]

@@ -14,15 +14,15 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_stream::StreamMap;
 
-use super::certificates::{CertificateChecks, RECHECK_INTERVAL};
 use super::infrastructure::Settings;
-use super::inputs::Inputs;
+use super::inputs::{Inputs, differ};
 use super::ledger::Ledger;
 use super::mirror::{Collection, Mirror, Part, Selection};
 use super::programmed::Outcomes;
 use super::requests::{Events, Requests, WriteError, denial};
 use super::write::Write;
 use super::{deploy, status};
+use crate::kubernetes::certificate_checks::{CertificateChecks, RECHECK_INTERVAL};
 use crate::kubernetes::status::InForce;
 
 /// Changes within this time are planned together.
@@ -74,9 +74,7 @@ impl Controller {
                 Ok(()) = compilations.changed() => {
                     let next = compilations.borrow_and_update().clone();
                     // Most compilations change only endpoints.
-                    let is_same = in_force.as_ref().zip(next.as_ref()).is_some_and(|(before, after)| {
-                        Arc::ptr_eq(&before.gateway_api, &after.gateway_api)
-                    });
+                    let is_same = in_force.as_ref().zip(next.as_ref()).is_some_and(|(before, after)| !differ(before, after));
                     in_force = next;
                     if is_same {
                         continue;

@@ -45,7 +45,7 @@ fn managed<'a>(inputs: &Inputs<'a>) -> Vec<(ManifestKey, &'a ApiGateway, &'a Gat
 
 /// The ConfigMaps that accepted Gateways name.
 pub(super) fn parameters(in_force: &InForce) -> impl Iterator<Item = Target> {
-    in_force.inventory.manifests.iter().filter_map(|manifest| {
+    in_force.inventory.manifests.of_kind(Kind::ApiGateway).filter_map(|manifest| {
         let Manifest::ApiGateway(gateway) = manifest else { return None };
         in_force.gateway_api.gateways.get(&manifest.key()).filter(|status| status.accepted.is_true)?;
         parameters_of(gateway)

@@ -1,7 +1,9 @@
 //! What the controller decides from: the result of a compilation, and the objects as they are now.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
+use config::Configuration;
 use config::analyze::codes;
 use config::gateway_api::{CLASS, CONTROLLER, ISTIO_CLASS, ISTIO_CONTROLLER, Status};
 use federation_crds::descriptor::ApiOwner;
@@ -17,20 +19,28 @@ pub(super) struct Inputs<'a> {
     pub(super) mirror: &'a Mirror,
     /// The Gateways that no pod runs.
     pub(super) without_pods: BTreeSet<ManifestKey>,
-    /// The objects of the Gateway API that were compiled.
-    manifests: BTreeMap<ManifestKey, &'a Manifest>,
+    /// The objects that were compiled.
+    manifests: &'a Configuration,
+}
+
+/// Whether a compilation differs from the previous one in anything that the controller reads.
+pub(super) fn differ(before: &InForce, after: &InForce) -> bool {
+    let objects = after.inventory.manifests.changed_since(&before.inventory.manifests);
+    !Arc::ptr_eq(&before.gateway_api, &after.gateway_api)
+        || objects
+            .iter()
+            .any(|key| key.kind == Kind::ConfigMap || key.kind.descriptor().api.owner == ApiOwner::GatewayApi)
+        || after.findings.changed_since(&before.findings).any(|it| it.code == codes::NO_MATCHING_WORKLOADS)
 }
 
 impl<'a> Inputs<'a> {
     pub(super) fn new(in_force: &'a InForce, mirror: &'a Mirror) -> Self {
-        let manifests = in_force.inventory.manifests.iter();
-        let manifests = manifests.filter(|it| it.kind().descriptor().api.owner == ApiOwner::GatewayApi);
         let without_pods = in_force.findings.iter().filter(|finding| finding.code == codes::NO_MATCHING_WORKLOADS);
         Self {
             compiled: &in_force.gateway_api,
             mirror,
             without_pods: without_pods.filter_map(|finding| config::key_of(&finding.object)).collect_tree(),
-            manifests: manifests.map(|manifest| (manifest.key(), manifest)).collect_tree(),
+            manifests: &in_force.inventory.manifests,
         }
     }
 
@@ -44,7 +54,7 @@ impl<'a> Inputs<'a> {
 
     /// The object as it was compiled, unless it has changed since. The compilation says nothing about a changed object.
     pub(super) fn current(&self, key: &ManifestKey, live: &Live) -> Option<&'a Manifest> {
-        self.manifests.get(key).copied().filter(|manifest| {
+        self.manifests.get(key).filter(|manifest| {
             let metadata = manifest.metadata();
             metadata.uid.as_deref() == Some(live.metadata("uid")) && metadata.generation == live.generation()
         })

@@ -70,7 +70,12 @@ fn compile(objects: &[Value]) -> InForce {
     let input =
         config::Input { manifests: &inventory.manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() };
     let config::Compiled { gateway_api, findings, .. } = config::compile(&input);
-    InForce { inventory: Arc::new(inventory.into()), findings: Arc::new(findings), gateway_api, ..InForce::default() }
+    InForce {
+        inventory: Arc::new(inventory.into()),
+        findings: findings.into_iter().collect(),
+        gateway_api,
+        ..InForce::default()
+    }
 }
 
 /// A cluster with our class, whose watches have all been listed.

@@ -1,20 +1,21 @@
 //! Which conditions objects should have, and which of them to write: a pure function.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use api::trust::Export;
-use config::analyze::{codes, of_candidate};
+use config::analyze::codes;
 use config::resolve::lost::Losses;
-use config::{Finding, ImportedService, LocalCluster, LostObject, SharedInventory};
+use config::{Configuration, Finding, FindingSet, LocalCluster, LostObject};
 use federation_crds::descriptor::StatusShape;
-use federation_crds::{Manifest, ManifestKey};
+use federation_crds::{Kind, Manifest, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use mesh::CollectTree as _;
-use mesh::model::{MeshInfo, ServiceName};
+use mesh::model::{ServiceName, changed_keys};
 
 use super::conditions::{StatusEvent, dated, events};
+use super::in_force::InForce;
 use crate::exports::conditions::{ConditionState, conditions, invalid};
 use crate::exports::signed_exports::SignedExports;
 use crate::imports::AcceptedFacts;
@@ -24,58 +25,19 @@ const MAX_FINDINGS: usize = 10;
 /// Bytes of one finding, which may quote the object. The API limits a condition's message to 32 KiB.
 const MAX_LINE: usize = 2048;
 
-/// The configuration that proxies get.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct InForce {
-    /// The revision of the snapshot that was compiled from it.
-    pub(crate) revision: u64,
-    /// The Kubernetes objects that are in effect.
-    pub(crate) inventory: Arc<SharedInventory>,
-    /// What compilation found. [`Analysis`] has more.
-    pub(crate) findings: Arc<Vec<Finding>>,
-    /// The services and workloads among them.
-    pub(crate) local: Arc<LocalCluster>,
-    /// What other clusters export.
-    pub(crate) imported: Arc<BTreeMap<ServiceName, ImportedService>>,
-    /// `None` before anything is compiled.
-    pub(crate) mesh: Option<MeshInfo>,
-    /// What became of the objects of the Gateway API.
-    pub(crate) gateway_api: Arc<config::gateway_api::Status>,
-}
-
-impl InForce {
-    /// The options of proxies, with the defaults that MeshConfig has for them.
-    pub(crate) fn proxy_options(&self, installed: &injection::Options) -> injection::Options {
-        let config = config::mesh_config::MeshConfig::read(&self.inventory.manifests, &mut Vec::new());
-        injection::Options { merge_metrics: config.merge_metrics, drain: config.drain, ..installed.clone() }
-    }
-
-    /// What analysis would say about an object if it were applied now.
-    pub(crate) fn findings_of(&self, candidate: &Manifest) -> Vec<Finding> {
-        let analyze = |mesh| of_candidate(candidate, (&self.inventory, &self.local), mesh, &self.imported);
-        self.mesh.as_ref().map(analyze).unwrap_or_default()
-    }
-}
-
 /// The findings about a configuration, which may be older than the one in effect.
 #[derive(Debug, Default, PartialEq)]
 pub(crate) struct Analysis {
     /// What `hubctl analyze` finds within this cluster.
-    pub(crate) findings: Vec<Finding>,
-    /// The UID and generation of each object that was analyzed.
-    versions: BTreeMap<ManifestKey, (Option<String>, Option<i64>)>,
+    pub(crate) findings: FindingSet,
+    /// The objects that were analyzed.
+    pub(crate) manifests: Configuration,
 }
 
 impl Analysis {
-    pub(crate) fn new(inventory: &SharedInventory, findings: Vec<Finding>) -> Self {
-        let objects = inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
-        let version = |it: &Manifest| (it.key(), (it.metadata().uid.clone(), it.metadata().generation));
-        Self { findings, versions: objects.map(version).collect_tree() }
-    }
-
     fn covers(&self, manifest: &Manifest) -> bool {
-        let (analyzed, metadata) = (self.versions.get(&manifest.key()), manifest.metadata());
-        analyzed.is_some_and(|(uid, generation)| *uid == metadata.uid && *generation == metadata.generation)
+        let (analyzed, metadata) = (self.manifests.get(&manifest.key()).map(Manifest::metadata), manifest.metadata());
+        analyzed.is_some_and(|it| it.uid == metadata.uid && it.generation == metadata.generation)
     }
 }
 
@@ -107,22 +69,46 @@ pub(crate) struct StatusChange {
     pub(crate) events: Vec<StatusEvent>,
 }
 
-/// The changes to the conditions that are `known`.
+/// The objects whose conditions may differ from those for the earlier inputs, including deleted ones.
+pub(crate) fn outdated(inputs: &Inputs<'_>, before: Option<&Inputs<'_>>) -> BTreeSet<ManifestKey> {
+    let manifests = &inputs.in_force.inventory.manifests;
+    // A lost object can hold up any other.
+    let Some(before) = before.filter(|it| [it, &inputs].iter().all(|it| it.in_force.inventory.lost.is_empty())) else {
+        return manifests.iter().map(Manifest::key).chain(inputs.refused.keys().cloned()).collect_tree();
+    };
+    let objects = [
+        manifests.changed_since(&before.in_force.inventory.manifests),
+        inputs.analysis.manifests.changed_since(&before.analysis.manifests),
+        changed_keys(before.refused, inputs.refused),
+    ];
+    let mut keys: BTreeSet<_> = objects.into_iter().flatten().cloned().collect_tree();
+    let findings = inputs.in_force.findings.changed_since(&before.in_force.findings);
+    let findings = findings.chain(inputs.analysis.findings.changed_since(&before.analysis.findings));
+    keys.extend(findings.filter_map(|finding| config::key_of(&finding.object)));
+    if !std::ptr::eq(inputs.signed_exports, before.signed_exports)
+        || !std::ptr::eq(inputs.accepted, before.accepted)
+        || inputs.local.invalid_exports != before.local.invalid_exports
+    {
+        keys.extend(manifests.of_kind(Kind::ServiceExport).map(Manifest::key));
+    }
+    keys
+}
+
+/// For some objects, the changes to the conditions that are `known`.
 pub(crate) fn plan(
     inputs: &Inputs<'_>,
+    keys: BTreeSet<ManifestKey>,
     known: &BTreeMap<ManifestKey, Vec<Condition>>,
     now: Timestamp,
 ) -> Vec<StatusChange> {
-    let exports = inputs.signed_exports.exports();
-    let (findings, analyzed) = (findings(&inputs.in_force.findings), findings(&inputs.analysis.findings));
-    let in_force =
-        inputs.in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
-    let in_force = in_force.map(|manifest| (manifest.key(), Some(manifest)));
-    // The rejected generation is unknown, and an earlier generation may be in effect.
-    let refused = inputs.refused.keys().map(|key| (key.clone(), None));
-    let objects: BTreeMap<ManifestKey, Option<&Manifest>> = in_force.chain(refused).collect_tree();
+    let exports = LazyCell::new(|| inputs.signed_exports.exports());
     let losses = Losses::new(&inputs.in_force.inventory, inputs.local);
-    let change = |(key, manifest): (ManifestKey, Option<&Manifest>)| {
+    let change = |key: ManifestKey| {
+        // The rejected generation is unknown, and an earlier generation may be in effect.
+        let manifest = match inputs.refused.contains_key(&key) {
+            true => None,
+            false => Some(inputs.in_force.inventory.manifests.get(&key)?),
+        };
         let generation = manifest.and_then(|manifest| manifest.metadata().generation);
         let previous = known.get(&key).map_or(&[][..], Vec::as_slice);
         let awaits_analysis = manifest.is_some_and(|manifest| !inputs.analysis.covers(manifest));
@@ -132,15 +118,17 @@ pub(crate) fn plan(
             (None, StatusShape::Export) => export_states(inputs, &exports, &key),
             (None, _) => {
                 let revision = format!("since revision {}", inputs.in_force.revision);
-                let findings = findings.get(&key).map_or(&[][..], Vec::as_slice);
-                let ignored = findings.iter().find(|finding| finding.code == codes::NOT_DISCOVERED);
+                let object = config::reference_of(key.clone());
+                let ignored =
+                    inputs.in_force.findings.of(object.clone()).find(|finding| finding.code == codes::NOT_DISCOVERED);
                 let edited = manifest.filter(|_| !is_programmed(previous, generation));
                 let programmed = match (ignored, edited.and_then(|manifest| losses.holding_up(manifest))) {
                     (Some(finding), _) => ConditionState::new("Programmed", false, "NotDiscovered", &finding.message),
                     (None, Some(lost)) => held_state(lost),
                     (None, None) => ConditionState::new("Programmed", true, "Programmed", &revision),
                 };
-                let found = (!awaits_analysis).then(|| findings_state(analyzed.get(&key).map_or(&[], Vec::as_slice)));
+                let found =
+                    (!awaits_analysis).then(|| findings_state(&Vec::from_iter(inputs.analysis.findings.of(object))));
                 [programmed].into_iter().chain(found).collect()
             }
         };
@@ -151,7 +139,7 @@ pub(crate) fn plan(
         let is_new = conditions.iter().any(|condition| !previous.contains(condition));
         is_new.then(|| StatusChange { events: events(previous, &conditions), key, generation, conditions })
     };
-    objects.into_iter().filter(|(key, _)| key.kind.descriptor().is_configuration()).filter_map(change).collect()
+    keys.into_iter().filter(|key| key.kind.descriptor().is_configuration()).filter_map(change).collect()
 }
 
 fn is_programmed(conditions: &[Condition], generation: Option<i64>) -> bool {
@@ -208,16 +196,6 @@ fn export_states(
             vec![ConditionState::new("Valid", true, "Valid", ""), ConditionState::new("Ready", false, reason, why)]
         }
     }
-}
-
-/// The findings by object.
-fn findings(all: &[Finding]) -> BTreeMap<ManifestKey, Vec<&Finding>> {
-    let mut by_object: BTreeMap<ManifestKey, Vec<&Finding>> = BTreeMap::new();
-    for finding in all {
-        let Some(key) = config::key_of(&finding.object) else { continue };
-        by_object.entry(key).or_default().push(finding);
-    }
-    by_object
 }
 
 fn findings_state(findings: &[&Finding]) -> ConditionState {

@@ -2,13 +2,16 @@
 
 mod findings;
 
+use std::collections::BTreeMap;
+
 use config::finding::{Code, Severity};
 use config::{Finding, Inventory};
 use federation_crds::parse_manifests;
 use mesh::model::ObjectRef;
 use serde_json::{Value, json};
 
-use super::plan::StatusChange;
+use super::plan::{Inputs, StatusChange};
+use super::warnings::warnings;
 use super::*;
 use crate::kubernetes::imports::tests::api_server::{ApiServer, State};
 use federation_crds::Kind;
@@ -42,7 +45,7 @@ fn in_force(text: &str, revision: u64, findings: &[&'static str]) -> InForce {
     };
     let manifests = parse_manifests(text, "test.yaml").expect("valid");
     let inventory = Arc::new(Inventory { manifests, ..Inventory::default() }.into());
-    InForce { revision, inventory, findings: Arc::new(findings.iter().map(finding).collect()), ..InForce::default() }
+    InForce { revision, inventory, findings: findings.iter().map(finding).collect(), ..InForce::default() }
 }
 
 fn no_exports() -> SignedExports {
@@ -69,14 +72,14 @@ fn changes(
     };
     let inputs = Inputs {
         in_force,
-        analysis: &analysis::analyze(in_force, std::time::UNIX_EPOCH),
+        analysis: &analysis::analyze(in_force, &mut Default::default(), std::time::UNIX_EPOCH),
         refused: &refused,
         local: &content,
         signed_exports: &no_exports(),
         accepted: &Default::default(),
     };
     let now = Timestamp::from_second(second).expect("a time");
-    let planned = plan(&inputs, known, now);
+    let planned = plan(&inputs, outdated(&inputs, None), known, now);
     let text = |change: StatusChange| {
         let condition = |it: &k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition| {
             format!(
@@ -145,7 +148,9 @@ fn a_refused_export_is_not_ready_and_says_why() {
         signed_exports: &signed,
         accepted: &Default::default(),
     };
-    let change = plan(&inputs, &Conditions::new(), Timestamp::UNIX_EPOCH).pop().expect("that of reviews");
+    let change = plan(&inputs, outdated(&inputs, None), &Conditions::new(), Timestamp::UNIX_EPOCH)
+        .pop()
+        .expect("that of reviews");
     let ready = &change.conditions[1];
     assert_eq!(
         [&ready.type_, &ready.status, &ready.reason, &ready.message],
@@ -278,7 +283,9 @@ async fn a_finding_about_a_service_is_one_event() {
     server.put("services", json!({"metadata": {"name": "reviews", "namespace": "default", "uid": "uid-1"}}));
     let running = start(server.client());
     let mut found = in_force("", 7, &["IST0118"]);
-    Arc::make_mut(&mut found.findings)[0].object.kind = "Service".into();
+    let mut finding = found.findings.iter().next().expect("a finding").clone();
+    finding.object.kind = "Service".into();
+    found.findings = [finding].into_iter().collect();
     running.in_force.send_replace(Some(Arc::new(found)));
     tokio::time::sleep(RESYNC_INTERVAL * 3).await;
     let state = server.state();

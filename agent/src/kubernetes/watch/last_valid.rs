@@ -160,26 +160,27 @@ mod tests {
         let golden: LastValid = serde_json::from_str(include_str!("../../state/golden/last-valid.json")).unwrap();
         let inventory = inventory(&policy("shop", 0));
         assert_eq!(LastValid::default().followed_by(&inventory, &BTreeMap::new(), BUDGET), golden);
-        let manifest = &inventory.manifests[0];
+        let manifest = inventory.manifests.iter().next().unwrap();
         assert_eq!(golden.find(&manifest.key(), "u").as_ref(), Some(manifest));
         assert_eq!(golden.find(&manifest.key(), "another"), None);
     }
 
     #[test]
     fn every_kind_comes_back_as_it_was() {
-        let mut inventory = inventory(include_str!("../../compile/tests/objects.yaml")).to_inventory();
-        inventory.manifests.retain(|manifest| manifest.kind().descriptor().is_configuration());
-        assert!(inventory.manifests.len() > 10);
-        for manifest in &inventory.manifests {
+        let documents = include_str!("../../compile/tests/objects.yaml").split("\n---\n");
+        let mut manifests = Vec::from_iter(documents.flat_map(|text| parse_manifests(text, "text").unwrap()));
+        manifests.retain(|manifest| manifest.kind().descriptor().is_configuration());
+        assert!(manifests.len() > 10);
+        for manifest in &manifests {
             assert_eq!(parse_served(manifest.kind(), manifest.to_json().unwrap(), "").as_ref(), Ok(manifest));
         }
     }
 
     #[test]
     fn a_namespace_with_too_much_loses_only_its_own_valid_objects() {
-        let flood: String = (0..500).map(|name| policy("a", name)).collect();
+        let flood: String = (500..1000).map(|name| policy("a", name)).collect();
         let inventory = inventory(&(flood + &policy("z", 0) + &policy("z", 1)));
-        let key = |index: usize| inventory.manifests[index].key();
+        let key = |index: usize| inventory.manifests.iter().nth(index).unwrap().key();
         let record = LastValid::default().followed_by(&inventory, &[(key(499), String::new())].into(), 4096);
         let is_stored = |index| record.find(&key(index), "u").is_some();
         assert_eq!([498, 499, 500, 501].map(is_stored), [false, true, true, true]);

@@ -38,9 +38,7 @@ pub(crate) struct Objects {
     pub(crate) lost_since: Option<SystemTime>,
 }
 
-/// What the compiler reads; `previous` is the last result. Objects of one kind are in the order of their names.
-///
-/// If only pods and EndpointSlices changed, it reads no other object.
+/// What the compiler reads; `previous` is the last result. It reads only the objects that changed.
 pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> SharedInventory {
     let mut changed = observed.take_changed();
     let mut keys = changed.remove(&Watch::Pods).unwrap_or_default();
@@ -62,10 +60,15 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
     for key in changed.remove(&SLICES).unwrap_or_default() {
         slices.set(&key, observed.content(&SLICES, &key).and_then(as_manifest));
     }
-    let manifests = match changed.is_empty() {
-        true => previous.manifests.clone(),
-        false => previous.manifests.followed_by(configuration(observed)),
-    };
+    let mut manifests = previous.manifests.clone();
+    for (watch, keys) in changed {
+        let (Watch::Manifests(kind) | Watch::Secret(ManifestKey { kind, .. })) = watch else { continue };
+        for key in keys {
+            let (namespace, name) = key.split_once('/').unwrap_or(("", &key));
+            let object = ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() };
+            manifests.set(&object, observed.content(&watch, &key).and_then(as_manifest));
+        }
+    }
     let cluster_domain = crate::kubernetes::cluster_domain::detected();
     SharedInventory {
         manifests,
@@ -78,16 +81,6 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
             .is_ok_and(|it| it != "isthmus"),
         unread: previous.unread.clone(),
     }
-}
-
-/// The manifests in effect, except EndpointSlices.
-fn configuration(observed: &Observed) -> Vec<Manifest> {
-    let watches = observed.watches().filter(|(watch, _)| ![Watch::Pods, SLICES].contains(watch));
-    watches
-        .flat_map(|(_, watched)| watched.contents())
-        .filter_map(|(_, content)| as_manifest(content))
-        .cloned()
-        .collect()
 }
 
 fn as_manifest(content: &Content) -> Option<&Manifest> {
@@ -309,7 +302,7 @@ mod tests {
             let first = inventory(&mut observed, &SharedInventory::default());
             observed.handle(&SLICES, change, SystemTime::UNIX_EPOCH);
             let next = inventory(&mut observed, &first);
-            assert!(std::ptr::eq(&*first.manifests, &*next.manifests));
+            assert_eq!(first.manifests, next.manifests);
             let mut expected = first.to_inventory();
             expected.manifests.retain(|manifest| manifest.key().name != "reviews-2f54t");
             assert_eq!(next.to_inventory(), expected);

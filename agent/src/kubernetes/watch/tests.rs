@@ -220,7 +220,7 @@ async fn secrets_are_read_only_if_the_configuration_names_them() {
     let mut source = start_on(server);
     // The first inventory has it already: no handshake fails because the agent started again.
     let first = source.until("complete", |objects| objects.inventory.is_some()).await;
-    assert_eq!(manifests(&first), ["Gateway shop/web", "Secret ingress/tls"]);
+    assert_eq!(manifests(&first), ["Secret ingress/tls", "Gateway shop/web"]);
 
     source.server.forbid(SECRETS, true);
     source.server.set(GATEWAYS, gateway("other"));

@@ -13,16 +13,15 @@ use tokio::time::{Instant, timeout};
 
 use super::review::{ReviewError, decode};
 use super::verdict::{Verdict, verdict};
-use super::wait_budget::WaitBudget;
+use super::wait_budget::{FREE_WAIT, WaitBudget};
 use crate::kubernetes::status::InForce;
 
-/// How long an answer waits for findings. Analysis takes time in proportion to the whole cluster.
+/// How long an answer waits for findings. An object such as MeshConfig concerns the whole cluster.
 const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(1);
 /// Findings that one answer names. The API server cuts warnings beyond 4 KiB.
 const MAX_WARNINGS: usize = 10;
 const NOT_ANALYZED: &str = "the object is valid, but its analysis timed out; hint: run `hubctl analyze --cluster`";
-const OVER_BUDGET: &str =
-    "the object is valid, but was not analyzed because you applied many objects; hint: run `hubctl analyze --cluster`";
+const OVER_BUDGET: &str = "the object is valid, but was not analyzed because your earlier objects took too long; hint: run `hubctl analyze --cluster`";
 
 /// Handles validation reviews.
 #[derive(Debug)]
@@ -76,8 +75,10 @@ impl Validator {
         telemetry::spawn(async move {
             let began = Instant::now();
             drop(answer.send(spawn_blocking(move || in_force.findings_of(&manifest)).await.ok()));
-            // Analysis gets half of one core at most.
-            tokio::time::sleep(began.elapsed()).await;
+            // Slow analyses get half of one core at most.
+            if began.elapsed() > FREE_WAIT {
+                tokio::time::sleep(began.elapsed()).await;
+            }
             drop(turn);
         });
         findings.await.ok().flatten()

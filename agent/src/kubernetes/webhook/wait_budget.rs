@@ -1,13 +1,15 @@
 //! How long each user's objects may wait for analysis. Pure.
 //!
-//! An analysis reads the whole cluster, so without a budget the time to apply many objects grows with the square of their
-//! number.
+//! Some objects concern the whole cluster, so without a budget the time to apply many of them grows with the square of
+//! their number.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
+/// A wait of this length costs nothing, so any number of ordinary objects is analyzed.
+pub(super) const FREE_WAIT: Duration = Duration::from_millis(100);
 /// The total wait of a user who has applied nothing for a while.
 const BURST: Duration = Duration::from_secs(5);
 /// A wait is forgotten after this multiple of its duration.
@@ -25,6 +27,9 @@ impl WaitBudget {
     }
 
     pub(super) fn charge(&mut self, user: String, waited: Duration, now: Instant) {
+        if waited <= FREE_WAIT {
+            return;
+        }
         self.full_at.retain(|_, full_at| *full_at > now);
         let full_at = self.full_at.entry(user).or_insert(now);
         // Objects that wait side by side overdraw the budget only once.
@@ -35,6 +40,13 @@ impl WaitBudget {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn quick_analyses_never_use_up_the_budget() {
+        let (mut budget, now) = (WaitBudget::default(), Instant::now());
+        (0..10_000).for_each(|_| budget.charge("bulk".to_owned(), FREE_WAIT, now));
+        assert!(budget.allows("bulk", now));
+    }
 
     #[test]
     fn objects_that_wait_side_by_side_leave_little_debt() {

@@ -1,58 +1,65 @@
 //! AuthorizationPolicies that match other requests than in Istio, or than their author probably expects.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use federation_crds::Manifest;
 use federation_crds::istio::authorization_policy::PolicyRule;
-use mesh::model::{GatewayConfig, ServerTlsMode};
+use mesh::CollectTree as _;
+use mesh::model::{GatewayConfig, ServerTlsMode, Workload};
 
 use super::findings::{FindingDetails, Findings};
-use crate::compile::compiled::Compiled;
+use crate::compile::workload::LISTENERS;
 use crate::finding::{Code, codes};
 use crate::object::namespace_of_key;
 use crate::resolve::Resolved;
-use crate::resolve::policies::Policy;
+use crate::resolve::gateways::Gateways;
+use crate::resolve::policy_index::Policy;
+use crate::resolve::stage::Stage;
+use crate::resolve::store::Store;
 
 /// The code, the message and the hint of a finding about a rule.
 type Note = (Code, String, &'static str);
 
-pub(super) fn check(resolved: &Resolved<'_>, compiled: &Compiled, findings: &mut Findings) {
-    let gateways = compiled.workloads.iter().filter(|(pod, _)| resolved.gateways.is_gateway(pod));
-    let gateways: Vec<_> = gateways.filter_map(|(pod, config)| Some((pod, config.gateway.as_ref()?))).collect();
-    let mut untrusted = BTreeSet::new();
-    untrusted.extend(gateways.iter().map(|(pod, _)| namespace_of_key(pod)).filter(|namespace| {
-        let settings = &resolved.mesh_config;
-        *namespace != settings.root_namespace && !settings.trusted_proxy_namespaces.contains(*namespace)
-    }));
-    for Policy { manifest, selection } in resolved.policies.iter() {
-        let Manifest::AuthorizationPolicy(policy) = manifest else { continue };
-        if policy.spec.target_ref.iter().chain(&policy.spec.target_refs).any(|target| target.kind == "Service") {
-            let details = FindingDetails {
-                path: "spec.targetRefs",
-                message: "applies to all ports of the Service's pods, while Istio's sidecars ignore it".to_owned(),
-                hint: "select the pods with spec.selector instead",
-            };
-            findings.add_for(manifest, codes::DIFFERS_FROM_ISTIO, details);
-        }
-        let is_selected = |pod: &str| resolved.local.workloads.get(pod).is_some_and(|it| selection.selects(pod, it));
-        let selected: Vec<_> = gateways.iter().filter(|(pod, _)| is_selected(pod)).map(|(_, it)| *it).collect();
-        let untrusted = untrusted.iter().find(|namespace| selected.is_empty() && **namespace != manifest.namespace());
-        for (index, rule) in policy.spec.rules.iter().enumerate() {
-            let notes = [
-                ineffective_principal(rule, resolved),
-                untrusted.and_then(|namespace| untrusted_gateway(rule, namespace)),
-                selected.iter().find_map(|gateway| service_port(rule, gateway)),
-                selected.iter().find_map(|gateway| identity_without_mesh_tls(rule, gateway)),
-            ];
-            for (code, message, hint) in notes.into_iter().flatten() {
-                findings.add_for(
-                    manifest,
-                    code,
-                    FindingDetails { path: &format!("spec.rules[{index}]"), message, hint },
-                );
-            }
+pub(super) fn check(resolved: &Resolved<'_>, Policy { manifest, selection }: &Policy, findings: &mut Findings) {
+    let Manifest::AuthorizationPolicy(policy) = manifest else { return };
+    if policy.spec.target_ref.iter().chain(&policy.spec.target_refs).any(|target| target.kind == "Service") {
+        let details = FindingDetails {
+            path: "spec.targetRefs",
+            message: "applies to all ports of the Service's pods, while Istio's sidecars ignore it".to_owned(),
+            hint: "select the pods with spec.selector instead",
+        };
+        findings.add_for(manifest, codes::DIFFERS_FROM_ISTIO, details);
+    }
+    let gateways = running_gateways(resolved);
+    let selected = gateways.iter().filter(|(pod, workload)| selection.selects(pod, workload));
+    let selected = Vec::from_iter(selected.filter_map(|(pod, _)| LISTENERS.get(&resolved.graph, pod)));
+    let settings = &resolved.mesh_config;
+    let is_trusted = |it: &str| {
+        [manifest.namespace(), &settings.root_namespace].contains(&it) || settings.trusted_proxy_namespaces.contains(it)
+    };
+    let untrusted =
+        gateways.keys().map(|pod| namespace_of_key(pod)).filter(|it| selected.is_empty() && !is_trusted(it)).min();
+    for (index, rule) in policy.spec.rules.iter().enumerate() {
+        let notes = [
+            ineffective_principal(rule, resolved),
+            untrusted.and_then(|namespace| untrusted_gateway(rule, namespace)),
+            selected.iter().find_map(|gateway| service_port(rule, gateway)),
+            selected.iter().find_map(|gateway| identity_without_mesh_tls(rule, gateway)),
+        ];
+        for (code, message, hint) in notes.into_iter().flatten() {
+            findings.add_for(manifest, code, FindingDetails { path: &format!("spec.rules[{index}]"), message, hint });
         }
     }
+}
+
+/// The gateways that have listeners. It is a memo, so that a change of a route does not check every policy again.
+fn running_gateways(store: &Store) -> Arc<BTreeMap<String, Workload>> {
+    store.memo(Stage::Reports, &(), |store, ()| {
+        let all = Gateways::of(store);
+        let running = all.gateway_pods.iter().filter(|pod| LISTENERS.has(&store.graph, pod));
+        running.filter_map(|pod| Some((pod.clone(), store.workloads().get(pod)?.clone()))).collect_tree()
+    })
 }
 
 /// The values of a field of the rule's sources and of the equivalent condition, with their negative forms.

@@ -7,18 +7,16 @@ use super::findings::{FindingDetails, Findings};
 use crate::finding::codes;
 use crate::resolve::Resolved;
 
-pub(super) fn check(resolved: &Resolved<'_>, findings: &mut Findings) {
-    for manifest in &resolved.manifests {
-        match manifest {
-            Manifest::Service(service) => external_name(resolved, manifest, service, findings),
-            Manifest::DestinationRule(rule) => rule_of(resolved, manifest, &rule.spec.host, "spec.host", findings),
-            Manifest::VirtualService(object) => {
-                for (index, host) in object.spec.hosts.iter().enumerate() {
-                    rule_of(resolved, manifest, host, &format!("spec.hosts[{index}]"), findings);
-                }
+pub(super) fn check(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
+    match manifest {
+        Manifest::Service(service) => external_name(resolved, manifest, service, findings),
+        Manifest::DestinationRule(rule) => rule_of(resolved, manifest, &rule.spec.host, "spec.host", findings),
+        Manifest::VirtualService(object) => {
+            for (index, host) in object.spec.hosts.iter().enumerate() {
+                rule_of(resolved, manifest, host, &format!("spec.hosts[{index}]"), findings);
             }
-            _ => {}
         }
+        _ => {}
     }
 }
 

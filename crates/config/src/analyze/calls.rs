@@ -1,6 +1,7 @@
 //! Authorizers and key servers that proxies cannot reach, or whose host is ambiguous.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use federation_crds::Manifest;
 use federation_crds::istio::request_authentication::JwtRule;
@@ -9,36 +10,36 @@ use mesh::model::{CallTarget, Namespace, UrlServer, has_top_level_domain};
 
 use super::findings::{FindingDetails, Findings};
 use crate::finding::codes;
+use crate::object::namespace_of_key;
 use crate::resolve::Resolved;
 use crate::resolve::calls::Problem;
-use crate::resolve::policies::Policy;
+use crate::resolve::policies::Level;
+use crate::resolve::policy_index::Policy;
 
-pub(super) fn check(resolved: &Resolved<'_>, findings: &mut Findings) {
-    for policy in resolved.policies.iter() {
-        let mut report = |path: &str, problems: Vec<Problem>| {
-            for Problem { code, message, hint } in problems {
-                findings.add_for(policy.manifest, code, FindingDetails { path, message, hint: &hint });
-            }
-        };
-        match policy.manifest {
-            Manifest::AuthorizationPolicy(object) => {
-                if let Some(provider) = &object.spec.provider {
-                    report("spec.provider.name", authorizer(resolved, policy, &provider.name));
-                }
-            }
-            Manifest::RequestAuthentication(object) => {
-                for (index, rule) in object.spec.jwt_rules.iter().enumerate() {
-                    let field = if rule.keys_uri().is_some() { "jwksUri" } else { "issuer" };
-                    report(&format!("spec.jwtRules[{index}].{field}"), key_server(resolved, policy, rule));
-                }
-            }
-            _ => {}
+pub(super) fn check(resolved: &Resolved<'_>, policy: &Policy, findings: &mut Findings) {
+    let mut report = |path: &str, problems: Vec<Problem>| {
+        for Problem { code, message, hint } in problems {
+            findings.add_for(&policy.manifest, code, FindingDetails { path, message, hint: &hint });
         }
+    };
+    match &policy.manifest {
+        Manifest::AuthorizationPolicy(object) => {
+            if let Some(provider) = &object.spec.provider {
+                report("spec.provider.name", authorizer(resolved, policy, &provider.name));
+            }
+        }
+        Manifest::RequestAuthentication(object) => {
+            for (index, rule) in object.spec.jwt_rules.iter().enumerate() {
+                let field = if rule.keys_uri().is_some() { "jwksUri" } else { "issuer" };
+                report(&format!("spec.jwtRules[{index}].{field}"), key_server(resolved, policy, rule));
+            }
+        }
+        _ => {}
     }
 }
 
 /// Compilation reports an authorizer whose host does not resolve at all.
-fn authorizer(resolved: &Resolved<'_>, policy: &Policy<'_>, provider: &str) -> Vec<Problem> {
+fn authorizer(resolved: &Resolved<'_>, policy: &Policy, provider: &str) -> Vec<Problem> {
     let calls = resolved.calls();
     let namespace = policy.manifest.namespace();
     let Some(configured) = resolved.mesh_config.authorizers.get(provider) else { return Vec::new() };
@@ -63,7 +64,7 @@ fn authorizer(resolved: &Resolved<'_>, policy: &Policy<'_>, provider: &str) -> V
     unreachable.into_iter().chain(ambiguity).map(named).collect()
 }
 
-fn key_server(resolved: &Resolved<'_>, policy: &Policy<'_>, rule: &JwtRule) -> Vec<Problem> {
+fn key_server(resolved: &Resolved<'_>, policy: &Policy, rule: &JwtRule) -> Vec<Problem> {
     let is_fetched = rule.jwks.as_deref().is_none_or(str::is_empty);
     let server = UrlServer::of(rule.keys_uri().unwrap_or(&rule.issuer)).filter(|_| is_fetched);
     let Some(server) = server else { return Vec::new() };
@@ -78,9 +79,14 @@ fn key_server(resolved: &Resolved<'_>, policy: &Policy<'_>, rule: &JwtRule) -> V
 }
 
 /// The first reason why a workload of the policy cannot reach the target.
-fn obstacle(resolved: &Resolved<'_>, policy: &Policy<'_>, target: &CallTarget, port: u16) -> Option<Problem> {
-    let selected = resolved.local.workloads.iter().filter(|(key, workload)| policy.selection.selects(key, workload));
-    let mut callers: BTreeSet<_> = selected.map(|(_, workload)| workload.namespace.clone()).collect_tree();
+fn obstacle(resolved: &Resolved<'_>, policy: &Policy, target: &CallTarget, port: u16) -> Option<Problem> {
+    let mut callers: BTreeSet<Namespace> = match policy.selection.level() {
+        Level::Workload => {
+            resolved.selected_by(policy).filter_map(|it| namespace_of_key(&it).parse().ok()).collect_tree()
+        }
+        Level::Namespace => BTreeSet::new(),
+        Level::Mesh => resolved.meshed_namespaces().into_iter().map(Arc::unwrap_or_clone).collect_tree(),
+    };
     // A policy can be analyzed before its pods exist.
     if callers.is_empty() && policy.manifest.namespace() != resolved.mesh_config.root_namespace {
         callers.extend(Namespace::new(policy.manifest.namespace()).ok());

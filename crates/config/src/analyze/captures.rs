@@ -3,48 +3,58 @@
 //! Istio allows that, so they stay in effect. An object that only its own namespace sees concerns nobody else, and the
 //! root namespace may configure every host.
 
+use std::collections::BTreeSet;
+
 use federation_crds::{Manifest, Parsed};
 use ipnet::IpNet;
-use mesh::model::{HostPattern, MESH_GATEWAY, Namespace, Visibility};
+use mesh::CollectTree as _;
+use mesh::model::{HostPattern, Namespace, Visibility};
 
 use super::findings::{FindingDetails, Findings};
+use crate::compile::steps::ENTRIES;
 use crate::finding::codes;
 use crate::object::age;
 use crate::resolve::Resolved;
-use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
+use crate::resolve::hosts::covers;
 use crate::resolve::routes::Route;
 
 const HINT: &str = "add exportTo: [\".\"], or move the object to the namespace that owns the host; \
                     MeshConfig can make \".\" the default";
 
-pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
-    let mut report = |manifest: &Manifest, path: String, owner: Option<String>| {
-        let Some(owner) = owner else { return };
-        let message = format!("captures traffic for {owner}, including traffic from clients in other namespaces");
-        findings.add_for(manifest, codes::CAPTURES_FOREIGN_HOST, FindingDetails { path: &path, message, hint: HINT });
-    };
-    for Route { manifest, object, namespace, .. } in routes {
-        let for_sidecars = object.spec.gateways.is_empty() || object.spec.gateways.iter().any(|it| it == MESH_GATEWAY);
-        if for_sidecars && affects_others(resolved, manifest, &object.spec.export_to, namespace) {
-            for (index, host) in object.spec.hosts.iter().enumerate() {
-                let host = resolved.hosts.full_name(host, namespace);
-                report(manifest, format!("spec.hosts[{index}]"), foreign_owner(resolved, &host, manifest, namespace));
-            }
-        }
+pub(super) fn check_route(resolved: &Resolved<'_>, route: &Route<'_>, findings: &mut Findings) {
+    let Route { manifest, object, namespace, .. } = route;
+    if route.is_for_sidecars() && affects_others(resolved, manifest, &object.spec.export_to, namespace) {
+        check_hosts(resolved, manifest, &object.spec.hosts, namespace, findings);
     }
-    for manifest in &resolved.manifests {
-        let (Manifest::ServiceEntry(entry), Ok(own)) = (manifest, manifest.namespace().parse()) else { continue };
-        if !affects_others(resolved, manifest, &entry.spec.export_to, &own) {
-            continue;
-        }
-        for (index, host) in entry.spec.hosts.iter().enumerate() {
-            let host = resolved.hosts.full_name(host, &own);
-            report(manifest, format!("spec.hosts[{index}]"), foreign_owner(resolved, &host, manifest, &own));
-        }
+}
+
+pub(super) fn check_entry(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
+    let (Manifest::ServiceEntry(entry), Ok(own)) = (manifest, manifest.namespace().parse()) else { return };
+    if affects_others(resolved, manifest, &entry.spec.export_to, &own) {
+        check_hosts(resolved, manifest, &entry.spec.hosts, &own, findings);
         for (index, address) in entry.spec.addresses.iter().enumerate() {
-            report(manifest, format!("spec.addresses[{index}]"), foreign_address(resolved, address, &own));
+            report(manifest, &format!("spec.addresses[{index}]"), foreign_address(resolved, address, &own), findings);
         }
     }
+}
+
+fn check_hosts(
+    resolved: &Resolved<'_>,
+    manifest: &Manifest,
+    hosts: &[String],
+    own: &Namespace,
+    findings: &mut Findings,
+) {
+    for (index, host) in hosts.iter().enumerate() {
+        let owner = foreign_owner(resolved, &resolved.hosts.full_name(host, own), manifest, own);
+        report(manifest, &format!("spec.hosts[{index}]"), owner, findings);
+    }
+}
+
+fn report(manifest: &Manifest, path: &str, owner: Option<String>, findings: &mut Findings) {
+    let Some(owner) = owner else { return };
+    let message = format!("captures traffic for {owner}, including traffic from clients in other namespaces");
+    findings.add_for(manifest, codes::CAPTURES_FOREIGN_HOST, FindingDetails { path, message, hint: HINT });
 }
 
 fn affects_others(resolved: &Resolved<'_>, manifest: &Manifest, export_to: &[String], own: &Namespace) -> bool {
@@ -57,8 +67,7 @@ fn affects_others(resolved: &Resolved<'_>, manifest: &Manifest, export_to: &[Str
 
 /// Who else has a host. The name of a Service belongs to its namespace, whatever ServiceEntries also list it.
 fn foreign_owner(resolved: &Resolved<'_>, host: &str, claimant: &Manifest, own: &Namespace) -> Option<String> {
-    let named = cluster_service(host).or_else(|| clusterset_service(host));
-    if named.is_some_and(|name| name.namespace() == own && resolved.hosts.has_service(&name)) {
+    if resolved.hosts.service_named(host).is_some_and(|name| name.namespace() == own) {
         return None;
     }
     foreign_service(resolved, host, own).or_else(|| foreign_entry(resolved, host, claimant))
@@ -66,15 +75,8 @@ fn foreign_owner(resolved: &Resolved<'_>, host: &str, claimant: &Manifest, own: 
 
 /// A service of another namespace than `own` that a host or wildcard names.
 fn foreign_service(resolved: &Resolved<'_>, host: &str, own: &Namespace) -> Option<String> {
-    let hosts = &resolved.hosts;
-    let found = match host.parse::<HostPattern>().ok().filter(HostPattern::is_wildcard) {
-        None => cluster_service(host).or_else(|| clusterset_service(host)).filter(|name| hosts.has_service(name)),
-        Some(pattern) => {
-            let is_covered = |name| covers(&pattern, &cluster_host(name)) || covers(&pattern, &name.clusterset_host());
-            hosts.services().into_iter().find(|name| name.namespace() != own && is_covered(name)).cloned()
-        }
-    };
-    found.filter(|name| name.namespace() != own).map(|name| format!("Service {name}"))
+    let covered = resolved.hosts.services_covered_by(&host.parse().ok()?);
+    covered.iter().find(|name| name.namespace() != own).map(|name| format!("Service {name}"))
 }
 
 /// A ServiceEntry of another namespace that has the host and that others see. A namespace that has the host first, or that
@@ -83,24 +85,26 @@ fn foreign_entry(resolved: &Resolved<'_>, host: &str, claimant: &Manifest) -> Op
     let is_entry = matches!(claimant, Manifest::ServiceEntry(_));
     let entries: Vec<_> = match host.parse::<HostPattern>().ok().filter(|it| it.is_wildcard() && !is_entry) {
         Some(pattern) => {
-            let covered = resolved.hosts.entry_hosts.iter().filter(|(host, _)| covers(&pattern, host));
-            covered.flat_map(|(_, entries)| entries).collect()
+            let all = ENTRIES.get(&resolved.graph, &()).unwrap_or_default();
+            let covered: BTreeSet<_> =
+                all.services.keys().map(|it| it.name()).filter(|it| covers(&pattern, it)).collect_tree();
+            covered.into_iter().flat_map(|host| resolved.hosts.entries_named(host)).collect()
         }
         None => resolved.hosts.entries_of(host).collect(),
     };
     let is_own = |manifest: &Manifest| manifest.namespace() == claimant.namespace();
-    if !is_entry && !host.starts_with('*') && entries.iter().any(|entry| is_own(entry.manifest)) {
+    if !is_entry && !host.starts_with('*') && entries.iter().any(|entry| is_own(&entry.manifest)) {
         return None;
     }
-    let foreign = entries.iter().filter(|it| !is_own(it.manifest) && (!is_entry || it.visible_to.is_everywhere()));
-    let oldest = foreign.map(|entry| entry.manifest).min_by_key(|manifest| age(manifest.metadata()))?;
+    let foreign = entries.iter().filter(|it| !is_own(&it.manifest) && (!is_entry || it.visible_to.is_everywhere()));
+    let oldest = foreign.map(|entry| &entry.manifest).min_by_key(|manifest| age(manifest.metadata()))?;
     (!is_entry || age(oldest.metadata()) < age(claimant.metadata())).then(|| oldest.key().to_string())
 }
 
 /// A Service of another namespace than `own` whose address is in a ServiceEntry's address or subnet.
 fn foreign_address(resolved: &Resolved<'_>, subnet: &Parsed<IpNet>, own: &Namespace) -> Option<String> {
     let subnet = subnet.get().ok()?;
-    let mut foreign = resolved.local.services.iter().filter(|(name, _)| name.namespace() != own);
+    let mut foreign = resolved.services().iter().filter(|(name, _)| name.namespace() != own);
     let (name, _) = foreign.find(|(_, service)| service.addresses.iter().any(|address| subnet.contains(address)))?;
     Some(format!("Service {name}"))
 }

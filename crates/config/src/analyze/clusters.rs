@@ -1,20 +1,26 @@
 //! Findings between clusters: conflicting exports, and differing configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use federation_crds::{Manifest, ManifestKey};
+use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, Host, MeshInfo, Namespace, ObjectRef, ServiceName, ServicePort};
+use mesh::model::{ClusterName, Host, MeshInfo, Namespace, ObjectRef, Secret, ServiceName, ServicePort};
 
-use super::checks;
+use super::analyzer::Analyzer;
+use super::credentials;
 use super::excerpt::{self, Gaps};
+use super::exported_routing::Hashing;
 use super::findings::{FindingDetails, Findings};
 use crate::finding::Finding;
 use crate::finding::codes;
 use crate::inventory::Inventory;
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::GatewayApi;
+use crate::resolve::gateways::Gateways;
 use crate::resolve::input::{ImportedGroup, ImportedService, Input};
 use crate::resolve::local::{LocalCluster, LocalService};
+use crate::resolve::store::Store;
 
 /// One cluster of a mesh, as its manifests describe it.
 #[derive(Debug, Clone)]
@@ -75,18 +81,20 @@ impl ClusterManifests {
 
     /// The Gateways of both APIs that are meant for Isthmus, and their ListenerSets, each with its pods as `<namespace>/<name>`.
     pub fn gateways(&self) -> BTreeMap<ManifestKey, Vec<String>> {
-        let Self { manifests, local, mesh, .. } = self;
-        let imported = BTreeMap::new();
-        let input = Input { manifests, local, mesh, imported: &imported };
-        let resolved = Resolved::new(&input);
-        let api = &resolved.gateway_api;
-        let pods_of = |name: &str| resolved.gateways.pods_of_api_gateway(name);
-        let of_istio = resolved.gateways.iter().map(|it| (it.manifest, Some(&it.pods)));
-        let of_api = api.gateways.iter().map(|it| (it.manifest, pods_of(&it.name)));
-        let sets = api.listener_sets.iter().map(|it| (it.manifest, pods_of(&api.gateways[it.gateway].name)));
+        let store = self.store();
+        let (gateways, api) = (Gateways::of(&store), GatewayApi::of(&store));
+        let pods_of = |name: &str| gateways.pods_of_api_gateway(name);
+        let of_istio = gateways.iter().map(|it| (&it.manifest, Some(&it.pods)));
+        let of_api = api.gateways.iter().map(|it| (&it.manifest, pods_of(&it.name)));
+        let sets = api.listener_sets.iter().map(|it| (&it.manifest, pods_of(&api.gateways[it.gateway].name)));
         let all = of_istio.chain(of_api).chain(sets);
-        all.map(|(manifest, pods)| (manifest.key(), pods.into_iter().flatten().map(|pod| (*pod).to_owned()).collect()))
-            .collect_tree()
+        all.map(|(manifest, pods)| (manifest.key(), pods.into_iter().flatten().cloned().collect())).collect_tree()
+    }
+
+    /// For the references that need no table.
+    fn store(&self) -> Store {
+        let Self { manifests, local, mesh, .. } = self;
+        Store::new(&(&Input { manifests, local, mesh, imported: &BTreeMap::new() }).into())
     }
 
     /// The services that it offers to another cluster.
@@ -121,7 +129,9 @@ pub fn imports(clusters: &[ClusterManifests], to: &ClusterName) -> BTreeMap<Serv
 pub fn analyze_mesh(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<Finding>> {
     let mut between = compare_clusters(clusters);
     let check = |ClusterManifests { manifests, local, mesh, gaps, .. }: &ClusterManifests| {
-        checks::run_in_mesh(&Input { manifests, local, mesh, imported: &imports(clusters, &mesh.cluster) }, gaps)
+        let input = Input { manifests, local, mesh, imported: &imports(clusters, &mesh.cluster) };
+        let analyzer = Analyzer::of(&input, gaps);
+        (analyzer.excused_findings(), Hashing::of(&input, analyzer.configured()))
     };
     let (findings, hashing): (Vec<_>, Vec<_>) = clusters.iter().map(check).unzip();
     let mut all = BTreeMap::new();
@@ -241,4 +251,19 @@ fn shared(manifest: &Manifest, own: &ClusterManifests, other: &ClusterManifests)
             .any(|(exported, _)| exported == name)
     };
     named.into_iter().find(exported)
+}
+
+/// Adds a finding for each Secret that is named as certificate and key and that `check` rejects. The caller brings the
+/// check, because it takes cryptography and a clock.
+pub fn check_key_pairs(
+    cluster: &ClusterManifests,
+    check: impl Fn(&Secret) -> Result<(), String>,
+    findings: &mut Vec<Finding>,
+) {
+    let store = cluster.store();
+    let resolved = &Resolved::new(&store);
+    let of_istio = store.objects(Kind::ALL).into_iter().flat_map(|it| credentials::of_object(resolved, it));
+    let pairs = Vec::from_iter(of_istio.chain(credentials::of_gateway_api(resolved)).map(Arc::new));
+    findings.extend(credentials::rejected(&pairs, check, &findings.iter().cloned().collect()));
+    findings.sort();
 }

@@ -1,61 +1,66 @@
 //! Certificates and keys that Gateways, ListenerSets and DestinationRules present.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use federation_crds::{Manifest, ManifestKey, credentials};
+use incremental::Table;
 use mesh::model::Secret;
 
-use super::checks;
-use super::clusters::ClusterManifests;
-use super::excerpt::Gaps;
-use super::findings::{FindingDetails, Findings};
 use crate::compile::gateway_api::presented_certificates;
 use crate::compile::secrets::material;
 use crate::finding::{Finding, codes};
+use crate::finding_set::FindingSet;
+use crate::object::{finding, reference_of};
 use crate::resolve::Resolved;
-use crate::resolve::input::Input;
-use crate::resolve::secrets::SecretReference;
+use crate::resolve::gateways::Gateways;
+use crate::resolve::secrets::places;
 
-/// All findings that need no other cluster's objects. `check` is as for [`check_key_pairs`].
-pub fn of_running_cluster(input: &Input<'_>, check: impl Fn(&Secret) -> Result<(), String>) -> Vec<Finding> {
-    let mut findings = checks::run(input, &Gaps::default());
-    add_rejected(input, check, &mut findings);
-    findings
+/// A field that names a certificate and its key.
+#[derive(PartialEq)]
+pub(super) struct KeyPair {
+    object: ManifestKey,
+    path: String,
+    secret: Secret,
 }
 
-/// Adds a finding for each Secret that is named as certificate and key and that `check` rejects. The caller brings the
-/// check, because it takes cryptography and a clock.
-pub fn check_key_pairs(
-    cluster: &ClusterManifests,
-    check: impl Fn(&Secret) -> Result<(), String>,
-    findings: &mut Vec<Finding>,
-) {
-    let ClusterManifests { manifests, local, mesh, .. } = cluster;
-    add_rejected(&Input { manifests, local, mesh, imported: &BTreeMap::new() }, check, findings);
+/// No computation can check them, because that takes a clock.
+pub(super) const KEY_PAIRS: Table<(), KeyPair> = Table::declare();
+
+pub(super) fn note(resolved: &Resolved<'_>, pairs: Vec<KeyPair>) {
+    pairs.into_iter().for_each(|pair| KEY_PAIRS.write(&resolved.graph, &(), pair));
 }
 
-fn add_rejected(input: &Input<'_>, check: impl Fn(&Secret) -> Result<(), String>, findings: &mut Vec<Finding>) {
-    let resolved = Resolved::new(input);
-    let secrets = &resolved.secrets;
-    let mut found = Findings::default();
-    for SecretReference { object, credential, namespaces } in &secrets.references {
-        let mut named: Vec<_> = namespaces.iter().map(|namespace| secrets.get(namespace, credential.name)).collect();
+/// Those of one of Istio's objects.
+pub(super) fn of_object(resolved: &Resolved<'_>, object: &Manifest) -> Vec<KeyPair> {
+    let mut pairs = Vec::new();
+    for credential in credentials(object).iter().filter(|it| it.is_key_pair) {
+        let gateways = Gateways::of(resolved);
+        let namespaces = places(object, &gateways, &resolved.mesh_config.root_namespace);
+        let named = namespaces.iter().map(|namespace| resolved.secrets.get(namespace, credential.name));
         // The pods of a Gateway may be unknown. Its Secret is then looked for in the usual places.
-        named.extend(namespaces.is_empty().then(|| secrets.of_rule(object.namespace(), credential.name)));
-        for named in named.iter().filter(|_| credential.is_key_pair) {
-            let Some(Err(why)) = named.secret.map(|secret| check(&material(&named.key, secret))) else { continue };
-            let hint = "put a valid certificate and its matching key in the Secret";
-            let details =
-                FindingDetails { path: &credential.path, message: format!("Secret {}: {why}", named.key), hint };
-            found.add_for(object, codes::INVALID_CREDENTIAL, details);
-        }
+        let usual = namespaces.is_empty().then(|| resolved.secrets.of_rule(object.namespace(), credential.name));
+        let secrets = named.chain(usual).filter_map(|it| Some(material(&it.key, it.secret?)));
+        pairs.extend(secrets.map(|secret| KeyPair { object: object.key(), path: credential.path.clone(), secret }));
     }
-    for certificate in presented_certificates(&resolved) {
-        found.0.extend(check(&certificate.secret).err().map(|why| certificate.finding(&why)));
-    }
-    // Compilation has reported what is not even PEM.
-    found.0.retain(|new| {
-        !findings.iter().any(|old| (old.code, &old.object, &old.path) == (new.code, &new.object, &new.path))
+    pairs
+}
+
+pub(super) fn of_gateway_api(resolved: &Resolved<'_>) -> Vec<KeyPair> {
+    let all = presented_certificates(resolved).into_iter();
+    all.map(|it| KeyPair { object: it.owner, path: it.path, secret: it.secret }).collect()
+}
+
+/// The findings for the pairs that `check` rejects. Compilation has reported what is not even PEM, which `known` has.
+pub(super) fn rejected(
+    pairs: &[Arc<KeyPair>],
+    mut check: impl FnMut(&Secret) -> Result<(), String>,
+    known: &FindingSet,
+) -> Vec<Finding> {
+    let found = pairs.iter().filter_map(|pair| {
+        let why = check(&pair.secret).err()?;
+        let message = format!("Secret {}: {why}", pair.secret.name);
+        let found = finding(&reference_of(pair.object.clone()), &pair.path, codes::INVALID_CREDENTIAL, message);
+        Some(found.hint("put a valid certificate and its matching key in the Secret"))
     });
-    findings.extend(found.0);
-    findings.sort();
+    found.filter(|new| !known.of(new.object.clone()).any(|old| old.code == new.code && old.path == new.path)).collect()
 }

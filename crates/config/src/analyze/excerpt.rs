@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::pods::{DescribedPod, described};
 use crate::finding::codes;
 use crate::finding::{Finding, Severity};
-use crate::inventory::{Inventory, Pod};
+use crate::inventory::{Configuration, Inventory, Pod};
 use crate::object::namespace;
 
 /// An endpoint needs an address, and analysis does not look at it (RFC 5737).
@@ -41,7 +41,7 @@ impl Gaps {
 
     /// Turns errors about missing Secrets and providers into remarks unless the cluster's Secrets or MeshConfig were dumped:
     /// people rightly keep them out of dumps and charts.
-    pub(super) fn excuse(&self, manifests: &[Manifest], findings: &mut [Finding]) {
+    pub(super) fn excuse(&self, manifests: &Configuration, findings: &mut [Finding]) {
         let secrets = manifests.iter().any(|it| it.kind() == Kind::Secret && it.metadata().uid.is_some());
         let mesh_config = manifests.iter().any(|it| it.kind() == Kind::ConfigMap && it.key().name == "istio");
         for finding in findings.iter_mut().filter(|it| self.excerpt && it.code == codes::REFERENCED_RESOURCE_NOT_FOUND)

@@ -1,14 +1,16 @@
 //! Routes and sticky sessions that do not hold for clients in other clusters.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use mesh::model::{ClusterName, HASHED_PODS_MAX, ObjectRef, ServiceConfig, ServiceName};
 
 use super::findings::{FindingDetails, Findings};
-use crate::compile::compiled::Compiled;
-use crate::compile::exported::{exported_routing, has_hash};
+use crate::compile::configured::Configured;
+use crate::compile::exported::{exported_routing, has_hash, routing_among};
 use crate::finding::codes;
 use crate::resolve::input::Input;
+use crate::resolve::store::Store;
 
 /// What one cluster hashes, to compare it with the others.
 #[derive(Default)]
@@ -19,34 +21,37 @@ pub(super) struct Hashing {
     without_pods: BTreeSet<ServiceName>,
 }
 
-pub(super) fn check(input: &Input<'_>, compiled: &Compiled, found: &mut Findings) -> Hashing {
-    let unconfigured = ServiceConfig::default();
-    let config = |name: &ServiceName| compiled.services.get(name).unwrap_or(&unconfigured);
-    let mut hashing = Hashing::default();
-    for (name, service) in input.local.services.iter().filter(|(_, service)| service.export.is_some()) {
-        let routing = exported_routing(&input.mesh.cluster, input.local, name, config(name));
-        found.0.extend(routing.findings);
-        if !routing.lists_pods && !service.headless {
-            hashing.without_pods.insert(name.clone());
-        }
-        if routing.lists_pods && service.endpoints.iter().filter(|it| it.ready).count() > HASHED_PODS_MAX {
-            let message =
-                format!("sticky sessions from other clusters use only {HASHED_PODS_MAX} of the pods of {name}");
-            let hint = "use sessionPersistence in the clients' routes, which has no limit, or run fewer pods";
-            let details = FindingDetails { path: "", message, hint };
-            found.add(object("ServiceExport", name), codes::SESSIONS_NOT_STICKY, details);
-        }
+pub(super) fn check(store: &Store, name: &ServiceName, config: &ServiceConfig, found: &mut Findings) {
+    let routing = routing_among(&store.mesh.cluster, &|name| store.services_with_endpoints().get(name), name, config);
+    found.0.extend(routing.findings);
+    if routing.lists_pods && store.endpoints(name).iter().filter(|it| it.ready).count() > HASHED_PODS_MAX {
+        let message = format!("sticky sessions from other clusters use only {HASHED_PODS_MAX} of the pods of {name}");
+        let hint = "use sessionPersistence in the clients' routes, which has no limit, or run fewer pods";
+        let details = FindingDetails { path: "", message, hint };
+        found.add(object("ServiceExport", name), codes::SESSIONS_NOT_STICKY, details);
     }
-    for name in input.imported.keys() {
-        let rules = config(name).destinations.iter().filter(|rules| has_hash(rules)).map(|rules| rules.origin.clone());
-        let affinity =
-            input.local.services.get(name).and_then(|it| it.session_affinity).map(|_| object("Service", name));
-        hashing.clients.insert(name.clone(), rules.chain(affinity).collect());
-    }
-    hashing
 }
 
 impl Hashing {
+    pub(super) fn of(input: &Input<'_>, configured: &Configured) -> Self {
+        let unconfigured = Arc::default();
+        let config = |name: &ServiceName| configured.services.get(name).unwrap_or(&unconfigured);
+        let mut hashing = Self::default();
+        for (name, _) in input.local.services.iter().filter(|(_, it)| it.export.is_some() && !it.headless) {
+            if !exported_routing(&input.mesh.cluster, input.local, name, config(name)).lists_pods {
+                hashing.without_pods.insert(name.clone());
+            }
+        }
+        for name in input.imported.keys() {
+            let rules =
+                config(name).destinations.iter().filter(|rules| has_hash(rules)).map(|rules| rules.origin.clone());
+            let affinity =
+                input.local.services.get(name).and_then(|it| it.session_affinity).map(|_| object("Service", name));
+            hashing.clients.insert(name.clone(), rules.chain(affinity).collect());
+        }
+        hashing
+    }
+
     /// Reports the objects that hash requests to a service whose exporter lists no pods.
     pub(super) fn compare(&self, service: &ServiceName, exporter: &ClusterName, there: &Self, found: &mut Findings) {
         let objects = self.clients.get(service).filter(|_| there.without_pods.contains(service));

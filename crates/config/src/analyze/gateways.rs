@@ -1,37 +1,35 @@
 //! What goes wrong at gateways: shared certificates, claims that nobody verifies, subsets that are bypassed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use federation_crds::Manifest;
 use federation_crds::istio::gateway::{Server, TlsMode};
-use federation_crds::istio::virtual_service::VirtualServiceSpec;
-use mesh::model::MESH_GATEWAY;
+use federation_crds::{Kind, Manifest, ManifestKey};
+use incremental::Table;
+use mesh::model::{GatewayConfig, MESH_GATEWAY};
 
 use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
-use crate::compile::compiled::Compiled;
+use crate::compile::workload::WORKLOADS;
 use crate::finding::codes;
 use crate::object::has_labels;
 use crate::resolve::Resolved;
-use crate::resolve::gateways::ResolvedGateway;
+use crate::resolve::gateways::{Gateways, ResolvedGateway};
+use crate::resolve::routes::{Backend, Route};
 
-pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, compiled: &Compiled, findings: &mut Findings) {
-    shared_certificates(resolved, findings);
-    unverified_claims(resolved, gaps, compiled, findings);
-    bypassed_subsets(resolved, findings);
-}
+/// For each host, the VirtualServices for sidecars that select its subsets.
+const DIVIDED: Table<str, ManifestKey> = Table::declare();
 
 /// A browser reuses a connection for every host of its certificate, but the SNI has chosen one server's routes.
-fn shared_certificates(resolved: &Resolved<'_>, findings: &mut Findings) {
+pub(super) fn shared_certificates(gateways: &Gateways, findings: &mut Findings) {
     let mut users: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for gateway in resolved.gateways.iter() {
+    for gateway in gateways.iter() {
         for (index, server) in gateway.gateway.spec.servers.iter().enumerate() {
             for certificate in certificates(server) {
                 users.entry((server.port.number, certificate)).or_default().push((gateway, index));
             }
         }
     }
-    let same_workload = |a: &ResolvedGateway<'_>, b: &ResolvedGateway<'_>| {
+    let same_workload = |a: &ResolvedGateway, b: &ResolvedGateway| {
         let one = &a.gateway.spec.selector;
         let other = &b.gateway.spec.selector;
         has_labels(one, other) || has_labels(other, one) || !a.pods.is_disjoint(&b.pods)
@@ -47,7 +45,7 @@ fn shared_certificates(resolved: &Resolved<'_>, findings: &mut Findings) {
                 ),
                 hint: "list all hosts of the certificate in one server, or give each server its own certificate",
             };
-            findings.add_for(own.manifest, codes::DUPLICATE_CERTIFICATE, details);
+            findings.add_for(&own.manifest, codes::DUPLICATE_CERTIFICATE, details);
         }
     }
 }
@@ -57,21 +55,28 @@ fn certificates(server: &Server) -> impl Iterator<Item = &String> {
     ended.flat_map(|tls| tls.credential_name.iter().chain(&tls.credential_names).chain(&tls.server_certificate))
 }
 
-fn unverified_claims(resolved: &Resolved<'_>, gaps: &Gaps, compiled: &Compiled, findings: &mut Findings) {
-    for (pod, config) in compiled.workloads.iter().filter(|(_, config)| config.inbound.tokens.is_empty()) {
-        let Some(gateway) = config.gateway.as_ref().filter(|_| !may_verify(resolved, gaps, pod)) else { continue };
-        for server in gateway.listeners.iter().flat_map(|listener| &listener.servers) {
-            for rule in server.routes.iter().flat_map(|host| &host.routes.http) {
-                let mut here =
-                    rule.matches.iter().filter(|it| it.gateways.is_empty() || it.gateways.contains(&server.gateway));
-                if here.any(|it| !it.claims.is_empty() || !it.without_claims.is_empty()) {
-                    let details = FindingDetails {
-                        path: &format!("{}.match", rule.origin.path),
-                        message: format!("Gateway {} does not verify tokens, so no request has claims", server.gateway),
-                        hint: "add a RequestAuthentication that selects the gateway's pods",
-                    };
-                    findings.add(rule.origin.object.as_ref().clone(), codes::CLAIM_ROUTING, details);
-                }
+pub(super) fn unverified_claims(
+    resolved: &Resolved<'_>,
+    gaps: &Gaps,
+    (pod, gateway): (&str, &GatewayConfig),
+    findings: &mut Findings,
+) {
+    if WORKLOADS.get(&resolved.graph, pod).is_some_and(|it| !it.inbound.tokens.is_empty())
+        || may_verify(resolved, gaps, pod)
+    {
+        return;
+    }
+    for server in gateway.listeners.iter().flat_map(|listener| &listener.servers) {
+        for rule in server.routes.iter().flat_map(|host| &host.routes.http) {
+            let mut here =
+                rule.matches.iter().filter(|it| it.gateways.is_empty() || it.gateways.contains(&server.gateway));
+            if here.any(|it| !it.claims.is_empty() || !it.without_claims.is_empty()) {
+                let details = FindingDetails {
+                    path: &format!("{}.match", rule.origin.path),
+                    message: format!("Gateway {} does not verify tokens, so no request has claims", server.gateway),
+                    hint: "add a RequestAuthentication that selects the gateway's pods",
+                };
+                findings.add(rule.origin.object.as_ref().clone(), codes::CLAIM_ROUTING, details);
             }
         }
     }
@@ -79,9 +84,9 @@ fn unverified_claims(resolved: &Resolved<'_>, gaps: &Gaps, compiled: &Compiled, 
 
 /// Whether a RequestAuthentication may select a pod by labels that are not known.
 fn may_verify(resolved: &Resolved<'_>, gaps: &Gaps, pod: &str) -> bool {
-    let workload = resolved.local.workloads.get(pod).filter(|_| gaps.partly_known.contains(pod));
+    let workload = resolved.workloads().get(pod).filter(|_| gaps.partly_known.contains(pod));
     let Some(workload) = workload else { return false };
-    resolved.manifests.iter().any(|manifest| {
+    resolved.objects(&[Kind::RequestAuthentication]).iter().any(|manifest| {
         let Manifest::RequestAuthentication(policy) = manifest else { return false };
         manifest.key().namespace == workload.namespace.as_str()
             && policy.spec.selector.iter().any(|it| gaps.may_have(pod, &workload.labels, &it.match_labels))
@@ -89,39 +94,23 @@ fn may_verify(resolved: &Resolved<'_>, gaps: &Gaps, pod: &str) -> bool {
 }
 
 /// A gateway routes once: the VirtualService of a destination is not applied after its own.
-fn bypassed_subsets(resolved: &Resolved<'_>, findings: &mut Findings) {
-    let qualified =
-        |host: &str, own: &str| own.parse().map(|own| resolved.hosts.full_name(host, &own)).unwrap_or_default();
-    let objects = resolved.manifests.iter().filter_map(|manifest| match manifest {
-        Manifest::VirtualService(object) => Some((manifest, manifest.key(), &object.spec)),
-        _ => None,
-    });
-    let for_gateways = |spec: &VirtualServiceSpec| spec.gateways.iter().any(|name| name != MESH_GATEWAY);
-    let mut divided: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    for (_, key, spec) in objects.clone().filter(|(.., spec)| !for_gateways(spec) && !spec.hosts.is_empty()) {
-        let destinations = spec.http.iter().flat_map(|rule| &rule.route).flat_map(|route| &route.destination);
-        for destination in destinations.filter(|destination| !destination.subset.is_empty()) {
-            divided.entry(qualified(&destination.host, &key.namespace)).or_default().insert(key.to_string());
-        }
-    }
-    for (manifest, key, spec) in objects.filter(|(.., spec)| for_gateways(spec)) {
-        for (index, rule) in spec.http.iter().enumerate() {
-            for (number, route) in rule.route.iter().enumerate() {
-                let Some(destination) = route.destination.as_ref().filter(|it| it.subset.is_empty()) else { continue };
-                let Some(other) = divided.get(&qualified(&destination.host, &key.namespace)).and_then(BTreeSet::first)
-                else {
-                    continue;
-                };
-                let details = FindingDetails {
-                    path: &format!("spec.http[{index}].route[{number}].destination"),
-                    message: format!(
-                        "{other} selects subsets of {}, but not for requests through a gateway",
-                        destination.host
-                    ),
-                    hint: "specify the subsets in this VirtualService too",
-                };
-                findings.add_for(manifest, codes::SUBSETS_BYPASSED, details);
-            }
+pub(super) fn bypassed_subsets(resolved: &Resolved<'_>, route: &Route<'_>, findings: &mut Findings) {
+    let Route { manifest, object, namespace, backends, .. } = route;
+    let is_for_gateways = object.spec.gateways.iter().any(|name| name != MESH_GATEWAY);
+    let of_requests = backends.iter().filter(|it| it.path.starts_with("spec.http") && it.path.contains(".route["));
+    for Backend { path, destination, .. } in of_requests {
+        let host = resolved.hosts.full_name(&destination.host, namespace);
+        let has_subset = !destination.subset.is_empty();
+        if has_subset && !is_for_gateways && !object.spec.hosts.is_empty() {
+            DIVIDED.write(&resolved.graph, &host, manifest.key());
+        } else if is_for_gateways
+            && !has_subset
+            && let Some(other) = DIVIDED.all(&resolved.graph, &host).first()
+        {
+            let message =
+                format!("{other} selects subsets of {}, but not for requests through a gateway", destination.host);
+            let hint = "specify the subsets in this VirtualService too";
+            findings.add_for(manifest, codes::SUBSETS_BYPASSED, FindingDetails { path, message, hint });
         }
     }
 }

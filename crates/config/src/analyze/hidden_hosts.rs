@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 
 use mesh::CollectTree as _;
-use mesh::model::{HttpMatch, Listener, ObjectRef, Origin, Server, StringMatch, VirtualHost};
+use mesh::model::{GatewayConfig, HttpMatch, Listener, ObjectRef, Origin, Server, StringMatch, VirtualHost};
 
 use super::findings::{FindingDetails, Findings};
-use crate::compile::compiled::Compiled;
 use crate::finding::codes;
 
-pub(super) fn check(compiled: &Compiled, findings: &mut Findings) {
-    for listener in compiled.workloads.values().flat_map(|it| &it.gateway).flat_map(|it| &it.listeners) {
+pub(super) fn check(gateway: &GatewayConfig, findings: &mut Findings) {
+    for listener in &gateway.listeners {
         for server in &listener.servers {
             server.routes.iter().for_each(|host| check_host(listener, server, host, findings));
         }

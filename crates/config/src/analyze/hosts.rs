@@ -5,27 +5,23 @@ use mesh::model::HostPattern;
 use super::findings::{FindingDetails, Findings};
 use crate::finding::codes;
 use crate::resolve::Resolved;
-use crate::resolve::routes::{Route, attach, server_host};
+use crate::resolve::routes::{Parent, Route, attach, server_host};
 
 /// Reports each VirtualService that has no host in common with the servers of one of its Gateways.
-pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
-    for Route { manifest, object, namespace, parents, .. } in routes {
-        let hosts = object.spec.hosts.iter();
-        let hosts: Vec<HostPattern> =
-            hosts.filter_map(|it| resolved.hosts.requested_name(it, namespace).parse().ok()).collect();
-        for gateway in parents.iter().filter(|it| it.path.starts_with("spec.gateways")).filter_map(|it| it.gateway) {
-            let served = gateway.gateway.spec.servers.iter().flat_map(|server| &server.hosts);
-            let mut served = served.filter_map(|text| server_host(text, gateway.manifest.namespace()));
-            if served.any(|server| hosts.iter().any(|host| attach(&server, namespace, host).is_some())) {
-                continue;
-            }
-            let message = format!("Gateway {} serves none of {}", gateway.name, object.spec.hosts.join(", "));
-            let hint = "add the host to spec.servers[].hosts of the Gateway, as a fully qualified name";
-            findings.add_for(
-                manifest,
-                codes::HOST_NOT_IN_GATEWAY,
-                FindingDetails { path: "spec.hosts", message, hint },
-            );
+pub(super) fn check(resolved: &Resolved<'_>, route: &Route<'_>, findings: &mut Findings) {
+    let Route { manifest, object, namespace, parents, .. } = route;
+    let hosts = object.spec.hosts.iter();
+    let hosts: Vec<HostPattern> =
+        hosts.filter_map(|it| resolved.hosts.requested_name(it, namespace).parse().ok()).collect();
+    for Parent { name, gateway, .. } in parents.iter().filter(|it| it.path.starts_with("spec.gateways")) {
+        let Some(gateway) = gateway else { continue };
+        let served = gateway.spec.servers.iter().flat_map(|server| &server.hosts);
+        let mut served = served.filter_map(|text| server_host(text, crate::object::namespace(&gateway.metadata)));
+        if served.any(|server| hosts.iter().any(|host| attach(&server, namespace, host).is_some())) {
+            continue;
         }
+        let message = format!("Gateway {name} serves none of {}", object.spec.hosts.join(", "));
+        let hint = "add the host to spec.servers[].hosts of the Gateway, as a fully qualified name";
+        findings.add_for(manifest, codes::HOST_NOT_IN_GATEWAY, FindingDetails { path: "spec.hosts", message, hint });
     }
 }

@@ -5,42 +5,37 @@ use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::{Action, Operation, PolicyRule, Source};
 
 use super::findings::{FindingDetails, Findings};
-use crate::compile::compiled::Compiled;
+use crate::compile::workload::LISTENERS;
 use crate::finding::codes;
 use crate::resolve::Resolved;
-use crate::resolve::policies::{Level, Policy, Selection};
+use crate::resolve::gateway_api::GatewayApi;
+use crate::resolve::policies::Level;
+use crate::resolve::policy_index::Policy;
 
-pub(super) fn check(resolved: &Resolved<'_>, compiled: &Compiled, findings: &mut Findings) {
-    for Policy { manifest, selection } in resolved.policies.iter() {
-        let Manifest::AuthorizationPolicy(policy) = manifest else { continue };
-        if policy.spec.action != Action::Deny || sees_only_http(resolved, compiled, policy, selection) {
-            continue;
-        }
-        for (index, _) in policy.spec.rules.iter().enumerate().filter(|(_, rule)| is_for_http_only(rule)) {
-            let details = FindingDetails {
-                path: &format!("spec.rules[{index}]"),
-                message: "denies all traffic on TCP ports, because the rule has only HTTP fields".to_owned(),
-                hint: "limit the rule to its HTTP ports with to[].operation.ports",
-            };
-            findings.add_for(manifest, codes::SCHEMA_WARNING, details);
-        }
+pub(super) fn check(resolved: &Resolved<'_>, own @ Policy { manifest, .. }: &Policy, findings: &mut Findings) {
+    let Manifest::AuthorizationPolicy(policy) = manifest else { return };
+    if policy.spec.action != Action::Deny || sees_only_http(resolved, policy, own) {
+        return;
+    }
+    for (index, _) in policy.spec.rules.iter().enumerate().filter(|(_, rule)| is_for_http_only(rule)) {
+        let details = FindingDetails {
+            path: &format!("spec.rules[{index}]"),
+            message: "denies all traffic on TCP ports, because the rule has only HTTP fields".to_owned(),
+            hint: "limit the rule to its HTTP ports with to[].operation.ports",
+        };
+        findings.add_for(manifest, codes::SCHEMA_WARNING, details);
     }
 }
 
 /// Whether the policy is only for gateways whose listeners all read HTTP.
-fn sees_only_http(
-    resolved: &Resolved<'_>,
-    compiled: &Compiled,
-    policy: &AuthorizationPolicy,
-    selection: &Selection,
-) -> bool {
-    let mut pods = resolved.local.workloads.iter().filter(|(key, pod)| selection.selects(key, pod)).peekable();
+fn sees_only_http(resolved: &Resolved<'_>, policy: &AuthorizationPolicy, own: &Policy) -> bool {
+    let mut pods = resolved.selected_by(own).peekable();
     if pods.peek().is_none() {
         return targets_only_http_gateways(resolved, policy);
     }
-    selection.level() == Level::Workload
-        && pods.all(|(key, _)| {
-            let gateway = compiled.workloads.get(key).and_then(|it| it.gateway.as_ref());
+    own.selection.level() == Level::Workload
+        && pods.all(|key| {
+            let gateway = LISTENERS.get(&resolved.graph, &key);
             gateway.is_some_and(|it| it.servers().all(|server| server.protocol.is_http()))
         })
 }
@@ -52,7 +47,8 @@ fn targets_only_http_gateways(resolved: &Resolved<'_>, policy: &AuthorizationPol
     targets.peek().is_some()
         && targets.all(|target| {
             let name = format!("{namespace}/{}", target.name);
-            let served = resolved.gateway_api.gateways.iter().find(|it| target.kind == "Gateway" && it.name == name);
+            let api = GatewayApi::of(resolved);
+            let served = api.gateways.iter().find(|it| target.kind == "Gateway" && it.name == name);
             served.is_some_and(|it| it.gateway.spec.listeners.iter().all(|it| it.protocol.starts_with("HTTP")))
         })
 }

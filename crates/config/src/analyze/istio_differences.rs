@@ -2,49 +2,48 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use federation_crds::Manifest;
 use federation_crds::istio::service_entry::Resolution;
 use federation_crds::istio::{DestinationRule, ServiceEntry};
+use federation_crds::{Kind, Manifest};
+use incremental::Table;
 use mesh::CollectTree as _;
-use mesh::model::{MESH_GATEWAY, Namespace, Protocol};
+use mesh::model::{HostPattern, Namespace, Protocol, ServiceConfig};
 
 use super::findings::{FindingDetails, Findings};
-use crate::compile::compiled::Compiled;
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::cluster_service;
 use crate::resolve::routes::Route;
+use crate::resolve::stage::Stage;
 
-pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], compiled: &Compiled, findings: &mut Findings) {
-    hiding_rules(compiled, findings);
-    wildcard_routes(resolved, routes, findings);
-    for route in routes {
-        Check { resolved, manifest: route.manifest, namespace: &route.namespace, findings }.virtual_service(route);
-    }
-    for manifest in resolved.manifests.iter().copied() {
-        let Ok(namespace) = &manifest.namespace().parse() else { continue };
-        let mut check = Check { resolved, manifest, namespace, findings };
-        match manifest {
-            Manifest::DestinationRule(rule) => check.destination_rule(rule),
-            Manifest::ServiceEntry(entry) => check.service_entry(entry),
-            _ => {}
-        }
+/// The wildcards of the VirtualServices for sidecars that have no HTTP rules.
+const WITHOUT_HTTP: Table<str, ()> = Table::declare();
+
+pub(super) fn check_route(resolved: &Resolved<'_>, route: &Route<'_>, findings: &mut Findings) {
+    Check { resolved, manifest: route.manifest, namespace: &route.namespace, findings }.virtual_service(route);
+}
+
+pub(super) fn check_object(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
+    let Ok(namespace) = &manifest.namespace().parse() else { return };
+    let mut check = Check { resolved, manifest, namespace, findings };
+    match manifest {
+        Manifest::DestinationRule(rule) => check.destination_rule(rule),
+        Manifest::ServiceEntry(entry) => check.service_entry(entry),
+        _ => {}
     }
 }
 
 /// In Istio, the most specific rule of a namespace hides later rules even from the clients that it does not apply to.
-fn hiding_rules(compiled: &Compiled, findings: &mut Findings) {
+pub(super) fn hiding_rules(config: &ServiceConfig, findings: &mut Findings) {
     let mut hiding = BTreeMap::new();
-    for config in compiled.services.values().chain(compiled.entries.values().map(|it| it.config.as_ref())) {
-        let general = config.destinations.iter().rev().find(|it| it.of_service && !it.is_default() && !it.is_private());
-        for same in config.destinations.chunk_by(|a, b| a.origin.namespace == b.origin.namespace) {
-            let first = &same[0];
-            let next = same[1..].iter().find(|it| it.workload_selector.is_empty() && !it.is_default());
-            if !first.workload_selector.is_empty() && next.is_none() && general.is_some() {
-                hiding.insert(&first.origin, "spec.workloadSelector");
-            } else if first.of_service && !first.is_private() && !first.visible_to.is_everywhere() && next.is_some() {
-                hiding.insert(&first.origin, "spec.exportTo");
-            }
+    let general = config.destinations.iter().rev().find(|it| it.of_service && !it.is_default() && !it.is_private());
+    for same in config.destinations.chunk_by(|a, b| a.origin.namespace == b.origin.namespace) {
+        let first = &same[0];
+        let next = same[1..].iter().find(|it| it.workload_selector.is_empty() && !it.is_default());
+        if !first.workload_selector.is_empty() && next.is_none() && general.is_some() {
+            hiding.insert(&first.origin, "spec.workloadSelector");
+        } else if first.of_service && !first.is_private() && !first.visible_to.is_everywhere() && next.is_some() {
+            hiding.insert(&first.origin, "spec.exportTo");
         }
     }
     for (object, path) in hiding {
@@ -54,35 +53,12 @@ fn hiding_rules(compiled: &Compiled, findings: &mut Findings) {
     }
 }
 
-/// Istio gives each host of a wildcard to one VirtualService, and matches other hosts by name only in some cases.
-fn wildcard_routes(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
-    let for_sidecars = routes.iter().filter(|route| is_for_sidecars(route));
-    let (without_http, with_http): (Vec<_>, Vec<_>) = for_sidecars.partition(|it| it.object.spec.http.is_empty());
-    let contested: BTreeSet<&String> = without_http.iter().flat_map(|it| &it.object.spec.hosts).collect_tree();
-    let hides_services = resolved.manifests.iter().any(|it| matches!(it, Manifest::Sidecar(_)))
-        || resolved
-            .hosts
-            .services()
-            .into_iter()
-            .any(|it| resolved.hosts.visibility(it).is_some_and(|to| !to.is_everywhere()));
-    for route in with_http {
-        let mut check = Check { resolved, manifest: route.manifest, namespace: &route.namespace, findings };
-        for (index, host) in route.object.spec.hosts.iter().enumerate().filter(|(_, host)| host.starts_with('*')) {
-            let path = &format!("spec.hosts[{index}]");
-            if contested.contains(host) {
-                let message = format!("in Istio, a VirtualService for {host:?} without HTTP rules can hide these");
-                check.add(path, message, "merge the VirtualServices");
-            } else if hides_services && host.ends_with(".local") {
-                let message = "can apply to other hidden Services than in Istio".to_owned();
-                check.add(path, message, "name the Services that a Sidecar or exportTo hides from their clients");
-            }
-        }
-    }
-}
-
-fn is_for_sidecars(route: &Route<'_, '_>) -> bool {
-    let gateways = &route.object.spec.gateways;
-    gateways.is_empty() || gateways.iter().any(|it| it == MESH_GATEWAY)
+fn hides_services(resolved: &Resolved<'_>) -> bool {
+    *resolved.memo(Stage::Reports, &(), |resolved, (), _| {
+        let is_hidden = |name| resolved.hosts.visibility(&name).is_some_and(|to| !to.is_everywhere());
+        !resolved.objects(&[Kind::Sidecar]).is_empty()
+            || resolved.hosts.services_covered_by(&HostPattern::any()).into_iter().any(is_hidden)
+    })
 }
 
 /// The check of one object.
@@ -94,7 +70,7 @@ struct Check<'r, 'a> {
 }
 
 impl Check<'_, '_> {
-    fn virtual_service(&mut self, route: &Route<'_, '_>) {
+    fn virtual_service(&mut self, route: &Route<'_>) {
         for backend in &route.backends {
             let path = format!("{}.host", backend.path);
             self.partial_name(&path, &backend.destination.host);
@@ -102,28 +78,29 @@ impl Check<'_, '_> {
             let name = hosts.full_name(&backend.destination.host, self.namespace);
             let is_entry =
                 backend.outcome.as_ref().is_ok_and(|known| known.service.is_none() && !known.ports.is_empty());
-            if is_entry && !hosts.entry_hosts.contains_key(&name) && hosts.entries_of(&name).next().is_some() {
+            if is_entry && !hosts.has_entry(&name) && hosts.entries_of(&name).next().is_some() {
                 let message = format!("only a wildcard ServiceEntry has {name:?}, so Istio responds with 503");
                 self.add(&path, message, "name the wildcard, or add a ServiceEntry for the host");
             }
         }
         let spec = &route.object.spec;
-        if !is_for_sidecars(route) {
+        if !route.is_for_sidecars() {
             return;
         }
         self.implied_ports(route);
+        self.wildcards(route);
         let resolved = self.resolved;
         for (index, host) in spec.hosts.iter().enumerate() {
             let path = format!("spec.hosts[{index}]");
             self.partial_name(&path, host);
             let name = resolved.hosts.full_name(host, self.namespace);
-            let is_unregistered = !name.ends_with(".local") && !resolved.hosts.entry_hosts.contains_key(&name);
+            let is_unregistered = !name.ends_with(".local") && !resolved.hosts.has_entry(&name);
             if is_unregistered && !spec.http.is_empty() {
                 let message =
                     format!("no ServiceEntry has {host:?}: its routes apply at every port, in Istio only at 80");
                 self.add(&path, message, "add a ServiceEntry with the ports of the host");
             }
-            let Some(service) = cluster_service(&name).and_then(|it| resolved.local.services.get(&it)) else {
+            let Some(service) = cluster_service(&name).and_then(|it| resolved.services().get(&it)) else {
                 continue;
             };
             for port in service.ports.iter().filter(|port| Protocol::is_declared_tls(Some(&port.name), None)) {
@@ -137,8 +114,24 @@ impl Check<'_, '_> {
         }
     }
 
+    /// Istio gives each host of a wildcard to one VirtualService, and matches other hosts by name only in some cases.
+    fn wildcards(&mut self, Route { object, .. }: &Route<'_>) {
+        for (index, host) in object.spec.hosts.iter().enumerate().filter(|(_, host)| host.starts_with('*')) {
+            let path = &format!("spec.hosts[{index}]");
+            if object.spec.http.is_empty() {
+                WITHOUT_HTTP.write(&self.resolved.graph, host, ());
+            } else if WITHOUT_HTTP.has(&self.resolved.graph, host) {
+                let message = format!("in Istio, a VirtualService for {host:?} without HTTP rules can hide these");
+                self.add(path, message, "merge the VirtualServices");
+            } else if host.ends_with(".local") && hides_services(self.resolved) {
+                let message = "can apply to other hidden Services than in Istio".to_owned();
+                self.add(path, message, "name the Services that a Sidecar or exportTo hides from their clients");
+            }
+        }
+    }
+
     /// Istio's sidecars keep the requested port, even if the destination has only another one.
-    fn implied_ports(&mut self, route: &Route<'_, '_>) {
+    fn implied_ports(&mut self, route: &Route<'_>) {
         let hosts = route.object.spec.hosts.iter();
         let known = hosts.filter_map(|host| self.resolved.hosts.lookup(host, self.namespace.as_str()).ok());
         let requested: BTreeSet<u16> = known.flat_map(|known| known.ports).collect_tree();
@@ -175,7 +168,7 @@ impl Check<'_, '_> {
     fn service_entry(&mut self, entry: &ServiceEntry) {
         let spec = &entry.spec;
         for (index, host) in spec.hosts.iter().enumerate() {
-            let Some(service) = cluster_service(host).filter(|it| self.resolved.hosts.has_service(it)) else {
+            let Some(service) = cluster_service(host).filter(|it| self.resolved.has_service(it)) else {
                 continue;
             };
             let message = format!("clients that see Service {service} use it; in Istio, this entry can replace it");

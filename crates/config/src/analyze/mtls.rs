@@ -3,29 +3,33 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use mesh::model::{AuthorizationRules, ClientTls, DestinationRules, Endpoint, MtlsMode, Resolution, ServiceName};
+use mesh::model::{
+    AuthorizationRules, ClientTls, DestinationRules, Endpoint, MtlsMode, Resolution, ServiceConfig, ServiceName,
+};
 
 use super::findings::{FindingDetails, Findings};
-use crate::compile::compiled::Compiled;
+use crate::compile::compiled::Entries;
+use crate::compile::workload::{WITHOUT_MTLS, WORKLOADS};
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::addresses::workload_key;
 
-pub(super) fn check(resolved: &Resolved<'_>, compiled: &Compiled, findings: &mut Findings) {
-    for (name, config) in &compiled.services {
-        for rules in &config.destinations {
-            for policy in policies(rules) {
-                ServiceRules { resolved, compiled, name, rules }.check(&policy, findings);
-            }
+pub(super) fn check_service(
+    resolved: &Resolved<'_>,
+    name: &ServiceName,
+    config: &ServiceConfig,
+    findings: &mut Findings,
+) {
+    for rules in &config.destinations {
+        for policy in policies(rules) {
+            ServiceRules { resolved, name, rules }.check(&policy, findings);
         }
     }
-    entries_without_identity(compiled, findings);
-    identities(compiled, findings);
 }
 
 /// Reports ISTIO_MUTUAL for a ServiceEntry of which no server can be authenticated.
-fn entries_without_identity(compiled: &Compiled, findings: &mut Findings) {
-    let anonymous = compiled.entries.values().filter(|entry| {
+pub(super) fn entries_without_identity(entries: &Entries, findings: &mut Findings) {
+    let anonymous = entries.services.values().filter(|entry| {
         let is_dynamic = entry.config.entry.as_ref().is_some_and(|it| it.resolution != Resolution::Static);
         is_dynamic && !entry.ports.is_empty() && entry.endpoints.iter().all(|it| it.identity.is_none())
     });
@@ -80,7 +84,7 @@ fn policies(rules: &DestinationRules) -> Vec<TlsPolicy<'_>> {
 /// The TLS settings of a DestinationRule for one service.
 struct ServiceRules<'a> {
     resolved: &'a Resolved<'a>,
-    compiled: &'a Compiled,
+
     name: &'a ServiceName,
     rules: &'a DestinationRules,
 }
@@ -88,9 +92,11 @@ struct ServiceRules<'a> {
 impl ServiceRules<'_> {
     fn check(&self, policy: &TlsPolicy<'_>, findings: &mut Findings) {
         verification(self.rules, policy, findings);
-        let Some(service) = self.resolved.local.services.get(self.name) else { return self.remote(policy, findings) };
+        if !matches!(policy.tls, ClientTls::Disable | ClientTls::Originate(_) | ClientTls::Mutual) {
+            return;
+        }
         let labels = policy.subset.and_then(|subset| self.rules.subsets.get(subset)).map(|subset| &subset.labels);
-        let selected = service.endpoints.iter().filter(|endpoint| {
+        let selected = self.resolved.endpoints(self.name).iter().filter(|endpoint| {
             labels.is_none_or(|labels| labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value)))
         });
         let mut conflicts = BTreeSet::new();
@@ -117,8 +123,8 @@ impl ServiceRules<'_> {
                 .then(|| format!("mTLS is required for {}, but its pods have no sidecar", self.name));
         }
         let pod = workload_key(self.name.namespace(), endpoint);
-        let inbound = self.compiled.workloads.get(&pod).map(|config| &config.inbound);
-        let rule = inbound.and_then(|inbound| inbound.port_mtls.get(&port).or(inbound.mtls.as_ref()))?;
+        let inbound = &WORKLOADS.get(&self.resolved.graph, &pod)?.inbound;
+        let rule = inbound.port_mtls.get(&port).or(inbound.mtls.as_ref())?;
         let accepts = match (tls, rule.mode) {
             (ClientTls::Disable | ClientTls::Originate(_), MtlsMode::Strict) => "accepts mTLS only",
             (ClientTls::Mutual, MtlsMode::Disable) => "does not accept mTLS",
@@ -129,7 +135,7 @@ impl ServiceRules<'_> {
 
     /// Reports rules that disable TLS: cross-cluster traffic always uses mTLS.
     fn remote(&self, policy: &TlsPolicy<'_>, findings: &mut Findings) {
-        if *policy.tls != ClientTls::Disable || !self.resolved.imported.contains_key(self.name) {
+        if *policy.tls != ClientTls::Disable || !self.resolved.imported().contains_key(self.name) {
             return;
         }
         let message = format!("other clusters export {}; traffic to those clusters still uses mTLS", self.name);
@@ -154,15 +160,11 @@ fn verification(rules: &DestinationRules, policy: &TlsPolicy<'_>, findings: &mut
 }
 
 /// Reports rules about principals or namespaces on workloads that accept plain text only.
-fn identities(compiled: &Compiled, findings: &mut Findings) {
+pub(super) fn identities(resolved: &Resolved<'_>, findings: &mut Findings) {
     let mut seen = BTreeSet::new();
-    for (pod, config) in &compiled.workloads {
-        let inbound = &config.inbound;
-        let disabled = inbound.mtls.as_ref().is_some_and(|rule| rule.mode == MtlsMode::Disable);
-        if !disabled || inbound.port_mtls.values().any(|rule| rule.mode != MtlsMode::Disable) {
-            continue;
-        }
-        for rules in inbound.authorization.iter().filter(|rules| asks_for_identity(rules)) {
+    for pod in WITHOUT_MTLS.all(&resolved.graph, &()) {
+        let Some(config) = WORKLOADS.get(&resolved.graph, &pod) else { continue };
+        for rules in config.inbound.authorization.iter().filter(|rules| asks_for_identity(rules)) {
             if !seen.insert(rules.origin.clone()) {
                 continue;
             }

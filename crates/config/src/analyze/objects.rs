@@ -33,22 +33,23 @@ const KNOWN_ANNOTATIONS: &[(Kind, &str)] = &[
     (Kind::AuthorizationPolicy, "istio.io/dry-run"),
 ];
 
-pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Findings) {
-    for manifest in resolved.manifests.iter().filter(|manifest| resolved.scoping.includes(manifest.namespace())) {
-        annotations(manifest, findings);
-        match manifest {
-            Manifest::Service(service) => {
-                port_names(resolved, manifest, findings);
-                node_preferences(manifest, service, findings);
-            }
-            Manifest::DestinationRule(rule) => {
-                for (index, subset) in rule.spec.subsets.iter().enumerate() {
-                    let subset_ref = SubsetRef { host: &rule.spec.host, path: format!("spec.subsets[{index}].labels") };
-                    subset_labels((resolved, gaps), manifest, &subset_ref, &subset.labels, findings);
-                }
-            }
-            _ => {}
+pub(super) fn check(resolved: &Resolved<'_>, manifest: &Manifest, gaps: &Gaps, findings: &mut Findings) {
+    if !resolved.scoping.includes(manifest.namespace()) {
+        return;
+    }
+    annotations(manifest, findings);
+    match manifest {
+        Manifest::Service(service) => {
+            port_names(resolved, manifest, findings);
+            node_preferences(manifest, service, findings);
         }
+        Manifest::DestinationRule(rule) => {
+            for (index, subset) in rule.spec.subsets.iter().enumerate() {
+                let subset_ref = SubsetRef { host: &rule.spec.host, path: format!("spec.subsets[{index}].labels") };
+                subset_labels((resolved, gaps), manifest, &subset_ref, &subset.labels, findings);
+            }
+        }
+        _ => {}
     }
 }
 
@@ -127,8 +128,8 @@ fn port_names(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findi
         return;
     }
     let name = service_name(&metadata.namespace, &metadata.name);
-    let Some(service) = name.and_then(|name| resolved.local.services.get(&name)) else { return };
-    let external = service.names.external_name.is_some();
+    let Some(service) = name.and_then(|name| resolved.services().get(&name)) else { return };
+    let external = service.external_name.is_some();
     // An alias has the protocols of what it names.
     if external && resolved.hosts.alias_target(&key.name, &key.namespace).is_some_and(|alias| alias.in_mesh) {
         return;
@@ -163,14 +164,14 @@ fn subset_labels(
         // Files do not say where pods run.
         let mut wanted = labels.clone();
         wanted.retain(|key, _| !key.starts_with("topology."));
-        let mut endpoints = resolved.local.services.get(&name).into_iter().flat_map(|service| &service.endpoints);
+        let mut endpoints = resolved.endpoints(&name).iter();
         if endpoints.any(|it| gaps.may_have(&format!("{}/{}", name.namespace(), it.name), &it.labels, &wanted)) {
             return;
         }
     }
     let own = |endpoint| placed(endpoint, &resolved.mesh.cluster);
-    let local = resolved.local.services.get(&name).into_iter().flat_map(|service| &service.endpoints).map(own);
-    let imported = resolved.imported.get(&name).into_iter().flat_map(|imported| &imported.groups);
+    let local = resolved.endpoints(&name).iter().map(own);
+    let imported = resolved.imported().get(&name).into_iter().flat_map(|imported| &imported.groups);
     let mut candidates = local.chain(imported.map(ImportedGroup::topology_labels)).peekable();
     // No finding for a service without endpoints.
     if labels.is_empty() || candidates.peek().is_none() || candidates.any(|candidate| candidate.has(labels)) {

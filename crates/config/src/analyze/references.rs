@@ -1,35 +1,25 @@
 //! Names that do not resolve: hosts, subsets, ports, gateways and delegates of routes, and hosts of DestinationRules.
 
-use std::collections::BTreeSet;
-
-use federation_crds::Manifest;
-use mesh::CollectTree as _;
+use federation_crds::{Kind, Manifest};
 
 use super::findings::{FindingDetails, Findings};
-use super::subsets::Subsets;
+use super::subsets;
 use crate::finding::codes;
+use crate::object::key;
 use crate::resolve::Resolved;
 use crate::resolve::routes::{Backend, Route};
 
-pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
-    let subsets = Subsets::of(resolved);
-    let names: BTreeSet<_> =
-        routes.iter().map(|it| (it.namespace.as_str(), it.object.metadata.name.as_deref())).collect_tree();
-    for route in routes {
-        let mut check = RouteCheck { resolved, route, findings };
-        check.parents();
-        check.delegates(&names);
-        route.backends.iter().for_each(|backend| check.backend(backend, &subsets));
-    }
-    for manifest in &resolved.manifests {
-        if let Manifest::DestinationRule(rule) = manifest {
-            destination_rule(resolved, manifest, &rule.spec.host, findings);
-        }
-    }
+pub(super) fn check_route(resolved: &Resolved<'_>, route: &Route<'_>, findings: &mut Findings) {
+    let mut check = RouteCheck { resolved, route, findings };
+    check.parents();
+    check.delegates();
+    route.backends.iter().for_each(|backend| check.backend(backend));
 }
 
 /// Reports a DestinationRule for an unknown host, which has no effect.
-fn destination_rule(resolved: &Resolved<'_>, manifest: &Manifest, host: &str, findings: &mut Findings) {
+pub(super) fn destination_rule(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
+    let Manifest::DestinationRule(rule) = manifest else { return };
+    let host = &rule.spec.host;
     if host.contains('*') {
         return;
     }
@@ -43,7 +33,7 @@ fn destination_rule(resolved: &Resolved<'_>, manifest: &Manifest, host: &str, fi
 /// Checks one VirtualService.
 struct RouteCheck<'a> {
     resolved: &'a Resolved<'a>,
-    route: &'a Route<'a, 'a>,
+    route: &'a Route<'a>,
     findings: &'a mut Findings,
 }
 
@@ -60,14 +50,13 @@ impl RouteCheck<'_> {
         }
     }
 
-    /// `names` are the namespaces and names of all VirtualServices.
-    fn delegates(&mut self, names: &BTreeSet<(&str, Option<&str>)>) {
+    fn delegates(&mut self) {
         for (index, rule) in self.route.object.spec.http.iter().enumerate() {
             let Some(delegate) = &rule.delegate else { continue };
             let namespace = Some(delegate.namespace.as_str()).filter(|it| !it.is_empty());
             let namespace = namespace.unwrap_or(self.route.namespace.as_str());
             let name = &delegate.name;
-            if !names.contains(&(namespace, Some(name))) {
+            if self.resolved.object(&key(Kind::VirtualService, namespace, name)).is_none() {
                 let hint = "apply the VirtualService that the rules are delegated to";
                 let message = format!("VirtualService {namespace}/{name} not found");
                 self.missing(&format!("spec.http[{index}].delegate"), message, hint);
@@ -75,14 +64,14 @@ impl RouteCheck<'_> {
         }
     }
 
-    fn backend(&mut self, Backend { path, destination, outcome }: &Backend<'_>, subsets: &Subsets<'_>) {
+    fn backend(&mut self, Backend { path, destination, outcome }: &Backend<'_>) {
         let host = &destination.host;
         let subset = &destination.subset;
         let known = match outcome {
             Ok(known) => known,
             Err(why) => return self.missing(&format!("{path}.host"), format!("host {host:?} not found"), why.hint()),
         };
-        if !subset.is_empty() && !subsets.has(self.resolved, host, &self.route.namespace, subset) {
+        if !subset.is_empty() && !subsets::has(self.resolved, host, &self.route.namespace, subset) {
             let hint =
                 "add the subset to spec.subsets of a DestinationRule for the host; until then, these requests get 503";
             let message = format!("no DestinationRule for {host} defines subset {subset:?}");

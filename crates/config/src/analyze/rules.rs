@@ -7,16 +7,13 @@ use federation_crds::istio::virtual_service::{HttpMatchRequest, L4MatchAttribute
 
 use super::findings::{FindingDetails, Findings};
 use crate::finding::codes;
+use crate::resolve::routes::Route;
 
-pub(super) fn check(manifests: &[&Manifest], findings: &mut Findings) {
-    for manifest in manifests {
-        if let Manifest::VirtualService(service) = manifest {
-            let spec = &service.spec;
-            rules(manifest, "http", spec.http.iter().map(|rule| &rule.matches), covers, findings);
-            rules(manifest, "tcp", spec.tcp.iter().map(|rule| &rule.matches), tcp_covers, findings);
-            rules(manifest, "tls", spec.tls.iter().map(|rule| &rule.matches), tls_covers, findings);
-        }
-    }
+pub(super) fn check(Route { manifest, object, .. }: &Route<'_>, findings: &mut Findings) {
+    let spec = &object.spec;
+    rules(manifest, "http", spec.http.iter().map(|rule| &rule.matches), covers, findings);
+    rules(manifest, "tcp", spec.tcp.iter().map(|rule| &rule.matches), tcp_covers, findings);
+    rules(manifest, "tls", spec.tls.iter().map(|rule| &rule.matches), tls_covers, findings);
 }
 
 /// A match of an earlier rule.

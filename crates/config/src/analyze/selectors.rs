@@ -7,33 +7,41 @@ use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
 use crate::finding::codes;
 use crate::resolve::Resolved;
-use crate::resolve::gateways::GATEWAY_LABEL;
-use crate::resolve::policies::{Level, Policy, Selection};
+use crate::resolve::gateways::{GATEWAY_LABEL, Gateways};
+use crate::resolve::policies::{Level, Selection};
+use crate::resolve::policy_index::Policy;
 
-pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Findings) {
-    // Whether a workload in scope has the labels, or too little is known to say that none has.
-    let may_select = |labels: &Labels, in_scope: &dyn Fn(&Workload) -> bool| {
-        let mut candidates = resolved.local.workloads.iter().filter(|(_, workload)| in_scope(workload)).peekable();
-        (gaps.excerpt && candidates.peek().is_none())
-            || candidates.any(|(pod, workload)| gaps.may_have(pod, &workload.labels, labels))
-    };
-    for gateway in resolved.gateways.iter().filter(|gateway| gateway.pods.is_empty()) {
+/// Whether a workload in scope has the labels, or too little is known to say that none has. It visits all workloads.
+fn may_select(resolved: &Resolved<'_>, gaps: &Gaps, labels: &Labels, in_scope: &dyn Fn(&Workload) -> bool) -> bool {
+    let mut candidates = resolved.workloads().iter().filter(|(_, workload)| in_scope(workload)).peekable();
+    (gaps.excerpt && candidates.peek().is_none())
+        || candidates.any(|(pod, workload)| gaps.may_have(pod, &workload.labels, labels))
+}
+
+pub(super) fn check_gateways(resolved: &Resolved<'_>, gateways: &Gateways, gaps: &Gaps, findings: &mut Findings) {
+    for gateway in gateways.iter().filter(|gateway| gateway.pods.is_empty()) {
         let labels = &gateway.gateway.spec.selector;
         // The pods of a chart say nothing about the gateways of the cluster.
-        if labels.is_empty() || (gaps.excerpt && may_select(labels, &|it| it.labels.contains_key(GATEWAY_LABEL))) {
+        if labels.is_empty()
+            || (gaps.excerpt && may_select(resolved, gaps, labels, &|it| it.labels.contains_key(GATEWAY_LABEL)))
+        {
             continue;
         }
         let message = format!("no gateway has the labels {}", describe(labels));
         let hint = "start an ingress or egress gateway with these labels, or correct the selector";
         let details = FindingDetails { path: "spec.selector", message, hint };
-        findings.add_for(gateway.manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, details);
+        findings.add_for(&gateway.manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, details);
     }
-    for Policy { manifest, selection } in resolved.policies.iter() {
-        let Selection::Labels { namespace, labels } = selection.as_ref() else { continue };
-        let selects_any = || resolved.local.workloads.iter().any(|(pod, workload)| selection.selects(pod, workload));
-        if labels.is_empty() || may_select(labels, &|workload| selection.may_be_in(workload)) || selects_any() {
-            continue;
-        }
+}
+
+pub(super) fn check_policy(resolved: &Resolved<'_>, policy: &Policy, gaps: &Gaps, findings: &mut Findings) {
+    let Policy { manifest, selection } = policy;
+    let has_gaps = gaps.excerpt || !gaps.partly_known.is_empty();
+    if let Selection::Labels { namespace, labels } = selection
+        && !labels.is_empty()
+        && resolved.selected_by(policy).next().is_none()
+        && !(has_gaps && may_select(resolved, gaps, labels, &|workload| selection.may_be_in(workload)))
+    {
         let place = namespace.as_ref().map(|namespace| format!(" in namespace {namespace}")).unwrap_or_default();
         let message = format!("no workload with a sidecar has the labels {}{place}", describe(labels));
         let path =
@@ -41,15 +49,14 @@ pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Finding
         let hint = "correct the selector, or the labels of the pods";
         findings.add_for(manifest, codes::NO_MATCHING_WORKLOADS, FindingDetails { path, message, hint });
     }
-    let response_policies = resolved.policies.iter().filter(|it| it.manifest.kind() == Kind::ResponsePolicy);
-    for policy in response_policies.filter(|it| selects_only_sidecars(resolved, gaps, &it.selection)) {
+    if manifest.kind() == Kind::ResponsePolicy && selects_only_sidecars(resolved, gaps, policy) {
         let message = "the policy selects no ingress or egress gateway, and sidecars do not apply it".to_owned();
         let hint = "create the policy in the gateway's namespace and select the gateway; for the response headers of \
                     calls between workloads, use a VirtualService";
-        findings.add_for(policy.manifest, codes::OBJECT_WITHOUT_EFFECT, FindingDetails { path: "spec", message, hint });
+        findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, FindingDetails { path: "spec", message, hint });
     }
     if !gaps.excerpt {
-        resolved.policies.iter().for_each(|policy| check_unmeshed_targets(resolved, policy.manifest, findings));
+        check_unmeshed_targets(resolved, manifest, findings);
     }
 }
 
@@ -58,8 +65,8 @@ fn check_unmeshed_targets(resolved: &Resolved<'_>, manifest: &Manifest, findings
     let Manifest::RateLimitPolicy(policy) = manifest else { return };
     for (index, target) in policy.spec.target_refs.iter().enumerate().filter(|(_, it)| it.kind == "Service") {
         let Ok(name) = format!("{}/{}", manifest.namespace(), target.name).parse::<ServiceName>() else { continue };
-        let Some(service) = resolved.local.services.get(&name).filter(|it| !it.endpoints.is_empty()) else { continue };
-        if service.endpoints.iter().all(|endpoint| endpoint.identity.is_none()) {
+        let endpoints = resolved.endpoints(&name);
+        if !endpoints.is_empty() && endpoints.iter().all(|endpoint| endpoint.identity.is_none()) {
             let message = format!("no pod of {name} has a sidecar, so requests from this cluster are not limited");
             let hint = "add sidecars, or target the HTTPRoute or Gateway in front of the Service";
             let path = &format!("spec.targetRefs[{index}]");
@@ -68,13 +75,13 @@ fn check_unmeshed_targets(resolved: &Resolved<'_>, manifest: &Manifest, findings
     }
 }
 
-fn selects_only_sidecars(resolved: &Resolved<'_>, gaps: &Gaps, selection: &Selection) -> bool {
-    let mut selected = resolved.local.workloads.iter().filter(|(pod, it)| selection.selects(pod, it)).peekable();
+fn selects_only_sidecars(resolved: &Resolved<'_>, gaps: &Gaps, policy: &Policy) -> bool {
+    let mut selected = resolved.selected_by(policy).peekable();
     // An excerpt may lack the gateways of a namespace, or the labels that identify a pod as a gateway.
-    let is_known = !gaps.excerpt || selection.level() == Level::Workload;
+    let is_known = !gaps.excerpt || policy.selection.level() == Level::Workload;
     is_known
         && selected.peek().is_some()
-        && selected.all(|(pod, _)| !resolved.gateways.is_gateway(pod) && !gaps.partly_known.contains(pod))
+        && selected.all(|pod| !resolved.is_gateway(&pod) && !gaps.partly_known.contains(&pod))
 }
 
 fn describe(labels: &Labels) -> String {

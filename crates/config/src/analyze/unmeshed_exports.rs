@@ -1,20 +1,18 @@
 //! Exports that other clusters cannot call, because their pods have no sidecar.
 
+use mesh::model::ServiceName;
+
 use super::exported_routing::object;
 use super::findings::{FindingDetails, Findings};
+use crate::LocalService;
 use crate::finding::codes;
-use crate::{LocalCluster, LocalService};
+use crate::resolve::store::Store;
 
-pub(super) fn check(local: &LocalCluster, found: &mut Findings) {
-    for (name, service) in local.services.iter().filter(|(_, service)| service.export.is_some()) {
-        let Some((effect, hint)) = problem(service, local.network.is_some()) else { continue };
-        let message = format!("other clusters {effect} {name}, because its pods have no sidecar");
-        found.add(
-            object("ServiceExport", name),
-            codes::EXPORT_NOT_CALLABLE,
-            FindingDetails { path: "", message, hint },
-        );
-    }
+pub(super) fn check(store: &Store, name: &ServiceName, found: &mut Findings) {
+    let Some(service) = store.services_with_endpoints().get(name) else { return };
+    let Some((effect, hint)) = problem(service, store.mesh_config.network.is_some()) else { return };
+    let message = format!("other clusters {effect} {name}, because its pods have no sidecar");
+    found.add(object("ServiceExport", name), codes::EXPORT_NOT_CALLABLE, FindingDetails { path: "", message, hint });
 }
 
 fn problem(service: &LocalService, has_network: bool) -> Option<(&'static str, &'static str)> {

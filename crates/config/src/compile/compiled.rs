@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use incremental::Table;
 use mesh::model::{HostEntry, PlainPorts, Secret, Service, ServiceConfig, ServiceName, WorkloadConfig};
 
 use crate::finding::Finding;
@@ -36,3 +37,15 @@ pub struct SharedSecret {
     /// The workloads whose configuration names it.
     pub readers: BTreeSet<String>,
 }
+
+/// The hosts that are not services.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Entries {
+    /// Those of ServiceEntries, and those that only routes define.
+    pub services: BTreeMap<ServiceName, Service>,
+    /// Their DNS names, with given or automatic addresses.
+    pub hosts: BTreeMap<ServiceName, HostEntry>,
+}
+
+/// The hosts of ServiceEntries, without routes and rules.
+pub(crate) const REGISTRY: Table<ServiceName, Service> = Table::declare();

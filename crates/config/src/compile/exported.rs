@@ -11,7 +11,7 @@ use mesh::model::{
 };
 
 use crate::finding::Finding;
-use crate::resolve::local::LocalCluster;
+use crate::resolve::local::{LocalCluster, LocalService};
 use splits::ExportedService;
 
 /// How clients in other clusters choose among the pods of one exported service.
@@ -34,10 +34,20 @@ pub fn exported_routing(
     name: &ServiceName,
     config: &ServiceConfig,
 ) -> ExportedRouting {
-    let service = local.services.get(name).filter(|it| it.export.as_ref().is_some_and(|export| export.has_routing));
+    routing_among(cluster, &|name| local.services.get(name), name, config)
+}
+
+/// The same, with a function that finds the local services.
+pub(crate) fn routing_among<'a>(
+    cluster: &'a ClusterName,
+    services: &'a dyn Fn(&ServiceName) -> Option<&'a LocalService>,
+    name: &'a ServiceName,
+    config: &'a ServiceConfig,
+) -> ExportedRouting {
+    let service = services(name).filter(|it| it.export.as_ref().is_some_and(|export| export.has_routing));
     let Some(service) = service else { return ExportedRouting::default() };
     let destination_rule = config.destinations.iter().map(AsRef::as_ref).find(|rules| is_for_everyone(rules));
-    let exported = ExportedService { cluster, local, name, service, destination_rule };
+    let exported = ExportedService { cluster, services, name, service, destination_rule };
     let hashes =
         service.session_affinity.is_some() || config.destinations.iter().any(|it| it.of_service && has_hash(it));
     let mut routing = ExportedRouting {

@@ -43,21 +43,19 @@ mod tls_targets;
 
 use std::sync::Arc;
 
-use federation_crds::Manifest;
+use federation_crds::{Kind, Manifest};
 use mesh::CollectTree as _;
 
 use crate::compile::compiled::Compiled;
-use crate::compile::memo::Memo;
 use crate::compile::pod_listeners::Placeholders;
 use crate::finding::codes;
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::{api_age, parent_key};
+use crate::resolve::gateway_api::{GatewayApi, api_age, parent_key};
 use backend_tls::BackendPolicies;
 use gateway::Gateway;
 use problem::Problem;
 use route::Route;
-use route_limits::UnclaimedPolicies;
 
 pub use crate::gateway_status::{
     ClassStatus, Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, ParentStatus, Port, PresentedCertificate,
@@ -68,13 +66,15 @@ pub use crate::resolve::gateway_api::{
 };
 pub use crate::resolve::gateways::MANAGED_LABEL;
 pub(crate) use certificates::presented_certificates;
-pub(crate) use route::Remembered;
+pub(crate) use route_limits::index as index_route_limits;
 
-/// Compiles them into `compiled`, which has the servers of the pods' owners and the routes of VirtualServices already.
-pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, compiled: &mut Compiled) -> Placeholders {
-    let api = &resolved.gateway_api;
-    // Routes read the entries while the rest is written.
-    let entries = std::mem::take(&mut compiled.entries);
+/// Compiles them into `compiled`, which has the servers of the pods' owners already.
+pub(crate) fn compile(
+    resolved: &Resolved<'_>,
+    of_istio: service_parents::IstioRoutes,
+    compiled: &mut Compiled,
+) -> Placeholders {
+    let api = &GatewayApi::of(resolved);
     let mut status = Status { serves_istio_class: resolved.mesh_config.serves_istio_class, ..Status::default() };
     let mut gateways: Vec<Gateway<'_>> = api.gateways.iter().map(|it| Gateway::new(resolved, it, compiled)).collect();
     for set in &api.listener_sets {
@@ -83,37 +83,34 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
     conflicts::find(resolved, &mut gateways, compiled);
     gateways.iter_mut().for_each(overlaps::mark);
 
-    let mut limits = UnclaimedPolicies::new(resolved);
-    let mut routes: Vec<Route<'_>> =
-        resolved.manifests.iter().filter_map(|it| Route::new(resolved, &entries, it, &mut limits, memo)).collect();
-    limits.report(&mut compiled.findings);
+    let kinds = [Kind::HttpRoute, Kind::GrpcRoute, Kind::TlsRoute, Kind::TcpRoute, Kind::UdpRoute];
+    let mut routes = Vec::from_iter(resolved.objects(&kinds).into_iter().filter_map(|it| Route::new(resolved, it)));
     routes.sort_by_cached_key(|route| api_age(route.manifest));
-    let policies = BackendPolicies::new(resolved, &mut compiled.findings);
+    let policies = BackendPolicies::new(resolved, api, &mut compiled.findings);
     let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);
     routes.iter_mut().for_each(|route| parents.attach(route, &mut compiled.findings));
     gateways.iter_mut().for_each(gaps::close_unknown_hosts);
-    service_parents::attach(resolved, &mut routes, compiled);
-    status.routes = routes.into_iter().filter_map(|route| route.finish(memo, &mut compiled.findings)).collect_tree();
-    memo.finish();
+    service_parents::attach(resolved, of_istio, &mut routes, compiled);
+    status.routes = routes.into_iter().filter_map(|route| route.finish(&mut compiled.findings)).collect_tree();
+
     status.routes.extend(policies.statuses(gateways.iter().map(|it| (it.served, &it.backend_tls))));
 
     let placeholders = servers::add(resolved, &gateways, compiled);
     for gateway in &gateways {
         gateway.report(&mut status, &mut compiled.findings);
     }
-    for manifest in resolved.manifests.iter().copied() {
+    for manifest in resolved.objects(&[Kind::GatewayClass, Kind::ApiGateway, Kind::ListenerSet]) {
         add_class(resolved, manifest, &mut status, compiled);
     }
     status.certificates = presented_certificates(resolved);
     compiled.gateway_api = Arc::new(status);
-    drop(gateways);
-    compiled.entries = entries;
+
     placeholders
 }
 
 /// Adds the status of one of our classes, or the finding of a Gateway or ListenerSet that is probably meant for us.
 fn add_class(resolved: &Resolved<'_>, manifest: &Manifest, status: &mut Status, compiled: &mut Compiled) {
-    let api = &resolved.gateway_api;
+    let api = &GatewayApi::of(resolved);
     let name = || manifest.metadata().name.clone().unwrap_or_default();
     match manifest {
         Manifest::GatewayClass(class) if api.controller_of(&name()).is_some() => {

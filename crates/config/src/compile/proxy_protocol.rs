@@ -31,7 +31,7 @@ pub(crate) fn expects_proxy_protocol(
     (gateway, path): (&ObjectRef, &str),
     compiled: &mut Compiled,
 ) -> bool {
-    let annotation = resolved.local.pods.get(pod).and_then(|pod| pod.proxy_config.as_deref());
+    let annotation = resolved.pods().get(pod).and_then(|pod| pod.proxy_config.as_deref());
     let on_pod = annotation.map_or(Ok(false), is_enabled_by).unwrap_or_else(|error| {
         let message = format!("the annotation {PROXY_CONFIG_ANNOTATION} of pod {pod} is ignored: {error}");
         let finding = object::finding(gateway, path, codes::WITHOUT_EFFECT, &message);

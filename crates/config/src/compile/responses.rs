@@ -5,12 +5,11 @@ use std::sync::Arc;
 
 use federation_crds::response_policy::{ResponseCompression, ResponseHeaders, ResponsePolicy};
 use federation_crds::{Kind, Manifest};
-use mesh::model::{Compression, ResponseRules};
+use mesh::model::{Compression, Namespace, ResponseRules};
 
-use crate::compile::compiled::Compiled;
 use crate::object;
-use crate::resolve::Resolved;
-use crate::resolve::policies::{Level, Policy, Selection};
+use crate::resolve::policies::{Level, Selection};
+use crate::resolve::policy_index::Policy;
 
 /// How a policy selects its gateways, the most specific way first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -20,27 +19,18 @@ enum Breadth {
     All,
 }
 
-/// Compiles them into `compiled`.
-pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    let policies = resolved.policies.iter().filter_map(|Policy { manifest, selection }| match manifest {
-        Manifest::ResponsePolicy(policy) => Some((policy.as_ref(), selection.as_ref())),
+/// The rules for a gateway of a namespace. Its policies come oldest first.
+pub(crate) fn of_gateway(policies: &[Arc<Policy>], namespace: &Namespace) -> Option<Arc<ResponseRules>> {
+    let mut own = Vec::from_iter(policies.iter().filter_map(|it| match &it.manifest {
+        Manifest::ResponsePolicy(policy) => Some((policy.as_ref(), &it.selection)),
         _ => None,
+    }));
+    // The sort is stable, so the oldest of equally specific policies stays first.
+    own.sort_by_key(|(policy, selection)| {
+        (object::namespace(&policy.metadata) != namespace.as_str(), breadth(policy, selection))
     });
-    let policies: Vec<_> = policies.collect();
-    if policies.is_empty() {
-        return;
-    }
-    for (key, workload) in resolved.local.workloads.iter().filter(|(key, _)| resolved.gateways.is_gateway(key)) {
-        let mut own: Vec<_> = policies.iter().filter(|(_, selection)| selection.selects(key, workload)).collect();
-        // The sort is stable, so the oldest of equally specific policies stays first.
-        own.sort_by_key(|(policy, selection)| {
-            (object::namespace(&policy.metadata) != workload.namespace.as_str(), breadth(policy, selection))
-        });
-        if !own.is_empty() {
-            let own: Vec<_> = own.into_iter().map(|(policy, _)| *policy).collect();
-            compiled.workloads.entry(key.clone()).or_default().responses = Some(Arc::new(merge(&own)));
-        }
-    }
+    let own: Vec<_> = own.into_iter().map(|(policy, _)| policy).collect();
+    (!own.is_empty()).then(|| Arc::new(merge(&own)))
 }
 
 fn breadth(policy: &ResponsePolicy, selection: &Selection) -> Breadth {

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use federation_crds::{Manifest, Secret, pem};
+use federation_crds::{Kind, Manifest, Secret, pem};
 
 use crate::compile::compiled::{Compiled, SharedSecret};
 use crate::finding::{Code, codes};
+use crate::inventory::Configuration;
 use crate::object;
 use crate::resolve::secrets::ResolvedSecret;
 
@@ -73,20 +74,10 @@ fn check_pem(name: &str, value: &[u8], rule: impl Fn(&[u8]) -> Result<(), String
 }
 
 /// The TLS material of the Secret `<namespace>/<name>`.
-pub fn read_secret(manifests: &[Manifest], key: &str) -> Option<mesh::model::Secret> {
-    find(manifests, key).map(|secret| material(key, secret))
-}
-
-fn find<'a>(manifests: &'a [Manifest], key: &str) -> Option<&'a Secret> {
+pub fn read_secret(manifests: &Configuration, key: &str) -> Option<mesh::model::Secret> {
     let (namespace, name) = key.split_once('/')?;
-    manifests.iter().find_map(|manifest| match manifest {
-        Manifest::Secret(secret) => {
-            let metadata = &secret.metadata;
-            let own = object::namespace(metadata) == namespace && metadata.name.as_deref() == Some(name);
-            own.then_some(secret.as_ref())
-        }
-        _ => None,
-    })
+    let Manifest::Secret(secret) = manifests.get(&object::key(Kind::Secret, namespace, name))? else { return None };
+    Some(material(key, secret))
 }
 
 /// Kubernetes' names (`tls.crt` …) or Istio's generic ones (`cert` …).

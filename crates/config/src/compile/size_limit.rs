@@ -8,7 +8,9 @@ mod rule_sizes;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use mesh::model::{ClientTls, DestinationRules, GatewayConfig, HostRoutes, ObjectRef, ServiceConfig, VirtualHost};
+use mesh::model::{
+    ClientTls, DestinationRules, GatewayConfig, HostRoutes, ObjectRef, ServiceConfig, ServiceName, VirtualHost,
+};
 
 use crate::compile::compiled::Compiled;
 use crate::compile::failing::{failing, failing_destination};
@@ -32,8 +34,8 @@ const HOST_BYTES: usize = 24;
 
 const HINT: &str = "use fewer rules or hosts; a rule counts once for each host and listener";
 
-/// Leaves out routes and servers until every gateway pod and service fits.
-pub(crate) fn limit_routes(sizes: &mut RuleSizes, compiled: &mut Compiled) {
+/// Leaves out routes and servers until every gateway pod fits.
+pub(crate) fn limit_gateways(sizes: &RuleSizes, compiled: &mut Compiled) {
     for (pod, config) in &mut compiled.workloads {
         let Some(gateway) = &mut config.gateway else { continue };
         let place = format!("a gateway pod in {}", object::namespace_of_key(pod));
@@ -46,40 +48,40 @@ pub(crate) fn limit_routes(sizes: &mut RuleSizes, compiled: &mut Compiled) {
             }
         }
     }
-    for_each_service(compiled, |config| {
-        let mut usage = Usage::default();
-        config.routes.iter().chain(config.clusterset_routes.iter().flatten()).for_each(|it| usage.add_routes(it, 1));
-        let excess = usage.excess(ROUTES_BYTES_MAX, sizes)?;
-        for routes in config.clusterset_routes.iter_mut().chain([&mut config.routes]) {
-            let mut closed = BTreeSet::new();
-            routes.retain_mut(|it| close_if_restricted(it, &excess, &mut closed) || remove_rules(it, &excess));
-        }
-        Some(excess)
-    });
-    sizes.forget_unused();
 }
 
-/// Leaves out the DestinationRules of other namespaces until every service fits.
-pub(crate) fn limit_destination_rules(compiled: &mut Compiled) {
-    for_each_service(compiled, |config| {
-        let mut usage = Usage::default();
-        config
-            .destinations
-            .iter()
-            .filter(|it| !it.of_service)
-            .for_each(|it| usage.add_object(&it.origin, json_size(it)));
-        let excess = usage.excess(CLIENT_RULES_BYTES_MAX, &mut RuleSizes::default())?;
+/// Leaves out routes and rules until a service or the host of a ServiceEntry fits, and reports them.
+pub(crate) fn limit_service(name: &ServiceName, config: &mut ServiceConfig, sizes: &RuleSizes) -> Vec<Finding> {
+    let excess = [limit_routes(config, sizes), limit_destination_rules(config, sizes)];
+    excess.iter().flatten().flatten().map(|part| finding(part, &name.to_string())).collect()
+}
+
+fn limit_routes(config: &mut ServiceConfig, sizes: &RuleSizes) -> Option<BTreeSet<Part>> {
+    let mut usage = Usage::default();
+    config.routes.iter().chain(config.clusterset_routes.iter().flatten()).for_each(|it| usage.add_routes(it, 1));
+    let excess = usage.excess(ROUTES_BYTES_MAX, sizes)?;
+    for routes in config.clusterset_routes.iter_mut().chain([&mut config.routes]) {
         let mut closed = BTreeSet::new();
-        config.destinations.retain_mut(|rules| {
-            let is_lost = excess.contains(&Part::whole(&rules.origin));
-            let closes = is_lost && requires_tls(rules) && closed.insert(rules.origin.namespace.clone());
-            if closes {
-                *rules = Arc::new(failing_destination(rules));
-            }
-            closes || !is_lost
-        });
-        Some(excess)
+        routes.retain_mut(|it| close_if_restricted(it, &excess, &mut closed) || remove_rules(it, &excess));
+    }
+    Some(excess)
+}
+
+/// Only the DestinationRules of other namespaces count.
+fn limit_destination_rules(config: &mut ServiceConfig, sizes: &RuleSizes) -> Option<BTreeSet<Part>> {
+    let mut usage = Usage::default();
+    config.destinations.iter().filter(|it| !it.of_service).for_each(|it| usage.add_object(&it.origin, json_size(it)));
+    let excess = usage.excess(CLIENT_RULES_BYTES_MAX, sizes)?;
+    let mut closed = BTreeSet::new();
+    config.destinations.retain_mut(|rules| {
+        let is_lost = excess.contains(&Part::whole(&rules.origin));
+        let closes = is_lost && requires_tls(rules) && closed.insert(rules.origin.namespace.clone());
+        if closes {
+            *rules = Arc::new(failing_destination(rules));
+        }
+        closes || !is_lost
     });
+    Some(excess)
 }
 
 fn requires_tls(rules: &DestinationRules) -> bool {
@@ -97,15 +99,6 @@ fn close_if_restricted(routes: &mut Arc<HostRoutes>, excess: &BTreeSet<Part>, cl
     let http = vec![Arc::new(failing(rule.origin.clone(), "a restriction has no room"))];
     *routes = Arc::new(HostRoutes { http, tls: Vec::new(), tcp: Vec::new(), ..HostRoutes::clone(routes) });
     true
-}
-
-/// Reports what `limit` leaves out of services and of the hosts of ServiceEntries.
-fn for_each_service(compiled: &mut Compiled, mut limit: impl FnMut(&mut ServiceConfig) -> Option<BTreeSet<Part>>) {
-    let entries = compiled.entries.iter_mut().map(|(name, it)| (name, Arc::make_mut(&mut it.config)));
-    for (name, config) in compiled.services.iter_mut().chain(entries) {
-        let excess = limit(config).unwrap_or_default();
-        compiled.findings.extend(excess.iter().map(|part| finding(part, &name.to_string())));
-    }
 }
 
 fn usage_of_gateway(gateway: &GatewayConfig) -> Usage<'_> {

@@ -1,16 +1,17 @@
-//! The objects of a cluster that change rarely, with an index of those from which a service is built.
+//! The objects of a cluster, apart from its pods and EndpointSlices.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
-use std::ops::Deref;
-use std::sync::Arc;
 
-use federation_crds::{Kind, Manifest};
+use federation_crds::{Kind, Manifest, ManifestKey};
+use imbl::OrdMap;
 use mesh::CollectTree as _;
+use mesh::model::changed_shared_keys;
 
-use crate::object::namespace;
+use crate::mesh_config::ROOT_NAMESPACE;
+use crate::object::key;
 
-/// Whether objects of a kind are routes, whose changes are compiled apart from the other objects.
+/// Whether objects of a kind are routes.
 pub fn is_route(kind: Kind) -> bool {
     matches!(
         kind,
@@ -18,122 +19,119 @@ pub fn is_route(kind: Kind) -> bool {
     )
 }
 
-/// A list of manifests. Clones share it, and are compared by address.
-#[derive(Debug, Clone, Default)]
-pub struct Configuration(Arc<Indexed>);
-
-/// The numbers are positions in `manifests`.
-#[derive(Debug, Default)]
-struct Indexed {
-    manifests: Vec<Manifest>,
-    config_maps: Vec<usize>,
-    has_api_gateways: bool,
-    namespaces: BTreeMap<String, OfNamespace>,
-    /// The addresses of all WorkloadEntries, and of the endpoints of ServiceEntries.
-    entry_addresses: BTreeSet<IpAddr>,
-}
-
-#[derive(Debug, Default)]
-struct OfNamespace {
-    /// The Namespace object.
-    declared: Vec<usize>,
-    /// Services and ServiceExports, by name.
-    services: BTreeMap<String, Vec<usize>>,
-    /// WorkloadEntries.
-    entries: Vec<usize>,
+/// Manifests by key. Clones share what they do not change.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Configuration {
+    objects: OrdMap<ManifestKey, Manifest>,
+    /// The WorkloadEntries that have each address.
+    entry_addresses: OrdMap<IpAddr, BTreeSet<ManifestKey>>,
 }
 
 impl Configuration {
-    /// A list with these manifests. It is a clone of this list if they are the same.
+    /// Exactly these manifests, without EndpointSlices. Of two with the same key, the first one counts.
     #[must_use]
-    pub fn followed_by(&self, manifests: Vec<Manifest>) -> Self {
-        if self.0.manifests == manifests { self.clone() } else { Self(Arc::new(Indexed::new(manifests))) }
+    pub fn followed_by(&self, manifests: &[Manifest]) -> Self {
+        let wanted = manifests.iter().rev().filter(|it| it.kind() != Kind::EndpointSlice);
+        let wanted: BTreeMap<_, _> = wanted.map(|it| (it.key(), it)).collect_tree();
+        let mut next = self.clone();
+        for key in self.objects.keys().filter(|key| !wanted.contains_key(key)) {
+            next.set(key, None);
+        }
+        for (key, manifest) in wanted {
+            next.set(&key, Some(manifest));
+        }
+        next
     }
 
-    /// Whether both lists have the same objects, apart from [routes](is_route).
-    pub(crate) fn equals_except_routes(&self, other: &Self) -> bool {
-        let [own, others] = [self, other].map(|list| list.iter().filter(|manifest| !is_route(manifest.kind())));
-        Arc::ptr_eq(&self.0, &other.0) || own.eq(others)
+    /// Adds, replaces or removes an object.
+    pub fn set(&mut self, key: &ManifestKey, manifest: Option<&Manifest>) {
+        if self.get(key) == manifest {
+            return;
+        }
+        let replaced = match manifest {
+            Some(manifest) => self.objects.insert(key.clone(), manifest.clone()),
+            None => self.objects.remove(key),
+        };
+        if let Some(address) = replaced.as_ref().and_then(entry_address) {
+            let mut others = self.entry_addresses.remove(&address).unwrap_or_default();
+            others.remove(key);
+            self.entry_addresses.extend((!others.is_empty()).then_some((address, others)));
+        }
+        if let Some(address) = manifest.and_then(entry_address) {
+            self.entry_addresses.entry(address).or_default().insert(key.clone());
+        }
     }
 
-    /// Whether it has a Gateway of the Gateway API.
-    pub(crate) fn has_api_gateways(&self) -> bool {
-        self.0.has_api_gateways
+    /// One object.
+    pub fn get(&self, key: &ManifestKey) -> Option<&Manifest> {
+        self.objects.get(key)
     }
 
-    /// Whether a WorkloadEntry or an endpoint of a ServiceEntry has an address.
+    /// All objects, in the order of their keys.
+    pub fn iter(&self) -> impl Iterator<Item = &Manifest> {
+        self.objects.values()
+    }
+
+    /// The objects of one kind.
+    pub fn of_kind(&self, kind: Kind) -> impl Iterator<Item = &Manifest> {
+        self.starting_at(kind, "")
+    }
+
+    pub(crate) fn in_namespace(&self, kind: Kind, namespace: &str) -> impl Iterator<Item = &Manifest> {
+        self.starting_at(kind, namespace).take_while(move |it| it.namespace() == namespace)
+    }
+
+    /// The keys of the objects that came, went or changed.
+    pub fn changed_since<'a>(&'a self, before: &'a Self) -> Vec<&'a ManifestKey> {
+        changed_shared_keys(&before.objects, &self.objects)
+    }
+
+    /// The ConfigMap with MeshConfig, if there is one.
+    pub fn mesh_config(&self) -> &[Manifest] {
+        self.get(&key(Kind::ConfigMap, ROOT_NAMESPACE, "istio")).map_or(&[], std::slice::from_ref)
+    }
+
+    /// Whether a WorkloadEntry has an address.
     pub(crate) fn has_entry_at(&self, address: IpAddr) -> bool {
-        self.0.entry_addresses.contains(&address)
+        self.entry_addresses.contains_key(&address)
     }
 
-    /// The objects from which some services (namespace and name) and the workloads of some namespaces are built, in the
-    /// order of the list.
+    pub(crate) fn has_entries_in(&self, namespace: &str) -> bool {
+        self.in_namespace(Kind::WorkloadEntry, namespace).next().is_some()
+    }
+
+    /// The objects from which some services (namespace and name) and the workloads of some namespaces are built.
     pub(crate) fn needed_for<'a>(
         &self,
         services: &BTreeSet<(&'a str, &'a str)>,
         namespaces: impl Iterator<Item = &'a str>,
-    ) -> impl Iterator<Item = &Manifest> {
-        let Indexed { manifests, config_maps, namespaces: known, .. } = &*self.0;
-        let mut needed: BTreeSet<usize> = config_maps.iter().copied().collect_tree();
-        let named = services.iter().filter_map(|(namespace, name)| known.get(*namespace)?.services.get(*name));
-        needed.extend(named.flatten());
+    ) -> Vec<&Manifest> {
+        let mut needed = Vec::from_iter(self.mesh_config());
+        for (namespace, name) in services {
+            needed.extend(
+                [Kind::Service, Kind::ServiceExport].iter().filter_map(|kind| self.get(&key(*kind, namespace, name))),
+            );
+        }
         let namespaces: BTreeSet<&str> = namespaces.chain(services.iter().map(|key| key.0)).collect_tree();
-        for objects in namespaces.into_iter().filter_map(|namespace| known.get(namespace)) {
-            needed.extend(&objects.declared);
+        for namespace in namespaces {
+            needed.extend(self.get(&key(Kind::Namespace, "", namespace)));
+            let own = |kind| self.in_namespace(kind, namespace);
             // Any Service of its namespace may select a WorkloadEntry.
-            if !objects.entries.is_empty() {
-                needed.extend(objects.services.values().flatten().chain(&objects.entries));
+            if self.has_entries_in(namespace) {
+                needed.extend([Kind::Service, Kind::ServiceExport, Kind::WorkloadEntry].into_iter().flat_map(own));
             }
         }
-        needed.into_iter().filter_map(move |position| manifests.get(position))
+        needed.sort_by_cached_key(|it| it.key());
+        needed.dedup();
+        needed
+    }
+
+    fn starting_at(&self, kind: Kind, namespace: &str) -> impl Iterator<Item = &Manifest> + use<'_> {
+        self.objects.range(key(kind, namespace, "")..).map(|(_, it)| it).take_while(move |it| it.kind() == kind)
     }
 }
 
-impl Indexed {
-    fn new(manifests: Vec<Manifest>) -> Self {
-        let mut index = Self::default();
-        for (position, manifest) in manifests.iter().enumerate() {
-            let metadata = manifest.metadata();
-            let (namespace, name) = (namespace(metadata), metadata.name.as_deref().unwrap_or_default());
-            match manifest {
-                Manifest::ConfigMap(_) => index.config_maps.push(position),
-                Manifest::Namespace(_) => index.of_namespace(name).declared.push(position),
-                Manifest::Service(_) | Manifest::ServiceExport(_) => {
-                    index.of_namespace(namespace).services.entry(name.to_owned()).or_default().push(position);
-                }
-                Manifest::WorkloadEntry(entry) => {
-                    index.of_namespace(namespace).entries.push(position);
-                    index.add_address(&entry.spec.address);
-                }
-                Manifest::ServiceEntry(entry) => {
-                    entry.spec.endpoints.iter().for_each(|it| index.add_address(&it.address))
-                }
-                Manifest::ApiGateway(_) => index.has_api_gateways = true,
-                _ => {}
-            }
-        }
-        Self { manifests, ..index }
-    }
-
-    fn add_address(&mut self, text: &str) {
-        self.entry_addresses.extend(text.parse().map(|address: IpAddr| address.to_canonical()));
-    }
-
-    fn of_namespace(&mut self, name: &str) -> &mut OfNamespace {
-        self.namespaces.entry(name.to_owned()).or_default()
-    }
-}
-
-impl Deref for Configuration {
-    type Target = [Manifest];
-
-    fn deref(&self) -> &[Manifest] {
-        &self.0.manifests
-    }
-}
-
-impl PartialEq for Configuration {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0) || self.0.manifests == other.0.manifests
-    }
+fn entry_address(manifest: &Manifest) -> Option<IpAddr> {
+    let Manifest::WorkloadEntry(entry) = manifest else { return None };
+    entry.spec.address.parse().ok().map(|address: IpAddr| address.to_canonical())
 }

@@ -38,18 +38,13 @@ impl SharedInventory {
         let Inventory { manifests, pods, problems, lost, cluster_domain, gateways_grant_as_istio, unread } = inventory;
         let (slices, others): (Vec<_>, Vec<_>) =
             manifests.into_iter().partition(|manifest| matches!(manifest, Manifest::EndpointSlice(_)));
-        let (manifests, slices) = (self.manifests.followed_by(others), self.slices.followed_by(slices));
+        let (manifests, slices) = (self.manifests.followed_by(&others), self.slices.followed_by(slices));
         Self { manifests, slices, pods, problems, lost, cluster_domain, gateways_grant_as_istio, unread }
     }
 
     /// Whether the objects of both differ in pods and EndpointSlices at most.
     pub fn is_configured_like(&self, other: &Self) -> bool {
         self.lost == other.lost && self.unread == other.unread && self.manifests == other.manifests
-    }
-
-    /// Whether the objects of both differ in pods, EndpointSlices and routes at most.
-    pub fn is_configured_like_except_routes(&self, other: &Self) -> bool {
-        self.lost == other.lost && self.unread == other.unread && self.manifests.equals_except_routes(&other.manifests)
     }
 
     /// Every object in effect. EndpointSlices come last.

@@ -3,26 +3,24 @@
 //! Whoever answers such a call decides who gets in, or receives credentials. Therefore only the namespace that owns the
 //! reference, the namespace that it names and the root namespace can define its host.
 
-use std::collections::BTreeSet;
-
 use federation_crds::Kind;
-use mesh::CollectTree as _;
 use mesh::model::{
     CallTarget, ExternalAuthorizer, Host, JwksSource, Namespace, ObjectRef, ProviderAddress, UrlServer,
     has_top_level_domain, may_mean_service,
 };
 
 use super::hosts::{Hosts, alias_target, normal};
+use super::owners::Owners;
+use super::store::Store;
 use crate::finding::{Code, Finding, codes};
 use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object;
-use crate::resolve::local::LocalCluster;
 
 /// Resolves the hosts of calls.
 #[derive(Clone, Copy)]
 pub(crate) struct Calls<'a> {
     pub(super) hosts: &'a Hosts<'a>,
-    pub(super) local: &'a LocalCluster,
+    pub(super) store: &'a Store,
     pub(super) root: &'a str,
 }
 
@@ -114,7 +112,7 @@ impl<'a> Calls<'a> {
 
     /// Whether a host is that of a local or imported service.
     pub(crate) fn exists(&self, host: &Host) -> bool {
-        host.service().is_some_and(|service| self.hosts.has_service(service))
+        host.service().is_some_and(|service| self.store.has_service(service))
     }
 
     /// Why the proxies of `caller` cannot reach a target that exists. Without a caller, only the port is checked.
@@ -187,17 +185,18 @@ impl<'a> Calls<'a> {
 
     /// Whether a trusted namespace has a ServiceEntry for the name or for its domain, with any port.
     fn has_entry(&self, Reference { name, trusted, .. }: &Reference<'_>) -> bool {
-        let wildcards = name.char_indices().map(|(at, _)| format!("*{}", &name[at..]));
-        let entries = wildcards.chain([name.clone()]).filter_map(|host| self.hosts.entry_hosts.get(&host));
-        entries.flatten().any(|entry| trusted.contains(&entry.manifest.namespace()))
+        let hosts = self.store.names_covering(Kind::ServiceEntry, name).into_iter().filter(|host| host != "*");
+        hosts
+            .flat_map(|host| self.hosts.entries_named(&host))
+            .any(|entry| trusted.contains(&entry.manifest.namespace()))
     }
 
     pub(crate) fn resolve(&self, reference: &Reference<'_>) -> CallTarget {
         let Reference { name, absolute, port, qualifier, trusted, .. } = reference;
         let Some(host) = self.parse(reference) else { return CallTarget::Outside };
         if let Host::Address(address) = &host {
-            let owner = self.local.services.iter().find(|(_, service)| service.addresses.contains(address));
-            return owner.map_or(CallTarget::Outside, |(name, _)| CallTarget::Service(Host::Cluster(name.clone())));
+            let owner = Owners { store: self.store }.service_at(*address);
+            return owner.map_or(CallTarget::Outside, |name| CallTarget::Service(Host::Cluster(name)));
         }
         let has_one_dot = name.split('.').count() == 2;
         let home = host.service().map(|service| service.namespace().as_str()).filter(|home| {
@@ -219,10 +218,10 @@ impl<'a> Calls<'a> {
         let mut aliases = Vec::new();
         for _ in 0..mesh::request::ALIASES_MAX {
             let Host::Cluster(name) = &last else { break };
-            let Some((name, service)) = self.local.services.get_key_value(name) else { break };
-            let Some(external_name) = &service.names.external_name else { break };
+            let Some((name, service)) = self.store.services().get_key_value(name) else { break };
+            let Some(external_name) = &service.external_name else { break };
             aliases.push(name.namespace().as_str());
-            last = alias_target(external_name, name, self.local);
+            last = alias_target(external_name, name, self.store);
         }
         let Host::External(name) = last else { return CallTarget::Service(host.clone()) };
         self.entry(&name, port, &[trusted, &aliases].concat()).unwrap_or_else(|| CallTarget::Service(host.clone()))
@@ -240,10 +239,9 @@ impl<'a> Calls<'a> {
 }
 
 /// Resolves the collectors of MeshConfig. They receive its credentials, so no workload's namespace may define them.
-pub(super) fn resolve_collectors(config: &mut MeshConfig, calls: Calls<'_>, findings: &mut Vec<Finding>) {
+pub(crate) fn resolve_collectors(config: &mut MeshConfig, calls: Calls<'_>, findings: &mut Vec<Finding>) {
     let origin =
         ObjectRef { kind: Kind::ConfigMap.to_string(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() };
-    let callers: BTreeSet<_> = calls.local.workloads.values().map(|workload| &workload.namespace).collect_tree();
     for collector in config.telemetry.collectors_mut() {
         let written = collector.destination.clone();
         collector.destination = calls.provider(&written, None);
@@ -257,7 +255,11 @@ pub(super) fn resolve_collectors(config: &mut MeshConfig, calls: Calls<'_>, find
             Some(target) => {
                 // Only a warning, because the workloads of that namespace may not use the collector.
                 let hidden = || {
-                    let problem = callers.iter().find_map(|it| calls.obstacle(target, written.port, Some(it)))?;
+                    let problem = calls
+                        .store
+                        .meshed_namespaces()
+                        .iter()
+                        .find_map(|it| calls.obstacle(target, written.port, Some(it)))?;
                     Some(Problem { code: codes::SCHEMA_WARNING, ..problem })
                 };
                 [calls.obstacle(target, written.port, None).or_else(hidden), calls.ambiguity(&reference)]

@@ -4,6 +4,7 @@
 //! namespace only if the other side allows it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use federation_crds::gateway_api::{
     AllowedNamespaces, ApiGateway, GROUP, GatewayClass, ListenerSet, ParentReference, Reference, ReferenceGrantSpec,
@@ -14,6 +15,8 @@ use mesh::model::{Labels, Origin};
 
 use super::hosts::cluster_service;
 use super::scoping::NAME_LABEL;
+use super::stage::Stage;
+use super::store::Store;
 use crate::gateway_status::Proxies;
 use crate::mesh_config::{MeshConfig, NamespaceSelector};
 use crate::object::{self, has_labels, namespace_of_key};
@@ -33,28 +36,29 @@ pub const GATEWAY_NAME_LABEL: &str = "gateway.networking.k8s.io/gateway-name";
 pub(crate) const ROOT_KINDS: [Kind; 2] = [Kind::ConfigMap, Kind::Secret];
 
 /// The objects of the Gateway API that concern this mesh.
-#[derive(Default)]
-pub(crate) struct GatewayApi<'a> {
+#[derive(Default, PartialEq)]
+pub(crate) struct GatewayApi {
     /// The GatewayClass objects of all controllers, by name.
-    pub(crate) classes: BTreeMap<&'a str, &'a GatewayClass>,
+    pub(crate) classes: BTreeMap<String, Arc<GatewayClass>>,
     serves_istio: bool,
     /// The Gateways of our classes, oldest first.
-    pub(crate) gateways: Vec<ServedGateway<'a>>,
+    pub(crate) gateways: Vec<ServedGateway>,
     /// The Gateways of all controllers.
     pub(crate) all_gateways: BTreeSet<ManifestKey>,
     /// The ListenerSets that name one of our Gateways, oldest first.
-    pub(crate) listener_sets: Vec<ServedListenerSet<'a>>,
+    pub(crate) listener_sets: Vec<ServedListenerSet>,
     /// The BackendTLSPolicies, oldest first.
-    pub(crate) backend_policies: Vec<&'a Manifest>,
+    pub(crate) backend_policies: Vec<Manifest>,
     /// By namespace.
-    grants: BTreeMap<&'a str, Vec<&'a ReferenceGrantSpec>>,
-    namespace_labels: BTreeMap<&'a str, &'a Labels>,
+    grants: BTreeMap<String, Vec<ReferenceGrantSpec>>,
+    namespace_labels: BTreeMap<String, Labels>,
 }
 
 /// A Gateway of one of our classes.
-pub(crate) struct ServedGateway<'a> {
-    pub(crate) manifest: &'a Manifest,
-    pub(crate) gateway: &'a ApiGateway,
+#[derive(PartialEq)]
+pub(crate) struct ServedGateway {
+    pub(crate) manifest: Manifest,
+    pub(crate) gateway: Arc<ApiGateway>,
     /// `<namespace>/<name>`.
     pub(crate) name: String,
     pub(crate) controller: &'static str,
@@ -64,65 +68,93 @@ pub(crate) struct ServedGateway<'a> {
 }
 
 /// A ListenerSet that names one of our Gateways.
-pub(crate) struct ServedListenerSet<'a> {
-    pub(crate) manifest: &'a Manifest,
-    pub(crate) set: &'a ListenerSet,
+#[derive(PartialEq)]
+pub(crate) struct ServedListenerSet {
+    pub(crate) manifest: Manifest,
+    pub(crate) set: Arc<ListenerSet>,
     /// An index into [`GatewayApi::gateways`].
     pub(crate) gateway: usize,
     /// Whether the Gateway's `allowedListeners` include it.
     pub(crate) is_allowed: bool,
 }
 
-impl ServedGateway<'_> {
+impl ServedGateway {
     /// Whether it runs on the pod `<namespace>/<name>`, provided that the pod has no sidecar.
     pub(crate) fn runs_on(&self, pod: &str, labels: &Labels) -> bool {
         namespace_of_key(pod) == self.manifest.namespace() && self.selectors.iter().any(|it| has_labels(labels, it))
     }
 }
 
-impl<'a> GatewayApi<'a> {
-    pub(crate) fn resolve(manifests: &[&'a Manifest], config: &MeshConfig, cluster_domain: Option<&str>) -> Self {
+/// The proxies of a Gateway and the selectors of their pods, or why it can have none.
+type FoundProxies = Result<(Proxies, Vec<Labels>), String>;
+
+impl GatewayApi {
+    /// The kinds that it is resolved from.
+    pub(super) const KINDS: [Kind; 6] = [
+        Kind::GatewayClass,
+        Kind::ApiGateway,
+        Kind::ListenerSet,
+        Kind::ReferenceGrant,
+        Kind::BackendTlsPolicy,
+        Kind::Namespace,
+    ];
+
+    pub(crate) fn of(store: &Store) -> Arc<Self> {
+        store.memo(Stage::Names, &(), |store, ()| {
+            Self::resolve(&store.objects(&Self::KINDS), &store.mesh_config, &|gateway| proxies_of(gateway, store))
+        })
+    }
+
+    pub(super) fn resolve(
+        manifests: &[&Manifest],
+        config: &MeshConfig,
+        proxies: &dyn Fn(&ApiGateway) -> FoundProxies,
+    ) -> Self {
         let mut api = Self { serves_istio: config.serves_istio_class, ..Self::default() };
         for manifest in manifests.iter().copied() {
-            let name = manifest.metadata().name.as_deref().unwrap_or_default();
+            let ManifestKey { namespace, name, .. } = manifest.key();
             match manifest {
-                Manifest::GatewayClass(class) => drop(api.classes.insert(name, class)),
-                Manifest::ReferenceGrant(grant) => {
-                    api.grants.entry(manifest.namespace()).or_default().push(&grant.spec)
-                }
-                Manifest::BackendTlsPolicy(_) => api.backend_policies.push(manifest),
-                Manifest::Namespace(it) => api.namespace_labels.extend(it.metadata.labels.iter().map(|it| (name, it))),
+                Manifest::GatewayClass(class) => drop(api.classes.insert(name, Arc::clone(class))),
+                Manifest::ReferenceGrant(grant) => api.grants.entry(namespace).or_default().push(grant.spec.clone()),
+                Manifest::BackendTlsPolicy(_) => api.backend_policies.push(manifest.clone()),
+                Manifest::Namespace(it) => api.namespace_labels.extend(it.metadata.labels.clone().map(|it| (name, it))),
                 _ => {}
             }
         }
-        for manifest in manifests.iter().copied() {
-            let Manifest::ApiGateway(gateway) = manifest else { continue };
+        for &manifest in manifests {
+            let Manifest::ApiGateway(gateway) = manifest.clone() else { continue };
             api.all_gateways.insert(manifest.key());
             let Some(controller) = api.controller_of(&gateway.spec.gateway_class_name) else { continue };
-            let (proxies, selectors) = proxies_of(gateway, manifests, cluster_domain)
-                .unwrap_or_else(|why| (Proxies::Unusable(why), Vec::new()));
+            let (proxies, selectors) = proxies(&gateway).unwrap_or_else(|why| (Proxies::Unusable(why), Vec::new()));
             let name = format!("{}/{}", manifest.namespace(), gateway.metadata.name.as_deref().unwrap_or_default());
-            api.gateways.push(ServedGateway { manifest, gateway, name, controller, proxies, selectors });
+            api.gateways.push(ServedGateway {
+                manifest: manifest.clone(),
+                gateway,
+                name,
+                controller,
+                proxies,
+                selectors,
+            });
         }
-        api.gateways.sort_by_key(|it| object::age(&it.gateway.metadata));
-        api.backend_policies.sort_by_key(|it| object::age(it.metadata()));
+        api.gateways.sort_by(|a, b| object::by_age(&a.manifest, &b.manifest));
+        api.backend_policies.sort_by(object::by_age);
         api.listener_sets = api.served_listener_sets(manifests);
         api
     }
 
-    fn served_listener_sets(&self, manifests: &[&'a Manifest]) -> Vec<ServedListenerSet<'a>> {
+    fn served_listener_sets(&self, manifests: &[&Manifest]) -> Vec<ServedListenerSet> {
         let by_key: BTreeMap<ManifestKey, _> =
             self.gateways.iter().enumerate().map(|(index, it)| (it.manifest.key(), (index, it))).collect_tree();
-        let served = |manifest: &'a Manifest| {
+        let served = |manifest: &Manifest| {
             let Manifest::ListenerSet(set) = manifest else { return None };
             let (gateway, parent) = *by_key.get(&parent_key(manifest, &set.spec.parent_ref)?)?;
             let allowed = parent.gateway.spec.allowed_listeners.as_ref().and_then(|it| it.namespaces.as_ref());
             let is_allowed = allowed.is_some_and(|it| it.from.is_some())
                 && self.allows(allowed, parent.manifest.namespace(), manifest.namespace());
-            Some(ServedListenerSet { manifest, set, gateway, is_allowed })
+            Some(ServedListenerSet { manifest: manifest.clone(), set: Arc::clone(set), gateway, is_allowed })
         };
         let mut sets: Vec<_> = manifests.iter().copied().filter_map(served).collect();
-        sets.sort_by_key(|it| api_age(it.manifest));
+        sets.sort_by(|a, b| api_age(&a.manifest).cmp(&api_age(&b.manifest)));
         sets
     }
 
@@ -138,7 +170,7 @@ impl<'a> GatewayApi<'a> {
     /// Whether an object may refer to the object `to`, which is a group, a kind, a namespace and a name.
     pub(crate) fn may_refer(&self, from: &Manifest, [group, kind, namespace, name]: [&str; 4]) -> bool {
         let referrer = [GROUP, from.kind().as_str(), from.namespace()];
-        let allows = |grant: &&ReferenceGrantSpec| {
+        let allows = |grant: &ReferenceGrantSpec| {
             grant.from.iter().any(|it| [&it.group, &it.kind, &it.namespace] == referrer)
                 && grant
                     .to
@@ -154,7 +186,7 @@ impl<'a> GatewayApi<'a> {
             "Same" => own == namespace,
             "All" => true,
             "Selector" => allowed.and_then(|it| NamespaceSelector::of(it.selector.as_ref()?)).is_some_and(|selector| {
-                let mut labels = self.namespace_labels.get(namespace).map(|it| (*it).clone()).unwrap_or_default();
+                let mut labels = self.namespace_labels.get(namespace).cloned().unwrap_or_default();
                 labels.insert(NAME_LABEL.to_owned(), namespace.to_owned());
                 selector.matches(&labels)
             }),
@@ -165,8 +197,8 @@ impl<'a> GatewayApi<'a> {
     /// Whether the listener of a Gateway or ListenerSet accepts the routes of a namespace.
     pub(crate) fn listener_allows(&self, listener: &Origin, namespace: &str) -> bool {
         let key = object::key_of(&listener.object);
-        let of_sets = self.listener_sets.iter().map(|it| (it.manifest, &it.set.spec.listeners));
-        let mut all = self.gateways.iter().map(|it| (it.manifest, &it.gateway.spec.listeners)).chain(of_sets);
+        let of_sets = self.listener_sets.iter().map(|it| (&it.manifest, &it.set.spec.listeners));
+        let mut all = self.gateways.iter().map(|it| (&it.manifest, &it.gateway.spec.listeners)).chain(of_sets);
         let Some((owner, specs)) = all.find(|(owner, _)| key == Some(owner.key())) else { return false };
         specs.iter().filter(|it| listener.name.as_ref() == Some(&it.name)).any(|it| {
             let allowed = it.allowed_routes.as_ref().and_then(|allowed| allowed.namespaces.as_ref());
@@ -197,9 +229,9 @@ impl<'a> GatewayApi<'a> {
         let mut roots = Vec::new();
         let mut separate = Vec::new();
         let of_sets =
-            self.listener_sets.iter().filter(|it| it.is_allowed).map(|it| (it.manifest, &it.set.spec.listeners));
+            self.listener_sets.iter().filter(|it| it.is_allowed).map(|it| (&it.manifest, &it.set.spec.listeners));
         for (owner, listeners) in
-            self.gateways.iter().map(|it| (it.manifest, &it.gateway.spec.listeners)).chain(of_sets)
+            self.gateways.iter().map(|it| (&it.manifest, &it.gateway.spec.listeners)).chain(of_sets)
         {
             let named = listeners.iter().flat_map(|it| &it.tls).flat_map(|tls| &tls.certificate_refs);
             key_pairs.extend(named.map(|to| (owner, to)));
@@ -210,12 +242,12 @@ impl<'a> GatewayApi<'a> {
         }
         for ServedGateway { manifest, gateway, .. } in &self.gateways {
             let Some(tls) = &gateway.spec.tls else { continue };
-            key_pairs.extend(tls.backend.iter().flat_map(|it| &it.client_certificate_ref).map(|to| (*manifest, to)));
+            key_pairs.extend(tls.backend.iter().flat_map(|it| &it.client_certificate_ref).map(|to| (manifest, to)));
             let settings = tls.frontend.iter().flat_map(|it| it.per_port.iter().map(|it| &it.tls).chain([&it.default]));
             let named = settings.flat_map(|it| &it.validation).flat_map(|it| &it.ca_certificate_refs);
-            roots.extend(named.map(|to| (*manifest, to)));
+            roots.extend(named.map(|to| (manifest, to)));
         }
-        for manifest in self.backend_policies.iter().copied().filter(|_| !self.gateways.is_empty()) {
+        for manifest in self.backend_policies.iter().filter(|_| !self.gateways.is_empty()) {
             let Manifest::BackendTlsPolicy(policy) = manifest else { continue };
             roots.extend(policy.spec.validation.iter().flat_map(|it| &it.ca_certificate_refs).map(|to| (manifest, to)));
         }
@@ -259,11 +291,8 @@ pub(crate) fn api_age(manifest: &Manifest) -> (i64, &str, &str, Kind) {
 }
 
 /// Pods are selected by labels, not by endpoints, so that a pod keeps its listeners while it starts and ends.
-fn proxies_of(
-    gateway: &ApiGateway,
-    manifests: &[&Manifest],
-    domain: Option<&str>,
-) -> Result<(Proxies, Vec<Labels>), String> {
+fn proxies_of(gateway: &ApiGateway, store: &Store) -> FoundProxies {
+    let domain = store.cluster_domain.as_deref();
     let (own, addresses) = (object::namespace(&gateway.metadata), &gateway.spec.addresses);
     if !addresses.iter().any(|address| address.kind.as_deref() == Some("Hostname")) {
         let label = (GATEWAY_NAME_LABEL.to_owned(), gateway.metadata.name.clone().unwrap_or_default());
@@ -278,14 +307,8 @@ fn proxies_of(
             cluster_service(&mesh::model::canonical_host(&full, domain)).filter(|it| it.namespace().as_str() == own);
         let name =
             name.ok_or_else(|| format!("{host} is not the name of a Service in the Gateway's namespace {own}"))?;
-        let selector = manifests.iter().find_map(|manifest| match manifest {
-            Manifest::Service(it)
-                if manifest.namespace() == own && it.metadata.name.as_deref() == Some(name.name()) =>
-            {
-                it.spec.as_ref()?.selector.clone().filter(|labels| !labels.is_empty())
-            }
-            _ => None,
-        });
+        let selector = store.service_object(&name).and_then(|it| it.spec.as_ref()?.selector.clone());
+        let selector = selector.filter(|labels| !labels.is_empty());
         selectors.push(selector.ok_or_else(|| format!("Service {name} does not exist or has no selector"))?);
         services.push(name);
     }

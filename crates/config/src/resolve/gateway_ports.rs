@@ -1,15 +1,14 @@
 //! The port in a Gateway to the port that its pod binds. Several Services can map one number to different ports of a pod.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use federation_crds::{Manifest, Service};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::CollectTree as _;
 use mesh::model::{ServiceName, Workload, WorkloadPort};
 
+use super::store::Store;
 use crate::gateway_status::{Port, Proxies};
 use crate::object::has_labels;
-use crate::resolve::local::LocalCluster;
 
 /// The ports on which a gateway process listens for itself.
 pub(crate) const RESERVED_PORTS: [u16; 4] = [15000, 15008, 15020, 15021];
@@ -18,20 +17,10 @@ pub(crate) const RESERVED_PORTS: [u16; 4] = [15000, 15008, 15020, 15021];
 pub(crate) const NO_TRANSLATION_LABEL: &str = "experimental.istio.io/disable-gateway-port-translation";
 
 pub(crate) struct GatewayPorts<'a> {
-    local: &'a LocalCluster,
-    /// By namespace and name.
-    services: BTreeMap<[&'a str; 2], &'a Service>,
+    pub(super) store: &'a Store,
 }
 
-impl<'a> GatewayPorts<'a> {
-    pub(super) fn new(manifests: &[&'a Manifest], local: &'a LocalCluster) -> Self {
-        let by_name = |manifest: &'a Manifest| match manifest {
-            Manifest::Service(it) => Some(([manifest.namespace(), it.metadata.name.as_deref()?], it.as_ref())),
-            _ => None,
-        };
-        Self { local, services: manifests.iter().copied().filter_map(by_name).collect_tree() }
-    }
-
+impl GatewayPorts<'_> {
     /// The ports that a pod binds for a listener of the Gateway API.
     pub(crate) fn of_listener(&self, proxies: &Proxies, pod: &Workload, port: Port) -> BTreeSet<Port> {
         let at = |number| Port { number, ..port };
@@ -46,7 +35,7 @@ impl<'a> GatewayPorts<'a> {
     /// The ports of a pod to which Services map the port of an Istio server, lowest first.
     pub(crate) fn of_server(&self, pod: &Workload, number: u16) -> Vec<u16> {
         let translates = |name: &ServiceName| {
-            let labels = self.service(name).and_then(|it| it.metadata.labels.as_ref());
+            let labels = self.store.service_object(name).and_then(|it| it.metadata.labels.as_ref());
             labels.is_none_or(|labels| !labels.contains_key(NO_TRANSLATION_LABEL))
         };
         let ports = behind(pod, Port { number, is_udp: false }).filter(|it| it.services.iter().any(translates));
@@ -55,7 +44,7 @@ impl<'a> GatewayPorts<'a> {
 
     /// `None` if the Service does not lead to the pod at this port, or if that is not known yet.
     fn target(&self, name: &ServiceName, pod: &Workload, port: Port) -> Option<u16> {
-        let spec = self.service(name)?.spec.as_ref()?;
+        let spec = self.store.service_object(name)?.spec.as_ref()?;
         spec.selector.as_ref().filter(|selector| has_labels(&pod.labels, selector))?;
         let mut ports = spec.ports.iter().flatten().filter(|it| it.port == i32::from(port.number));
         let written = ports.find(|it| (it.protocol.as_deref() == Some("UDP")) == port.is_udp)?;
@@ -68,15 +57,10 @@ impl<'a> GatewayPorts<'a> {
     }
 
     fn target_in_slices(&self, name: &ServiceName, pod: &Workload, port: Port) -> Option<u16> {
-        let endpoint = self.local.services.get(name)?.endpoints.iter().find(|it| it.name == pod.name);
+        let endpoint = self.store.endpoints(name).iter().find(|it| it.name == pod.name);
         let listed = endpoint.and_then(|it| it.ports.get(&port.number));
         let ports = behind(pod, port).filter(|it| it.services.contains(name));
         ports.map(|it| it.number).min_by_key(|number| Some(number) != listed)
-    }
-
-    fn service<'s>(&'s self, name: &'s ServiceName) -> Option<&'s Service> {
-        let services: &BTreeMap<[&str; 2], &Service> = &self.services;
-        services.get(&[name.namespace().as_str(), name.name()]).copied()
     }
 }
 

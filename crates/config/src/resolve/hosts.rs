@@ -3,15 +3,15 @@
 mod lookup;
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest};
 use mesh::CollectTree as _;
 use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility, canonical_host};
 
-use super::scoping::Scoping;
-use crate::resolve::input::ImportedService;
-use crate::resolve::local::LocalCluster;
+use super::stage::{Stage, Subject};
+use super::store::Store;
 
 pub(crate) use lookup::{HostLookupError, KnownHost};
 
@@ -20,56 +20,70 @@ const CLUSTERSET_SUFFIX: &str = ".svc.clusterset.local";
 
 /// The known services and hosts.
 pub(crate) struct Hosts<'a> {
-    local: &'a LocalCluster,
-    imported: &'a BTreeMap<ServiceName, ImportedService>,
-    /// Decides which namespaces see an imported service.
-    scoping: Scoping,
-    /// The ServiceEntries of each host or wildcard, in lower case.
-    pub(crate) entry_hosts: BTreeMap<String, Vec<Entry<'a>>>,
+    pub(super) store: &'a Store,
 }
 
 /// A ServiceEntry.
-#[derive(Clone)]
-pub(crate) struct Entry<'a> {
-    pub(crate) manifest: &'a Manifest,
+#[derive(PartialEq)]
+pub(crate) struct Entry {
+    pub(crate) manifest: Manifest,
     pub(crate) visible_to: Visibility,
     pub(super) ports: BTreeSet<u16>,
 }
 
 impl<'a> Hosts<'a> {
-    pub(super) fn new(
-        manifests: &[&'a Manifest],
-        local: &'a LocalCluster,
-        imported: &'a BTreeMap<ServiceName, ImportedService>,
-        scoping: &Scoping,
-    ) -> Self {
-        let mut entry_hosts: BTreeMap<String, Vec<Entry<'a>>> = BTreeMap::new();
-        for manifest in manifests.iter().copied() {
-            let Manifest::ServiceEntry(object) = manifest else { continue };
-            let Ok(namespace) = Namespace::new(manifest.namespace()) else { continue };
-            let ports = object.spec.ports.iter().filter_map(|port| u16::try_from(port.number).ok()).collect_tree();
-            let visible_to = scoping.visibility(Kind::ServiceEntry, &object.spec.export_to, &namespace);
-            let entry = Entry { manifest, visible_to, ports };
-            object.spec.hosts.iter().for_each(|host| entry_hosts.entry(normal(host)).or_default().push(entry.clone()));
+    /// Makes the hosts of a ServiceEntry known.
+    pub(crate) fn index_entry(store: &Store, subject: &Subject) {
+        let Subject::Object(key) = subject else { return };
+        let Some(Manifest::ServiceEntry(entry)) = store.object(key) else { return };
+        entry.spec.hosts.iter().for_each(|host| store.index_host(&normal(host), key));
+    }
+
+    /// Whether a ServiceEntry has exactly this host or wildcard, in lower case.
+    pub(crate) fn has_entry(&self, host: &str) -> bool {
+        self.store.has_objects_for(Kind::ServiceEntry, host)
+    }
+
+    /// Those ServiceEntries.
+    pub(crate) fn entries_named(&self, host: &str) -> Vec<Arc<Entry>> {
+        let entries = self.store.memo(Stage::Objects, &host.to_owned(), |store, host| {
+            let entry = |manifest: &Manifest| {
+                let Manifest::ServiceEntry(object) = manifest else { return None };
+                let namespace = Namespace::new(manifest.namespace()).ok()?;
+                let ports = object.spec.ports.iter().filter_map(|port| u16::try_from(port.number).ok()).collect_tree();
+                let visible_to = store.scoping.visibility(Kind::ServiceEntry, &object.spec.export_to, &namespace);
+                Some(Arc::new(Entry { manifest: manifest.clone(), visible_to, ports }))
+            };
+            Vec::from_iter(store.objects_for(Kind::ServiceEntry, host).into_iter().filter_map(entry))
+        });
+        entries.to_vec()
+    }
+
+    /// The local and imported services that a host or wildcard names.
+    pub(crate) fn services_covered_by(&self, pattern: &HostPattern) -> BTreeSet<ServiceName> {
+        let Some(suffix) = pattern.as_str().strip_prefix('*') else {
+            return self.service_named(pattern.as_str()).into_iter().collect_tree();
+        };
+        // Most wildcards are for other domains, and must not depend on every service.
+        if !suffix.ends_with(".local") && !".local".ends_with(suffix) {
+            return BTreeSet::new();
         }
-        Self { local, imported, scoping: scoping.clone(), entry_hosts }
+        let all = self.store.services().iter().map(|it| it.0).chain(self.store.imported().iter().map(|it| it.0));
+        all.filter(|it| covers(pattern, &cluster_host(it)) || covers(pattern, &it.clusterset_host()))
+            .cloned()
+            .collect_tree()
     }
 
-    /// The names of all local and imported services.
-    pub(crate) fn services(&self) -> BTreeSet<&'a ServiceName> {
-        self.local.services.keys().chain(self.imported.keys()).collect_tree()
-    }
-
-    /// Whether a service is local or imported.
-    pub(crate) fn has_service(&self, name: &ServiceName) -> bool {
-        self.local.services.contains_key(name) || self.imported.contains_key(name)
+    /// The local or imported service with this full name.
+    pub(crate) fn service_named(&self, host: &str) -> Option<ServiceName> {
+        cluster_service(host).or_else(|| clusterset_service(host)).filter(|name| self.store.has_service(name))
     }
 
     /// The namespaces that see a service; `None` if it is neither local nor imported.
     pub(crate) fn visibility(&self, name: &ServiceName) -> Option<Cow<'a, Visibility>> {
-        let local = self.local.services.get(name).map(|service| Cow::Borrowed(&service.visible_to));
-        let of_import = || Cow::Owned(self.scoping.visibility(Kind::Service, &[], name.namespace()));
-        local.or_else(|| self.imported.contains_key(name).then(of_import))
+        let local = self.store.services().get(name).map(|service| Cow::Borrowed(&service.visible_to));
+        let of_import = || Cow::Owned(self.store.scoping.visibility(Kind::Service, &[], name.namespace()));
+        local.or_else(|| self.store.imported().contains_key(name).then(of_import))
     }
 
     /// The full name of a host in an object of `namespace`. Without a dot it is a service of that namespace; with one it is a
@@ -90,13 +104,13 @@ impl<'a> Hosts<'a> {
 
     /// A name or wildcard with `cluster.local` in place of the cluster's own domain.
     pub(crate) fn canonical<'h>(&self, host: &'h str) -> Cow<'h, str> {
-        canonical_host(host, self.local.cluster_domain.as_deref())
+        canonical_host(host, self.store.cluster_domain.as_deref())
     }
 
     /// The full name as clients write it. Gateways compare it with the host or SNI of a request as it is.
     pub(crate) fn requested_name(&self, host: &str, namespace: &Namespace) -> String {
         let name = self.full_name(host, namespace);
-        match (name.strip_suffix(CLUSTER_SUFFIX), &self.local.cluster_domain) {
+        match (name.strip_suffix(CLUSTER_SUFFIX), &self.store.cluster_domain) {
             (Some(service), Some(domain)) if name != normal(host) => format!("{service}.svc.{domain}"),
             _ => name,
         }
@@ -107,9 +121,7 @@ impl<'a> Hosts<'a> {
         let name = self.full_name(host, namespace);
         match (cluster_service(&name), clusterset_service(&name)) {
             // A ServiceEntry may have a name in the cluster's zone if no Service has it.
-            (Some(service), _) if self.has_service(&service) || !self.entry_hosts.contains_key(&name) => {
-                Host::Cluster(service)
-            }
+            (Some(service), _) if self.store.has_service(&service) || !self.has_entry(&name) => Host::Cluster(service),
             (_, Some(service)) => Host::Clusterset(service),
             _ => Host::External(name),
         }
@@ -118,25 +130,27 @@ impl<'a> Hosts<'a> {
     /// Whether a host is that of a ServiceEntry. Another namespace cannot take over a short name of the namespace's own
     /// Service this way, which would detach its routes and TLS settings.
     fn means_entry(&self, host: &str, labels: &[&str], namespace: &Namespace) -> bool {
-        let Some(entries) = self.entry_hosts.get(host) else { return false };
+        if !self.has_entry(host) {
+            return false;
+        }
         let own = namespace.as_str();
         let is_own_service = match labels {
             [name] => self.is_service(name, own),
             [name, of] | [name, of, "svc"] => *of == own && self.is_service(name, own),
             _ => false,
         };
-        !is_own_service || entries.iter().any(|entry| entry.manifest.namespace() == own)
+        !is_own_service || self.entries_named(host).iter().any(|entry| entry.manifest.namespace() == own)
     }
 
     fn is_service(&self, name: &str, namespace: &str) -> bool {
-        service(name, namespace).is_some_and(|service| self.has_service(&service))
+        service(name, namespace).is_some_and(|service| self.store.has_service(&service))
     }
 }
 
 /// The target of a Service of type ExternalName. A CNAME is a full name, so only full names of services match services:
 /// `httpbin.org` is not the service `httpbin` of a namespace `org`.
-pub(crate) fn alias_target(external_name: &str, alias: &ServiceName, local: &LocalCluster) -> Host {
-    let name = normal(&canonical_host(external_name, local.cluster_domain.as_deref()));
+pub(crate) fn alias_target(external_name: &str, alias: &ServiceName, store: &Store) -> Host {
+    let name = normal(&canonical_host(external_name, store.cluster_domain.as_deref()));
     let in_zone = |zone: &&str| name.strip_suffix(*zone).is_some_and(|rest| rest.ends_with('.'));
     match [mesh::model::CLUSTER_ZONE, mesh::model::CLUSTERSET_ZONE].iter().any(in_zone) {
         true => Host::parse(&name, alias.namespace()),
@@ -175,6 +189,6 @@ fn service(name: &str, namespace: &str) -> Option<ServiceName> {
     ServiceName::new(Namespace::new(namespace).ok()?, name).ok()
 }
 
-pub(super) fn normal(host: &str) -> String {
+pub(crate) fn normal(host: &str) -> String {
     host.trim_end_matches('.').to_ascii_lowercase()
 }

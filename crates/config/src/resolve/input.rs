@@ -1,10 +1,13 @@
 //! What is compiled: the manifests of a cluster and the services that others export to it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use federation_crds::Manifest;
+use imbl::OrdMap;
 use mesh::model::{ClusterName, Labels, MeshInfo, ServiceName, TopologyLabels};
 
+use crate::inventory::Configuration;
 use crate::resolve::local::LocalCluster;
 
 /// The input of compilation.
@@ -18,6 +21,30 @@ pub struct Input<'a> {
     pub mesh: &'a MeshInfo,
     /// Services that remote clusters export to this one.
     pub imported: &'a BTreeMap<ServiceName, ImportedService>,
+}
+
+/// The same as [`Input`], for a cluster that changes. Two versions are compared in the time that their difference takes.
+#[derive(Debug, Clone)]
+pub struct SharedInput {
+    /// Every object of the cluster.
+    pub manifests: Configuration,
+    /// The services, endpoints and workloads among them.
+    pub local: Arc<LocalCluster>,
+    /// The local mesh, cluster and trust domain.
+    pub mesh: MeshInfo,
+    /// Services that remote clusters export to this one.
+    pub imported: OrdMap<ServiceName, ImportedService>,
+}
+
+impl From<&Input<'_>> for SharedInput {
+    fn from(input: &Input<'_>) -> Self {
+        Self {
+            manifests: Configuration::default().followed_by(input.manifests),
+            local: Arc::new(input.local.clone()),
+            mesh: input.mesh.clone(),
+            imported: input.imported.clone().into(),
+        }
+    }
 }
 
 /// The exports of remote clusters under one name.

@@ -94,7 +94,7 @@ fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
     local
 }
 
-/// The same as [`build`] of `inventory`, if `previous` was built from `before`. Where only pods and EndpointSlices differ,
+/// The same as [`build`] of `inventory`, if `previous` was built from `before`. For most changes,
 /// it builds the services and workloads that they touch, and does not read the others.
 pub fn update(
     previous: &LocalCluster,
@@ -105,11 +105,16 @@ pub fn update(
     let addresses = previous.pod_addresses.updated(&before.pods, &inventory.pods);
     let versions = [(before, &previous.pod_addresses), (inventory, &addresses)];
     let updated = Touched::between(versions).and_then(|touched| {
-        let [old, new] = versions.map(|(whole, addresses)| {
+        let parts = versions.map(|(whole, addresses)| {
             build_part(&touched.part_of(whole), &Pods::new(&whole.pods, addresses, trust_domain))
         });
-        let whole = LocalCluster { pods: inventory.pods.clone(), pod_addresses: addresses.clone(), ..previous.clone() };
-        (old.problems == new.problems).then(|| touched.replace(whole, new))
+        let whole = LocalCluster {
+            pods: inventory.pods.clone(),
+            pod_addresses: addresses.clone(),
+            unread: inventory.unread.clone(),
+            ..previous.clone()
+        };
+        touched.replace(whole, parts)
     });
     updated.unwrap_or_else(|| build(&inventory.to_inventory(), trust_domain))
 }

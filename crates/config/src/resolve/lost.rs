@@ -1,24 +1,23 @@
 //! Lost object to what may depend on it. Proxies keep what they have of that.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest};
+use imbl::OrdMap;
 use mesh::CollectTree as _;
-use mesh::model::{Host, Namespace, ObjectRef, ServiceName};
+use mesh::model::{Host, MeshInfo, Namespace, ObjectRef};
 
 use super::addresses::own_workload_key;
-use super::gateway_api::GatewayApi;
-use super::gateways::{Gateways, Proxy};
 use super::hosts::Hosts;
-use super::policies::{Selection, TargetResolver, Targets};
-use super::scoping::Scoping;
+use super::input::SharedInput;
+use super::policies::{Selection, Targets};
+use super::stage::{Stage, Subject};
+use super::store::Store;
 use crate::inventory::{LostObject, Outline, SharedInventory};
-use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
+use crate::mesh_config::ROOT_NAMESPACE;
 use crate::object::{has_labels, namespace_of_key, reference_of};
-use crate::resolve::input::ImportedService;
 use crate::resolve::local::LocalCluster;
-
-static NO_IMPORTS: BTreeMap<ServiceName, ImportedService> = BTreeMap::new();
 
 /// The lost objects of a cluster, each with its reach.
 pub struct Losses<'a> {
@@ -49,8 +48,7 @@ pub struct Names(pub BTreeSet<String>);
 
 struct Lookup<'a> {
     local: &'a LocalCluster,
-    gateways: Gateways<'a>,
-    hosts: Hosts<'a>,
+    store: Store,
     root: String,
 }
 
@@ -84,13 +82,8 @@ impl<'a> Losses<'a> {
         if inventory.lost.is_empty() {
             return Self { all: Vec::new(), lookup: None };
         }
-        let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
-        let manifests: Vec<&Manifest> = inventory.manifests.iter().collect();
-        let hosts = Hosts::new(&manifests, local, &NO_IMPORTS, &Scoping::new(&inventory.manifests, &config));
-        let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
-        let api = GatewayApi::resolve(&manifests, &config, local.cluster_domain.as_deref());
-        let root = config.root_namespace;
-        let lookup = Lookup { local, gateways: Gateways::resolve(&manifests, &api, proxies, &root), hosts, root };
+        let store = names_of(inventory, local);
+        let lookup = Lookup { local, root: store.mesh_config.root_namespace.clone(), store };
         let reach = |lost: &LostObject| match (lost.kind(), &lost.object, &lost.outline) {
             (Some(kind), Some(object), Some(outline)) => lookup.of_outline(kind, object, outline),
             (kind, object, _) => of_kind(kind, object.as_ref(), &lookup.root),
@@ -197,9 +190,8 @@ impl Lookup<'_> {
     }
 
     fn selected(&self, object: &ObjectRef, outline: &Outline, scope: Names) -> Names {
-        let resolver = TargetResolver { local: self.local, gateways: &self.gateways, root: &self.root };
         let targets = Targets { labels: Some(&outline.labels), target_refs: &outline.targets, ..Targets::default() };
-        match resolver.selection(&targets, object, &mut Vec::new()) {
+        match self.store.selection(&targets, object, &mut Vec::new()) {
             Selection::Pods(pods) => Names(pods),
             Selection::Labels { labels, .. } if labels.is_empty() => scope,
             selection => {
@@ -212,10 +204,7 @@ impl Lookup<'_> {
 
     /// The pods that may run a Gateway with this selector. Not only those that run one: theirs may be what is lost.
     fn gateway_pods(&self, outline: &Outline, scope: &Names) -> Names {
-        let pods = self.local.workloads.iter().filter(|(key, workload)| {
-            !Proxy::new(key, &workload.labels, &self.local.pods).is_sidecar
-                && has_labels(&workload.labels, &outline.labels)
-        });
+        let pods = self.store.possible_gateways().filter(|(_, labels)| has_labels(labels, &outline.labels));
         scope.only(pods.map(|(key, _)| key.clone()))
     }
 
@@ -230,9 +219,10 @@ impl Lookup<'_> {
     fn of_hosts(&self, object: &ObjectRef, outline: &Outline, scope: Names) -> Reach {
         let Ok(namespace) = Namespace::new(&object.namespace) else { return Reach::default() };
         let mut reach = Reach::default();
+        let hosts = Hosts { store: &self.store };
         let mut has_any_service = outline.hosts.is_empty();
         for host in &outline.hosts {
-            match self.hosts.host(host, &namespace) {
+            match hosts.host(host, &namespace) {
                 Host::Cluster(name) | Host::Clusterset(name) => {
                     reach.services.0.extend(scope.only([name.to_string()]).0)
                 }
@@ -245,4 +235,31 @@ impl Lookup<'_> {
         }
         if has_any_service { Reach { services: scope.clone(), entries: scope, ..reach } } else { reach }
     }
+}
+
+/// A store that resolves the hosts and targets of this cluster alone.
+#[expect(clippy::expect_used, reason = "the names are constants")]
+fn names_of(inventory: &SharedInventory, local: &LocalCluster) -> Store {
+    // No reference depends on the cluster's own identity.
+    let mesh = MeshInfo {
+        mesh_id: "mesh".parse().expect("a name"),
+        cluster: "own".parse().expect("a name"),
+        trust_domain: "own.mesh".parse().expect("a name"),
+        roots: Vec::new(),
+        bundle_serial: 0,
+        evacuation: None,
+        tenure: None,
+    };
+    let input = SharedInput {
+        manifests: inventory.manifests.clone(),
+        local: Arc::new(local.clone()),
+        mesh,
+        imported: OrdMap::new(),
+    };
+    let store = Store::new(&input);
+    for entry in store.objects(&[Kind::ServiceEntry]) {
+        store.follow(Stage::Names, &Subject::Object(entry.key()), Hosts::index_entry);
+    }
+    store.graph.settle(&store);
+    store
 }

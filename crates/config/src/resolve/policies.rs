@@ -1,19 +1,18 @@
 //! Policy to pods. A policy applies only to workloads of its own namespace, unless it is in the root namespace.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
 use federation_crds::Manifest;
 use federation_crds::istio::{PolicyTargetReference, WorkloadSelector};
-use federation_crds::rate_limit_policy::{ROUTE_TARGETS, RateLimitPolicy};
+use federation_crds::rate_limit_policy::ROUTE_TARGETS;
 use mesh::model::{Labels, ObjectRef, Workload};
 
 use super::addresses::own_workload_key;
 use super::gateway_api::GATEWAY_NAME_LABEL;
 use super::gateways::{Gateways, is_labelled_as_gateway};
+use super::store::Store;
 use crate::finding::{Finding, codes};
-use crate::object::{self, namespace_of_key, reference_of};
-use crate::resolve::local::LocalCluster;
+use crate::object::{self, namespace_of_key};
 
 /// The workloads that a policy applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,22 +29,6 @@ pub(crate) enum Level {
     Workload,
     Namespace,
     Mesh,
-}
-
-/// All objects that configure workloads, oldest first.
-pub(crate) struct Policies<'a>(Vec<Policy<'a>>);
-
-/// An object and its workloads.
-pub(crate) struct Policy<'a> {
-    pub(crate) manifest: &'a Manifest,
-    pub(crate) selection: Arc<Selection>,
-}
-
-/// A RateLimitPolicy's reference to a route.
-pub(crate) struct RouteTarget<'a> {
-    pub(crate) policy: &'a RateLimitPolicy,
-    /// The position in `targetRefs`.
-    pub(crate) index: usize,
 }
 
 /// The selector and targets of a policy, as they are written.
@@ -65,13 +48,6 @@ pub(crate) enum RootSelector {
     AllNamespaces,
     OwnNamespace,
     Nothing,
-}
-
-/// What targets are looked up in.
-pub(crate) struct TargetResolver<'a, 'b> {
-    pub(crate) local: &'a LocalCluster,
-    pub(crate) gateways: &'a Gateways<'b>,
-    pub(crate) root: &'a str,
 }
 
 impl Selection {
@@ -100,59 +76,19 @@ impl Selection {
     }
 }
 
-/// Istio's injector adds `tlsMode` to every pod. Isthmus only implies it, because Istio's clients would send such a pod their mTLS.
-fn has_label(workload: &Workload, key: &str, value: &str) -> bool {
+/// Istio's injector adds it to every pod. Isthmus only implies it, because Istio's clients would send such a pod their mTLS.
+pub(super) const IMPLIED_LABEL: (&str, &str) = ("security.istio.io/tlsMode", "istio");
+
+pub(super) fn has_label(workload: &Workload, key: &str, value: &str) -> bool {
     match workload.labels.get(key) {
         Some(own) => own == value,
-        None => (key, value) == ("security.istio.io/tlsMode", "istio") && !is_labelled_as_gateway(&workload.labels),
-    }
-}
-
-impl<'a> Policies<'a> {
-    pub(super) fn resolve(
-        manifests: &[&'a Manifest],
-        local: &LocalCluster,
-        gateways: &Gateways<'_>,
-        root: &str,
-        findings: &mut Vec<Finding>,
-    ) -> Self {
-        let resolver = TargetResolver { local, gateways, root };
-        let mut resolve = |manifest: &'a Manifest| {
-            let selection = resolver.selection(&Targets::of(manifest)?, &reference_of(manifest.key()), findings);
-            Some(Policy { manifest, selection: Arc::new(selection) })
-        };
-        let mut all: Vec<_> = manifests.iter().filter_map(|manifest| resolve(manifest)).collect();
-        all.sort_by_key(|policy| object::age(policy.manifest.metadata()));
-        Self(all)
-    }
-
-    /// The RateLimitPolicies of each route, oldest first. Even the root namespace can target only its own routes.
-    pub(crate) fn by_route(&self) -> BTreeMap<ObjectRef, Vec<RouteTarget<'a>>> {
-        let mut by_route = BTreeMap::<_, Vec<RouteTarget<'a>>>::new();
-        for &Policy { manifest, .. } in &self.0 {
-            let Manifest::RateLimitPolicy(policy) = manifest else { continue };
-            let targets = policy.spec.target_refs.iter().enumerate();
-            for (index, target) in targets.filter(|(_, it)| ROUTE_TARGETS.contains(&(&it.group, &it.kind))) {
-                let namespace = manifest.namespace().to_owned();
-                let route = ObjectRef { kind: target.kind.clone(), namespace, name: target.name.clone() };
-                let known = by_route.entry(route).or_default();
-                if known.last().is_none_or(|last| last.policy.metadata.name != policy.metadata.name) {
-                    known.push(RouteTarget { policy, index });
-                }
-            }
-        }
-        by_route
-    }
-
-    /// All of them, oldest first.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Policy<'a>> {
-        self.0.iter()
+        None => (key, value) == IMPLIED_LABEL && !is_labelled_as_gateway(&workload.labels),
     }
 }
 
 impl<'a> Targets<'a> {
     /// `None` if the kind configures no workloads.
-    fn of(manifest: &'a Manifest) -> Option<Self> {
+    pub(super) fn of(manifest: &'a Manifest) -> Option<Self> {
         let labels = |selector: &'a Option<WorkloadSelector>| selector.as_ref().map(|it| &it.match_labels);
         let of_policy = |selector, target_ref: Option<&'a _>, target_refs| Self {
             labels: labels(selector),
@@ -185,7 +121,7 @@ impl<'a> Targets<'a> {
     }
 }
 
-impl TargetResolver<'_, '_> {
+impl Store {
     /// The workloads of a policy. A missing target selects nothing and is a finding.
     pub(crate) fn selection(
         &self,
@@ -201,11 +137,16 @@ impl TargetResolver<'_, '_> {
         if named.is_empty() {
             let labels = targets.labels.cloned().unwrap_or_default();
             return match targets.root_selector {
-                RootSelector::Nothing if own == self.root && !labels.is_empty() => Selection::Pods(BTreeSet::new()),
+                RootSelector::Nothing if own == self.mesh_config.root_namespace && !labels.is_empty() => {
+                    Selection::Pods(BTreeSet::new())
+                }
                 RootSelector::OwnNamespace if !labels.is_empty() => {
                     Selection::Labels { namespace: Some(own.to_owned()), labels }
                 }
-                _ => Selection::Labels { namespace: (own != self.root).then(|| own.to_owned()), labels },
+                _ => Selection::Labels {
+                    namespace: (own != self.mesh_config.root_namespace).then(|| own.to_owned()),
+                    labels,
+                },
             };
         }
         let mut pods = BTreeSet::new();
@@ -217,8 +158,9 @@ impl TargetResolver<'_, '_> {
                 note(code, message, hint);
                 Vec::new()
             });
-            let (near, far): (Vec<_>, Vec<_>) =
-                found.into_iter().partition(|pod| own == self.root || namespace_of_key(pod) == own);
+            let (near, far): (Vec<_>, Vec<_>) = found
+                .into_iter()
+                .partition(|pod| own == self.mesh_config.root_namespace || namespace_of_key(pod) == own);
             if let Some(other) = far.first().map(|pod| namespace_of_key(pod)) {
                 let message = format!("the policy does not apply to the pods of {} in namespace {other}", target.name);
                 let hint = format!("create the policy in namespace {other}, with a selector for the gateway's pods");
@@ -238,17 +180,16 @@ impl TargetResolver<'_, '_> {
         let name = format!("{namespace}/{}", target.name);
         let found = match (target.group.as_str(), target.kind.as_str()) {
             ("" | "core", "Service") => name.parse().ok().and_then(|name: mesh::model::ServiceName| {
-                let endpoints = self.local.services.get(&name)?.endpoints.iter();
+                let endpoints = self.services_with_endpoints().get(&name)?.endpoints.iter();
                 Some(endpoints.filter_map(|endpoint| own_workload_key(name.namespace(), endpoint)).collect())
             }),
             ("gateway.networking.k8s.io", "Gateway") => {
-                let is_of_gateway = |workload: &Workload| {
-                    workload.namespace.as_str() == namespace
-                        && workload.labels.get(GATEWAY_NAME_LABEL) == Some(&target.name)
-                };
-                let labelled = self.local.workloads.iter().filter(|it| is_of_gateway(it.1)).map(|it| it.0.as_str());
-                let served = self.gateways.pods_of_api_gateway(&name);
-                let pods: Vec<_> = labelled.chain(served.into_iter().flatten().copied()).map(str::to_owned).collect();
+                let labelled = self
+                    .workloads_in(namespace)
+                    .filter(|(_, it)| it.labels.get(GATEWAY_NAME_LABEL) == Some(&target.name));
+                let gateways = Gateways::of(self);
+                let served = gateways.pods_of_api_gateway(&name);
+                let pods: Vec<_> = labelled.map(|it| it.0).chain(served.into_iter().flatten()).cloned().collect();
                 if served.is_none() && pods.is_empty() {
                     let hint = "put the policy into the Gateway's namespace, and check the Gateway's name and class";
                     return Err((codes::REFERENCED_RESOURCE_NOT_FOUND, format!("Gateway {name} not found"), hint));
@@ -256,14 +197,15 @@ impl TargetResolver<'_, '_> {
                 Some(pods)
             }
             ("gateway.networking.k8s.io", "GatewayClass") => {
-                let Some(pods) = self.gateways.pods_of_class(&target.name) else {
+                let gateways = Gateways::of(self);
+                let Some(pods) = gateways.pods_of_class(&target.name) else {
                     let message = format!("Isthmus serves no Gateway of the class {}", target.name);
                     return Err((codes::OBJECT_WITHOUT_EFFECT, message, "target the class of your Gateways"));
                 };
-                Some(pods.map(str::to_owned).collect())
+                Some(pods.cloned().collect())
             }
             ("networking.istio.io", "Gateway") => {
-                self.gateways.get(&name).map(|gateway| gateway.pods.iter().map(|pod| (*pod).to_owned()).collect())
+                Gateways::of(self).get(&name).map(|gateway| gateway.pods.iter().cloned().collect())
             }
             // The policy becomes part of the route's rules.
             route if ROUTE_TARGETS.contains(&route) => Some(Vec::new()),

@@ -1,31 +1,34 @@
 //! Route to parent and backend: what the names in a VirtualService lead to.
 
-use federation_crds::Manifest;
+use std::sync::Arc;
+
 use federation_crds::istio::VirtualService;
+use federation_crds::istio::gateway::Gateway;
 use federation_crds::istio::virtual_service::Destination;
+use federation_crds::{Kind, Manifest};
 use mesh::model::{HostPattern, MESH_GATEWAY, Namespace, ServerHost};
 
-use super::gateways::ResolvedGateway;
 use super::hosts::{HostLookupError, KnownHost, intersection};
 use super::{Resolved, gateway_names};
+use crate::object::key;
 
 /// A VirtualService and its references.
-pub(crate) struct Route<'r, 'a> {
+pub(crate) struct Route<'a> {
     pub(crate) manifest: &'a Manifest,
     pub(crate) object: &'a VirtualService,
     pub(crate) namespace: Namespace,
     /// The Gateways of the object and of its matches.
-    pub(crate) parents: Vec<Parent<'r, 'a>>,
+    pub(crate) parents: Vec<Parent>,
     pub(crate) backends: Vec<Backend<'a>>,
 }
 
 /// A Gateway that a route names.
-pub(crate) struct Parent<'r, 'a> {
+pub(crate) struct Parent {
     pub(crate) path: String,
     /// `<namespace>/<name>`.
     pub(crate) name: String,
     /// `None` if there is no such Gateway.
-    pub(crate) gateway: Option<&'r ResolvedGateway<'a>>,
+    pub(crate) gateway: Option<Arc<Gateway>>,
 }
 
 /// A destination of a route.
@@ -35,26 +38,33 @@ pub(crate) struct Backend<'a> {
     pub(crate) outcome: Result<KnownHost, HostLookupError>,
 }
 
-impl<'a> Resolved<'a> {
-    /// The VirtualServices with the outcome of each reference. Compilation does not need the outcomes, because a rule for
-    /// an unknown host is kept, so they are computed on request.
-    pub(crate) fn routes(&self) -> impl Iterator<Item = Route<'_, 'a>> {
-        self.manifests.iter().copied().filter_map(|manifest| {
-            let Manifest::VirtualService(object) = manifest else { return None };
-            let namespace = Namespace::new(manifest.namespace()).ok()?;
-            let parent = |(path, name): (String, &String)| {
-                let name = gateway_names::gateway(name, &namespace);
-                Parent { path, gateway: self.gateways.get(&name), name }
-            };
-            let backend = |(path, destination): (String, &'a Destination)| Backend {
-                path,
-                destination,
-                outcome: self.hosts.lookup(&destination.host, namespace.as_str()),
-            };
-            let parents = gateways(object).filter(|(_, name)| *name != MESH_GATEWAY).map(parent).collect();
-            let backends = destinations(object).into_iter().map(backend).collect();
-            Some(Route { manifest, object, namespace, parents, backends })
-        })
+impl<'a> Route<'a> {
+    /// A VirtualService with the outcome of each reference. Compilation does not need the outcomes, because a rule for an
+    /// unknown host is kept.
+    pub(crate) fn of(resolved: &Resolved<'_>, manifest: &'a Manifest) -> Option<Self> {
+        let Manifest::VirtualService(object) = manifest else { return None };
+        let namespace = Namespace::new(manifest.namespace()).ok()?;
+        let parent = |(path, name): (String, &String)| {
+            let name = gateway_names::gateway(name, &namespace);
+            let found = name
+                .split_once('/')
+                .and_then(|(namespace, name)| resolved.object(&key(Kind::Gateway, namespace, name)));
+            let gateway = if let Some(Manifest::Gateway(it)) = found { Some(Arc::clone(it)) } else { None };
+            Parent { path, gateway, name }
+        };
+        let backend = |(path, destination): (String, &'a Destination)| Backend {
+            path,
+            destination,
+            outcome: resolved.hosts.lookup(&destination.host, namespace.as_str()),
+        };
+        let parents = gateways(object).filter(|(_, name)| *name != MESH_GATEWAY).map(parent).collect();
+        let backends = destinations(object).into_iter().map(backend).collect();
+        Some(Self { manifest, object, namespace, parents, backends })
+    }
+
+    pub(crate) fn is_for_sidecars(&self) -> bool {
+        let gateways = &self.object.spec.gateways;
+        gateways.is_empty() || gateways.iter().any(|it| it == MESH_GATEWAY)
     }
 }
 

@@ -30,7 +30,7 @@ const NEED_DISCOVERY: [Kind; 13] = [
 ];
 
 /// The scoping settings of a cluster, applied to its namespaces.
-#[derive(Clone)]
+#[derive(Debug, PartialEq)]
 pub(crate) struct Scoping {
     defaults: ExportDefaults,
     selectors: Vec<NamespaceSelector>,

@@ -1,6 +1,6 @@
 //! Object to Secret. A Secret goes only to proxies of its own namespace, unless a ReferenceGrant gives it to a Gateway.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use federation_crds::{
     ConfigMap, Credential, Kind, Manifest, ManifestKey, Secret, credentials, is_secret_name, secret_name,
@@ -9,8 +9,10 @@ use mesh::CollectTree as _;
 use mesh::model::{SYSTEM_NAMESPACE, changed_shared_keys};
 
 use super::gateway_api::{CA_SUFFIX, GatewayApi};
-use super::gateways::{Gateways, Proxy};
+use super::gateways::Gateways;
 use super::scoping::Scoping;
+use super::store::Store;
+use crate::gateway_status::Proxies;
 use crate::inventory::{Inventory, Pod, SharedInventory, Unread};
 use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object::namespace_of_key;
@@ -21,22 +23,9 @@ const OF_THE_CA: [&str; 2] = ["ca", "cacerts"];
 /// Secrets, and ConfigMaps with root certificates.
 pub type WantedSecrets = BTreeSet<ManifestKey>;
 
-/// The Secrets of a cluster and the fields that name them.
+/// The Secrets of a cluster.
 pub(crate) struct Secrets<'a> {
-    root: String,
-    /// By `<namespace>/<name>`.
-    found: BTreeMap<String, &'a Secret>,
-    config_maps: BTreeMap<ManifestKey, &'a ConfigMap>,
-    unread: &'a BTreeMap<ManifestKey, Unread>,
-    pub(crate) references: Vec<SecretReference<'a>>,
-}
-
-/// A field that names a Secret.
-pub(crate) struct SecretReference<'a> {
-    pub(crate) object: &'a Manifest,
-    pub(crate) credential: Credential<'a>,
-    /// Where the Secret is looked for. For a Gateway these are the namespaces of its pods.
-    pub(crate) namespaces: BTreeSet<String>,
+    pub(super) store: &'a Store,
 }
 
 /// What a name leads to.
@@ -87,10 +76,11 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
     let scoping = Scoping::new(&inventory.manifests, &config);
     let manifests: Vec<&Manifest> = inventory.manifests.iter().filter(|it| !scoping.ignores(it)).collect();
-    let api = GatewayApi::resolve(&manifests, &config, inventory.cluster_domain.as_deref());
+    // Which pods run such a Gateway does not decide where its Secrets are.
+    let api = GatewayApi::resolve(&manifests, &config, &|_| Ok((Proxies::Managed, Vec::new())));
     let MeshConfig { root_namespace: root, federation, .. } = config;
     let pods = inventory.pods.iter().filter(|(_, pod)| may_run_gateways(pod));
-    let proxies = pods.map(|(key, pod)| Proxy::new(key, &pod.labels, &inventory.pods));
+    let gateways = Gateways::resolve(&manifests, &api, pods.map(|(key, pod)| (key, &pod.labels)), &root);
     let mut wanted = WantedSecrets::new();
     let mut add = |namespace: &str, name: String| {
         let is_of_the_ca = namespace == SYSTEM_NAMESPACE && OF_THE_CA.contains(&name.as_str());
@@ -101,12 +91,13 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     federation.endpoint.and_then(|endpoint| endpoint.credential_name).into_iter().for_each(|name| add(&root, name));
     let (secrets, config_maps): (Vec<_>, Vec<_>) = api.material().into_iter().partition(|key| key.kind == Kind::Secret);
     secrets.into_iter().for_each(|key| add(&key.namespace, key.name));
-    for reference in references(&manifests, &Gateways::resolve(&manifests, &api, proxies, &root), &root) {
-        let Credential { name, is_key_pair, .. } = reference.credential;
-        for namespace in &reference.namespaces {
-            add(namespace, name.to_owned());
-            if is_key_pair && matches!(reference.object, Manifest::Gateway(_)) {
-                add(namespace, format!("{name}{CA_SUFFIX}"));
+    for object in manifests {
+        for Credential { name, is_key_pair, .. } in credentials(object) {
+            for namespace in places(object, &gateways, &root) {
+                add(namespace, name.to_owned());
+                if is_key_pair && matches!(object, Manifest::Gateway(_)) {
+                    add(namespace, format!("{name}{CA_SUFFIX}"));
+                }
             }
         }
     }
@@ -122,54 +113,34 @@ pub fn has_fallback(key: &ManifestKey) -> bool {
     key.name.ends_with(CA_SUFFIX)
 }
 
-/// Whether [`wanted`] can differ between two versions. It is cheap if only pods, EndpointSlices and routes changed.
+/// Whether [`wanted`] can differ between two versions. It reads only what differs.
 pub fn may_want_others(before: &SharedInventory, after: &SharedInventory) -> bool {
     let pods = changed_shared_keys(&before.pods, &after.pods).into_iter();
     let mut versions = pods.flat_map(|key| before.pods.get(key).into_iter().chain(after.pods.get(key)));
-    !before.manifests.equals_except_routes(&after.manifests) || versions.any(may_run_gateways)
+    let keys = after.manifests.changed_since(&before.manifests).into_iter();
+    let mut objects = keys.flat_map(|key| before.manifests.get(key).into_iter().chain(after.manifests.get(key)));
+    before.manifests.mesh_config() != after.manifests.mesh_config()
+        || objects.any(|it| GatewayApi::KINDS.contains(&it.kind()) || !credentials(it).is_empty())
+        || versions.any(may_run_gateways)
 }
 
 fn may_run_gateways(pod: &Pod) -> bool {
     pod.meshed && !pod.has_sidecar
 }
 
-fn references<'a>(manifests: &[&'a Manifest], gateways: &Gateways<'a>, root: &str) -> Vec<SecretReference<'a>> {
-    let mut references = Vec::new();
-    let mut add = |object: &'a Manifest, namespaces: &dyn Fn() -> BTreeSet<String>| {
-        let reference = |credential| SecretReference { object, credential, namespaces: namespaces() };
-        references.extend(credentials(object).into_iter().map(reference));
-    };
-    for gateway in gateways.iter() {
-        add(gateway.manifest, &|| gateway.pods.iter().map(|pod| namespace_of_key(pod).to_owned()).collect_tree());
+/// The namespaces in which the Secrets of an object are looked for. For a Gateway these are the namespaces of its pods.
+pub(crate) fn places<'a>(object: &'a Manifest, gateways: &'a Gateways, root: &'a str) -> BTreeSet<&'a str> {
+    let ManifestKey { kind, namespace, name } = object.key();
+    if kind != Kind::Gateway {
+        return [object.namespace(), root].into();
     }
-    for rule in manifests.iter().filter(|manifest| matches!(manifest, Manifest::DestinationRule(_))) {
-        add(rule, &|| [rule.namespace(), root].map(str::to_owned).into());
-    }
-    references
+    let pods = gateways.get(&format!("{namespace}/{name}")).into_iter().flat_map(|it| &it.pods);
+    pods.map(|pod| namespace_of_key(pod)).collect_tree()
 }
 
 impl<'a> Secrets<'a> {
-    pub(super) fn resolve(
-        manifests: &[&'a Manifest],
-        gateways: &Gateways<'a>,
-        root: &str,
-        unread: &'a BTreeMap<ManifestKey, Unread>,
-    ) -> Self {
-        let secret = |manifest: &&'a Manifest| {
-            let Manifest::Secret(secret) = manifest else { return None };
-            Some((format!("{}/{}", manifest.namespace(), secret.metadata.name.as_deref()?), secret.as_ref()))
-        };
-        let found = manifests.iter().filter_map(secret).collect_tree();
-        let config_map = |manifest: &&'a Manifest| match manifest {
-            Manifest::ConfigMap(map) => Some((manifest.key(), map.as_ref())),
-            _ => None,
-        };
-        let config_maps = manifests.iter().filter_map(config_map).collect_tree();
-        Self { root: root.to_owned(), found, config_maps, unread, references: references(manifests, gateways, root) }
-    }
-
     pub(crate) fn config_map(&self, key: &ManifestKey) -> Option<&'a ConfigMap> {
-        self.config_maps.get(key).copied()
+        if let Manifest::ConfigMap(map) = self.store.object(key)? { Some(map) } else { None }
     }
 
     /// A Secret of one namespace. That of a Gateway is in the namespace of the pod that runs the Gateway.
@@ -180,18 +151,19 @@ impl<'a> Secrets<'a> {
     /// A Secret by its exact name.
     pub(crate) fn named(&self, namespace: &str, name: &str) -> ResolvedSecret<'a> {
         let key = format!("{namespace}/{name}");
-        let secret = self.found.get(&key).copied();
-        let object = ManifestKey { kind: Kind::Secret, namespace: namespace.to_owned(), name: name.to_owned() };
+        let object = crate::object::key(Kind::Secret, namespace, name);
+        let secret =
+            if let Some(Manifest::Secret(secret)) = self.store.object(&object) { Some(&**secret) } else { None };
         ResolvedSecret { secret, key, unread: self.unread(&object).filter(|_| secret.is_none()) }
     }
 
     pub(crate) fn unread(&self, key: &ManifestKey) -> Option<UnreadObject<'a>> {
-        self.unread.get_key_value(key).map(|(key, why)| UnreadObject { key, why: *why })
+        self.store.unread(key).map(|(key, why)| UnreadObject { key, why: *why })
     }
 
     /// The Secret of a DestinationRule: in the rule's namespace, else in the root namespace, where gateways run.
     pub(crate) fn of_rule(&self, namespace: &str, written: &str) -> ResolvedSecret<'a> {
-        let (own, of_root) = (self.get(namespace, written), self.get(&self.root, written));
+        let (own, of_root) = (self.get(namespace, written), self.get(&self.store.mesh_config.root_namespace, written));
         if own.secret.is_none() && of_root.secret.is_some() { of_root } else { own }
     }
 }

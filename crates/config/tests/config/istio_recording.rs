@@ -30,10 +30,11 @@ fn lost_protection(request: &files::Request, isthmus: &files::Answer) -> Option<
 fn replay(paths: &[PathBuf], min_percent: usize) {
     let kept = Kept::read();
     let mut differences = Vec::new();
+    let mut compiler = None;
     let mut total = 0;
     let mut decided = 0;
     for (name, situation) in paths.iter().flat_map(|path| situations(path)) {
-        let cluster = Cluster::with(&situation.objects);
+        let cluster = Cluster::with(&situation.objects, &mut compiler);
         for (request, number) in situation.requests.iter().zip(1..) {
             total += 1;
             let Some(mut answer) = journey::answer(&cluster, request) else { continue };

@@ -7,6 +7,7 @@
     reason = "helpers of a test fail the test by panicking"
 )]
 
+mod costs;
 mod docs;
 mod istio_recording;
 mod newer_documents;

@@ -1,8 +1,11 @@
 //! A resource in the forms in which it is sent.
 
-use std::sync::OnceLock;
+use std::ops::Deref;
+use std::sync::{Arc, OnceLock};
 
-use mesh::model::{Document, ServiceConfig, WorkloadConfig, document_for_level_1};
+use api::discovery as wire;
+use api::wire::to_document;
+use mesh::model::{Document, ServiceConfig, Workload, WorkloadConfig, document_for_level_1};
 use prost::Message;
 
 use crate::endpoints;
@@ -16,7 +19,68 @@ pub(crate) const RESOURCE_BYTES_MAX: usize = (16 << 20) - 4096;
 
 /// One resource, encoded once for all clients.
 #[derive(Debug)]
-pub struct EncodedResource {
+pub struct EncodedResource(Content);
+
+#[derive(Debug)]
+enum Content {
+    Encoded(Encoding),
+    /// A workload is encoded only when somebody asks for it. One policy can change thousands, whose proxies may be
+    /// connected to other agents.
+    Workload {
+        /// The message without its configuration.
+        outline: Vec<u8>,
+        config: Arc<WorkloadConfig>,
+        encoding: OnceLock<Box<Encoding>>,
+    },
+}
+
+impl EncodedResource {
+    pub(super) fn new(kind: Kind, bytes: Vec<u8>) -> Self {
+        Self(Content::Encoded(Encoding::new(kind, bytes)))
+    }
+
+    /// Of a gateway's routes, it encodes only those that `previous` does not have.
+    pub(super) fn of_workload(mut workload: Workload, previous: Option<&Self>) -> Self {
+        if let Some(split) = SplitWorkload::new(&workload, previous.and_then(Self::routes)) {
+            return Self(Content::Encoded(Encoding::of_gateway(split)));
+        }
+        let config = std::mem::take(&mut workload.config);
+        let outline = wire::Workload::from(&workload).encode_to_vec();
+        Self(Content::Workload { outline, config, encoding: OnceLock::new() })
+    }
+
+    /// The encoded message, which for a workload may lack the configuration.
+    pub fn outline(&self) -> &[u8] {
+        match &self.0 {
+            Content::Encoded(encoding) => &encoding.bytes,
+            Content::Workload { outline, .. } => outline,
+        }
+    }
+
+    pub(super) fn routes(&self) -> Option<&SplitWorkload> {
+        let Content::Encoded(encoding) = &self.0 else { return None };
+        encoding.routes.as_deref()
+    }
+}
+
+impl Deref for EncodedResource {
+    type Target = Encoding;
+
+    fn deref(&self) -> &Encoding {
+        match &self.0 {
+            Content::Encoded(encoding) => encoding,
+            Content::Workload { outline, config, encoding } => encoding.get_or_init(|| {
+                let rest = wire::Workload::decode(outline.as_slice()).unwrap_or_default();
+                let whole = wire::Workload { config: to_document(&**config), ..rest };
+                Box::new(Encoding::new(Kind::Workload, whole.encode_to_vec()))
+            }),
+        }
+    }
+}
+
+/// The bytes of a resource.
+#[derive(Debug)]
+pub struct Encoding {
     /// Depends on the content alone.
     pub version: String,
     /// The encoded message, without the routes of a gateway. [`Self::whole`] has them too.
@@ -29,14 +93,14 @@ pub struct EncodedResource {
     level_1: OnceLock<Option<Box<(Self, NotUnderstood)>>>,
 }
 
-impl EncodedResource {
-    pub(super) fn new(kind: Kind, bytes: Vec<u8>) -> Self {
+impl Encoding {
+    fn new(kind: Kind, bytes: Vec<u8>) -> Self {
         let (version, endpoints) = endpoints::split(kind, &bytes).unzip();
         let version = version.unwrap_or_else(|| version_of(&bytes));
         Self { version, bytes, endpoints, routes: None, level_1: OnceLock::new() }
     }
 
-    pub(super) fn of_gateway(workload: SplitWorkload) -> Self {
+    fn of_gateway(workload: SplitWorkload) -> Self {
         let (version, bytes) = (workload.version(), workload.without_routes());
         Self { version, bytes, endpoints: None, routes: Some(Box::new(workload)), level_1: OnceLock::new() }
     }
@@ -81,7 +145,12 @@ fn rewrite<T: Document>(document: &mut Vec<u8>) -> Option<NotUnderstood> {
 /// All else follows from the bytes, and the version covers the routes.
 impl PartialEq for EncodedResource {
     fn eq(&self, other: &Self) -> bool {
-        self.version == other.version && self.bytes == other.bytes
+        match (&self.0, &other.0) {
+            (Content::Workload { config: own, .. }, Content::Workload { config, .. }) => {
+                self.outline() == other.outline() && (Arc::ptr_eq(own, config) || own == config)
+            }
+            _ => self.version == other.version && self.bytes == other.bytes,
+        }
     }
 }
 

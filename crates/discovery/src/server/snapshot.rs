@@ -10,7 +10,6 @@ use prost::Message;
 use super::encoded::EncodedResource;
 use super::shared_limits::SharedLimits;
 use crate::kind::Kind;
-use crate::routes::SplitWorkload;
 use crate::types::{NodeId, Role};
 
 /// Everything that an agent serves, at one revision. A clone shares all of the large maps that it does not change.
@@ -60,7 +59,7 @@ impl Snapshot {
 
     /// The workloads of gateways that have routes.
     pub fn gateways(&self) -> impl Iterator<Item = &Workload> {
-        self.of_kind(Kind::Workload).filter_map(|(_, it)| Some(&it.routes.as_ref()?.workload))
+        self.of_kind(Kind::Workload).filter_map(|(_, it)| Some(&it.routes()?.workload))
     }
 
     /// One resource.
@@ -79,10 +78,7 @@ impl Snapshot {
     /// Adds or replaces a workload. Of a gateway's routes, it encodes only those that changed.
     pub fn insert_workload(&mut self, name: String, workload: &Workload) {
         let known = self.get(Kind::Workload, &name);
-        let Some(split) = SplitWorkload::new(workload, known.and_then(|known| known.routes.as_deref())) else {
-            return self.insert(Kind::Workload, name, &api::discovery::Workload::from(workload));
-        };
-        let resource = EncodedResource::of_gateway(split);
+        let resource = EncodedResource::of_workload(workload.clone(), known.map(Arc::as_ref));
         if known.is_none_or(|known| **known != resource) {
             self.resources.entry(Kind::Workload).or_default().insert(name, Arc::new(resource));
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use api::xds::{Any, DeltaDiscoveryResponse, Resource};
 
 use super::changes::Changes;
-use super::encoded::{EncodedResource, RESOURCE_BYTES_MAX};
+use super::encoded::{EncodedResource, Encoding, RESOURCE_BYTES_MAX};
 use super::snapshot::{Peer, Snapshot};
 use crate::endpoints::{self, same_configuration};
 use crate::kind::Kind;
@@ -176,12 +176,7 @@ impl Subscription {
     }
 
     /// The type URL and the bytes of a part of a resource, if the client has the rest.
-    fn smallest_form<'a>(
-        &self,
-        name: &str,
-        entry: &'a EncodedResource,
-        level: u32,
-    ) -> Option<(&'static str, Cow<'a, [u8]>)> {
+    fn smallest_form<'a>(&self, name: &str, entry: &'a Encoding, level: u32) -> Option<(&'static str, Cow<'a, [u8]>)> {
         let held = self.sent_versions.get(name).filter(|_| !self.in_doubt.contains(name))?;
         if let Some(bytes) = &entry.endpoints {
             let has_the_rest = level >= endpoints::LEVEL && same_configuration(held, &entry.version);

@@ -2,8 +2,8 @@
 
 use rcgen::{CertificateParams, KeyPair, date_time_ymd};
 
-use super::super::certificates::CertificateChecks;
 use super::*;
+use crate::kubernetes::certificate_checks::CertificateChecks;
 
 #[test]
 fn a_listener_reports_a_wrong_key_and_an_expired_certificate() {

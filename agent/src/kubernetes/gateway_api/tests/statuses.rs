@@ -59,7 +59,7 @@ fn a_gateway_on_existing_pods_has_the_address_of_their_service_and_deploys_nothi
         ["Accepted=True Accepted", "Programmed=False Pending", "ResolvedRefs=True ResolvedRefs"]
     );
     assert_eq!((&status["addresses"][0]["value"], cluster.deploy_writes()), (&json!("10.96.0.9"), Vec::new()));
-    cluster.in_force.findings = Arc::default();
+    cluster.in_force.findings = Default::default();
     assert_eq!(conditions(&cluster.status("web"))[1], "Programmed=True Programmed", "once it has pods");
 }
 

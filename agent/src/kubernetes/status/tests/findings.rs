@@ -45,14 +45,14 @@ fn an_object_is_programmed_before_its_analysis_and_does_not_claim_to_have_no_fin
     let first = cluster(POLICY, "pay");
     let inputs = Inputs {
         in_force: &cluster(&POLICY.replace("generation: 1", "generation: 2"), "web"),
-        analysis: &analysis::analyze(&first, std::time::UNIX_EPOCH),
+        analysis: &analysis::analyze(&first, &mut Default::default(), std::time::UNIX_EPOCH),
         refused: &BTreeMap::new(),
         local: &LocalCluster::default(),
         signed_exports: &no_exports(),
         accepted: &Default::default(),
     };
     let generations = |known: &Conditions| -> Value {
-        let conditions = plan(&inputs, known, Timestamp::UNIX_EPOCH).remove(0).conditions;
+        let conditions = plan(&inputs, outdated(&inputs, None), known, Timestamp::UNIX_EPOCH).remove(0).conditions;
         conditions.into_iter().map(|it| (it.type_, it.observed_generation)).collect()
     };
     let mut known = Conditions::new();
@@ -73,17 +73,4 @@ async fn findings_follow_the_objects_that_a_route_refers_to() {
     }
     assert!(began.elapsed() < PAUSE);
     assert!(server.state().objects.values().all(|object| object["reason"] != "IST0118"));
-}
-
-#[tokio::test(start_paused = true)]
-async fn analysis_follows_pods_at_a_slower_pace_than_objects() {
-    let analyzed = cluster(POLICY, "web");
-    let delay_for = async |text: &str, took| {
-        let newest = InForce { imported: Arc::clone(&analyzed.imported), ..cluster(text, "pay") };
-        let ((_sender, mut in_force), began) = (watch::channel(Some(Arc::new(newest))), Instant::now());
-        analysis::defer_pods(&analyzed, &mut in_force, began + analysis::pod_pause(Duration::from_millis(took))).await;
-        began.elapsed().as_millis()
-    };
-    assert_eq!([delay_for(POLICY, 10).await, delay_for(POLICY, 1000).await], [1990, 30_000]);
-    assert_eq!(delay_for(&POLICY.replace("8080", "9090"), 1000).await, 0);
 }

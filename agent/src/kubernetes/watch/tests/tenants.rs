@@ -49,7 +49,7 @@ async fn many_names_take_one_watch_for_each_namespace_and_follow_the_server() {
     server.set(SECRETS, secret("db-7", "first"));
     server.set(SECRETS, secret("unnamed", "other"));
     let mut source = start_on(server);
-    source.until_names(&["DestinationRule shop/db", "Secret shop/db-7"]).await;
+    source.until_names(&["Secret shop/db-7", "DestinationRule shop/db"]).await;
     source.server.set(SECRETS, secret("db-7", "second"));
     source.until("changed", |objects| has_secret(objects, "second")).await;
     // The rule's namespace and the root namespace: a list and a watch each, and the two versions.
@@ -57,7 +57,7 @@ async fn many_names_take_one_watch_for_each_namespace_and_follow_the_server() {
 
     source.server.set(RULES, rule(names().chain(["unnamed".to_owned()])));
     source.server.delete(SECRETS, "shop/db-7");
-    source.until_names(&["DestinationRule shop/db", "Secret shop/unnamed"]).await;
+    source.until_names(&["Secret shop/unnamed", "DestinationRule shop/db"]).await;
     source.server.delete(RULES, "shop/db");
     source.until_names(&[]).await;
     tokio::time::sleep(Duration::from_secs(1)).await;

@@ -10,7 +10,8 @@ use serde_json::Value;
 use super::objects::{Objects, reference};
 use super::revisions::Revision;
 use super::workloads::is_gateway;
-use crate::analyze::{checks, excerpt};
+use crate::analyze::analyzer::Analyzer;
+use crate::analyze::excerpt;
 use crate::finding::{Finding, Severity, codes};
 use crate::inventory::PROXY_CONFIG_ANNOTATION;
 use crate::object::finding;
@@ -72,7 +73,8 @@ fn analyze(objects: &Objects<'_>, revision: &Revision, mesh: &MeshInfo) -> Vec<F
     let credentials = secrets::wanted(&inventory);
     inventory.manifests.extend(credentials.into_iter().map(assumed_credential));
     let local = local::build(&inventory, &mesh.trust_domain);
-    checks::run(&Input { manifests: &inventory.manifests, local: &local, mesh, imported: &BTreeMap::new() }, &gaps)
+    Analyzer::of(&Input { manifests: &inventory.manifests, local: &local, mesh, imported: &BTreeMap::new() }, &gaps)
+        .excused_findings()
 }
 
 /// The check reads no keys. It assumes that every certificate is in its place, so that the rules behind it are compiled.

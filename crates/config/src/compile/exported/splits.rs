@@ -11,7 +11,7 @@ use mesh::model::{
 use super::rules::Rule;
 use crate::finding::{Finding, codes};
 use crate::object::{self, has_labels};
-use crate::resolve::local::{LocalCluster, LocalService};
+use crate::resolve::local::LocalService;
 
 const CLUSTER_LABEL: &str = "topology.istio.io/cluster";
 /// Selects nothing, because it is not a valid label key.
@@ -47,7 +47,7 @@ impl NoSplit {
 
 pub(super) struct ExportedService<'a> {
     pub(super) cluster: &'a ClusterName,
-    pub(super) local: &'a LocalCluster,
+    pub(super) services: &'a dyn Fn(&ServiceName) -> Option<&'a LocalService>,
     pub(super) name: &'a ServiceName,
     pub(super) service: &'a LocalService,
     pub(super) destination_rule: Option<&'a DestinationRules>,
@@ -116,7 +116,7 @@ impl ExportedService<'_> {
         match (service.ok_or(NoSplit::OtherPods)?, &destination.subset) {
             (own, None) if own == self.name => Ok(Labels::new()),
             (own, Some(subset)) if own == self.name => self.labels_of_subset(subset),
-            (other, None) => self.labels_of_service(self.local.services.get(other).ok_or(NoSplit::OtherPods)?),
+            (other, None) => self.labels_of_service((self.services)(other).ok_or(NoSplit::OtherPods)?),
             (_, Some(_)) => Err(NoSplit::OtherPods),
         }
     }

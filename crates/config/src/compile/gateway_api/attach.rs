@@ -35,7 +35,7 @@ impl<'a, 'g> Parents<'a, 'g> {
         policies: &'g BackendPolicies<'a>,
         gateways: &'g mut [Gateway<'a>],
     ) -> Self {
-        let all = resolved.manifests.iter().filter(|it| matches!(it.kind(), Kind::ApiGateway | Kind::ListenerSet));
+        let all = resolved.objects(&[Kind::ApiGateway, Kind::ListenerSet]).into_iter();
         let mut known: BTreeMap<_, _> = all.map(|it| (it.key(), None)).collect_tree();
         for (index, gateway) in gateways.iter().enumerate() {
             known.extend(gateway.groups.iter().enumerate().map(|(group, it)| (it.owner.key(), Some((index, group)))));

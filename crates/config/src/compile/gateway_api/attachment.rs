@@ -16,6 +16,7 @@ use super::rules::{HostRank, Rules, for_connections};
 use crate::finding::{Finding, codes};
 use crate::object;
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::GatewayApi;
 use crate::resolve::hosts::intersection;
 
 /// One reference of a route to one of our Gateways or ListenerSets.
@@ -129,7 +130,7 @@ impl<'a> Attachment<'a, '_> {
             let allowed = it.spec.allowed_routes.as_ref().and_then(|allowed| allowed.namespaces.as_ref());
             let own = group.owner.namespace();
             let namespace = self.manifest.namespace();
-            it.kinds.contains(&kind) && self.resolved.gateway_api.allows(allowed, own, namespace)
+            it.kinds.contains(&kind) && GatewayApi::of(self.resolved).allows(allowed, own, namespace)
         });
         if listeners.is_empty() {
             let message = "no listener allows routes of this kind and namespace";

@@ -19,7 +19,7 @@ use crate::compile::secrets::material;
 use crate::finding::Finding;
 use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::ServedGateway;
+use crate::resolve::gateway_api::{GatewayApi, ServedGateway};
 
 /// The most Gateways in the status of a policy, as the CRD limits them.
 const ANCESTORS_MAX: usize = 16;
@@ -62,12 +62,12 @@ pub(super) struct BackendTls {
 }
 
 impl BackendTls {
-    pub(super) fn new(resolved: &Resolved<'_>, served: &ServedGateway<'_>) -> Self {
+    pub(super) fn new(resolved: &Resolved<'_>, served: &ServedGateway) -> Self {
         let named =
             served.gateway.spec.tls.as_ref().and_then(|tls| tls.backend.as_ref()?.client_certificate_ref.as_ref());
         let path = "spec.tls.backend.clientCertificateRef";
         let invalid = "InvalidClientCertificateRef";
-        let found = named.map(|to| key_pair(resolved, (served.manifest, to), path, invalid)).transpose();
+        let found = named.map(|to| key_pair(resolved, (&served.manifest, to), path, invalid)).transpose();
         let identity = found.map(|found| found.and_then(|found| Some(material(&found.key, found.secret?))));
         Self { gateway: served.name.clone(), identity, used: BTreeMap::new() }
     }
@@ -92,11 +92,11 @@ impl BackendTls {
 }
 
 impl<'a> BackendPolicies<'a> {
-    pub(super) fn new(resolved: &Resolved<'a>, findings: &mut Vec<Finding>) -> Self {
+    pub(super) fn new(resolved: &Resolved<'a>, api: &'a GatewayApi, findings: &mut Vec<Finding>) -> Self {
         let mut policies = Self::default();
         // Without a Gateway the policies belong to another controller, and their roots are not read.
-        let api = &resolved.gateway_api;
-        for manifest in api.backend_policies.iter().copied().filter(|_| !api.gateways.is_empty()) {
+
+        for manifest in api.backend_policies.iter().filter(|_| !api.gateways.is_empty()) {
             let Manifest::BackendTlsPolicy(policy) = manifest else { continue };
             let validation = policy.spec.validation.as_ref();
             let references = validation.map(|it| it.ca_certificate_refs.as_slice()).unwrap_or_default();
@@ -200,7 +200,7 @@ impl<'a> BackendPolicies<'a> {
     /// The status of each policy at the Gateways that use its targets.
     pub(super) fn statuses<'g>(
         &self,
-        gateways: impl Iterator<Item = (&'g ServedGateway<'g>, &'g BackendTls)>,
+        gateways: impl Iterator<Item = (&'g ServedGateway, &'g BackendTls)>,
     ) -> BTreeMap<ManifestKey, RouteStatus> {
         let mut statuses = BTreeMap::new();
         for (served, backend_tls) in gateways {

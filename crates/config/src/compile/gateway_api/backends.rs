@@ -8,11 +8,12 @@ use federation_crds::{Kind, Manifest};
 use mesh::CollectTree as _;
 use mesh::model::{BackendScope, Destination, Host, Namespace, ServiceName, ServicePort};
 
-use super::hostnames::{self, Entries};
+use super::hostnames;
 use super::matches::hostname;
 use super::problem::Problem;
 pub(super) use crate::compile::failing::invalid;
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::GatewayApi;
 use crate::resolve::hosts::{HostLookupError, cluster_service, clusterset_service};
 use crate::resolve::owners::Owner;
 
@@ -30,7 +31,7 @@ pub(super) enum Caller<'a> {
 /// Resolves the backends of one route, and keeps what is wrong with them.
 pub(super) struct Backends<'a> {
     pub(super) resolved: &'a Resolved<'a>,
-    pub(super) entries: &'a Entries,
+
     pub(super) route: &'a Manifest,
     pub(super) caller: Caller<'a>,
     pub(super) unresolved: Vec<Problem>,
@@ -90,8 +91,8 @@ impl Backends<'_> {
         let name = Namespace::new(namespace).ok().and_then(|namespace| ServiceName::new(namespace, to.name).ok());
         let name = name.ok_or_else(|| not_found("check the name and the namespace"))?;
         // An alias could lead to any namespace without a grant.
-        let local = self.resolved.local.services.get(&name);
-        if local.is_some_and(|it| it.names.external_name.is_some()) {
+        let local = self.resolved.services().get(&name);
+        if local.is_some_and(|it| it.external_name.is_some()) {
             let hint = "refer to the Service that it stands for; for a host outside the cluster, use kind: Hostname";
             return Err(Problem::new("InvalidKind", to.path, format!("{object} has the type ExternalName"), hint));
         }
@@ -108,7 +109,7 @@ impl Backends<'_> {
         let port = to.port_among(&ports, &object)?;
         let Some(local) = local else { return Ok(Destination::new(host, Some(port))) };
         self.check_transport(to, &object, &local.ports)?;
-        let scope = self.scope(to, None, self.resolved.owners.of_endpoints(name.namespace(), &local.endpoints))?;
+        let scope = self.scope(to, None, self.resolved.owners.of_service(&name))?;
         Ok(Destination { scope, ..Destination::new(host, Some(port)) })
     }
 
@@ -126,7 +127,7 @@ impl Backends<'_> {
         let mut namespaces: Vec<&str> = to.namespace.map_or_else(trusted, |named| vec![named]);
         namespaces.dedup();
         to.namespace.map_or(Ok(()), |named| self.require_grant(to, named))?;
-        let (service, entry) = hostnames::find(self.entries, &host, &namespaces, to.path)?;
+        let (service, entry) = hostnames::find(self.resolved, &host, &namespaces, to.path)?;
 
         let object = entry.origin.to_string();
         let own = service.name.namespace();
@@ -150,7 +151,7 @@ impl Backends<'_> {
     fn require_grant(&self, to: Reference<'_>, namespace: &str) -> Result<(), Problem> {
         let Reference { group, kind, name, path, .. } = to;
         if self.caller == Caller::Sidecars
-            || self.resolved.gateway_api.may_refer(self.route, [group, kind, namespace, name])
+            || GatewayApi::of(self.resolved).may_refer(self.route, [group, kind, namespace, name])
         {
             return Ok(());
         }
@@ -173,7 +174,9 @@ impl Backends<'_> {
         };
         let granted = owners.into_iter().map(|owner| match owner {
             // An endpoint can have any port of any pod, so a grant for one Service is not enough.
-            Owner::Namespace(it) if self.resolved.gateway_api.may_refer(self.route, ["", SERVICE, it.as_str(), ""]) => {
+            Owner::Namespace(it)
+                if GatewayApi::of(self.resolved).may_refer(self.route, ["", SERVICE, it.as_str(), ""]) =>
+            {
                 Ok(it)
             }
             Owner::Namespace(it) => {

@@ -5,17 +5,9 @@ use mesh::model::Secret;
 
 use super::certificates::INVALID_CERTIFICATE;
 use super::problem::Problem;
-use crate::finding::{Finding, codes};
 use crate::gateway_status::{Condition, PresentedCertificate, Status};
 
 impl PresentedCertificate {
-    /// The finding for the reason why a check rejected it.
-    pub(crate) fn finding(&self, why: &str) -> Finding {
-        let Problem { path, message, hint, .. } = self.problem(why);
-        let object = crate::object::reference_of(self.owner.clone());
-        crate::object::finding(&object, path, codes::INVALID_CREDENTIAL, message).hint(hint)
-    }
-
     fn problem(&self, why: &str) -> Problem {
         let hint = "put a valid certificate and its matching key in the Secret";
         Problem::new(INVALID_CERTIFICATE, &self.path, format!("Secret {}: {why}", self.secret.name), hint)

@@ -8,6 +8,7 @@ use super::problem::Problem;
 use crate::compile::secrets::material;
 use crate::gateway_status::PresentedCertificate;
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::GatewayApi;
 use crate::resolve::secrets::ResolvedSecret;
 
 pub(super) const INVALID_CERTIFICATE: &str = "InvalidCertificateRef";
@@ -45,10 +46,10 @@ impl<'a> ListenerCertificates<'a> {
 
 /// The certificates that the listeners of our Gateways and of their ListenerSets refer to.
 pub(crate) fn presented_certificates(resolved: &Resolved<'_>) -> Vec<PresentedCertificate> {
-    let api = &resolved.gateway_api;
-    let of_gateways = api.gateways.iter().flat_map(|it| of_owner(resolved, it.manifest, &it.gateway.spec.listeners));
+    let api = &GatewayApi::of(resolved);
+    let of_gateways = api.gateways.iter().flat_map(|it| of_owner(resolved, &it.manifest, &it.gateway.spec.listeners));
     let sets = api.listener_sets.iter().filter(|it| it.is_allowed);
-    of_gateways.chain(sets.flat_map(|it| of_owner(resolved, it.manifest, &it.set.spec.listeners))).collect()
+    of_gateways.chain(sets.flat_map(|it| of_owner(resolved, &it.manifest, &it.set.spec.listeners))).collect()
 }
 
 fn of_owner(resolved: &Resolved<'_>, owner: &Manifest, listeners: &[GatewayListener]) -> Vec<PresentedCertificate> {

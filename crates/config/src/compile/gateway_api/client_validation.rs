@@ -32,7 +32,7 @@ pub(super) struct ClientValidations {
 }
 
 impl ClientValidations {
-    pub(super) fn new(resolved: &Resolved<'_>, served: &ServedGateway<'_>) -> Self {
+    pub(super) fn new(resolved: &Resolved<'_>, served: &ServedGateway) -> Self {
         let Some(frontend) = served.gateway.spec.tls.as_ref().and_then(|tls| tls.frontend.as_ref()) else {
             return Self::default();
         };
@@ -56,14 +56,14 @@ impl ClientValidations {
 
 fn read(
     resolved: &Resolved<'_>,
-    served: &ServedGateway<'_>,
+    served: &ServedGateway,
     settings: &ClientSettings,
     [field, name]: [&str; 2],
 ) -> Option<Arc<ClientValidation>> {
     let validation = settings.validation.as_ref()?;
     let path = format!("spec.tls.frontend.{field}.validation");
     let of_roots = format!("{path}.caCertificateRefs");
-    let references = (served.manifest, validation.ca_certificate_refs.as_slice());
+    let references = (&served.manifest, validation.ca_certificate_refs.as_slice());
     let roots = Roots::read(resolved, references, &of_roots, "InvalidCACertificateKind");
     let mode = validation.mode.as_deref().unwrap_or(MODES[0]);
     let unknown = (!MODES.contains(&mode)).then(|| Problem::unknown_word(format!("{path}.mode"), mode, &MODES));

@@ -17,13 +17,14 @@ use crate::finding::{Finding, Severity, codes};
 use crate::gateway_status::{Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, Proxies, Status};
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::{SERVICE_TYPE_ANNOTATION, ServedGateway, ServedListenerSet};
+use crate::resolve::gateway_api::{GatewayApi, SERVICE_TYPE_ANNOTATION, ServedGateway, ServedListenerSet};
+use crate::resolve::gateways::Gateways;
 
 /// What a listener takes in the proxy's configuration besides its routes and what its owner wrote, in bytes.
 const LISTENER_BYTES: usize = 512;
 
 pub(super) struct Gateway<'a> {
-    pub(super) served: &'a ServedGateway<'a>,
+    pub(super) served: &'a ServedGateway,
     /// Why no pod runs any of it.
     pub(super) rejection: Option<Problem>,
     /// Its own listeners first, then its ListenerSets, oldest first.
@@ -45,28 +46,32 @@ pub(super) struct ListenerGroup<'a> {
 }
 
 impl<'a> Gateway<'a> {
-    pub(super) fn new(resolved: &'a Resolved<'a>, served: &'a ServedGateway<'a>, compiled: &mut Compiled) -> Self {
+    pub(super) fn new(resolved: &'a Resolved<'a>, served: &'a ServedGateway, compiled: &mut Compiled) -> Self {
         let spec = &served.gateway.spec;
-        let keys = resolved.gateways.pods_of_api_gateway(&served.name).into_iter().flatten().copied();
-        let pods = keys.filter_map(|key| Some((key, resolved.local.workloads.get(key)?))).collect();
+        let gateways = Gateways::of(resolved);
+        let keys = gateways.pods_of_api_gateway(&served.name).into_iter().flatten();
+        let pods = keys
+            .filter_map(|key| resolved.workloads().get_key_value(key))
+            .map(|(key, it)| (key.as_str(), it))
+            .collect();
         let clients = ClientValidations::new(resolved, served);
-        let listeners = Listener::all_of(resolved, (served, &clients), (served.manifest, &spec.listeners));
+        let listeners = Listener::all_of(resolved, (served, &clients), (&served.manifest, &spec.listeners));
         if spec.default_scope.as_ref().is_some_and(|scope| scope != "None") {
             compiled.findings.push(without_effect(
-                served.manifest,
+                &served.manifest,
                 "spec.defaultScope",
                 "default Gateways are not implemented",
             ));
         }
-        let class = resolved.gateway_api.classes.get(spec.gateway_class_name.as_str());
-        let of_class = class.and_then(|class| class.spec.parameters_ref.as_ref()).map(|_| {
+        let class = GatewayApi::of(resolved).classes.get(spec.gateway_class_name.as_str()).cloned();
+        let of_class = class.filter(|class| class.spec.parameters_ref.is_some()).map(|_| {
             let hint = "remove parametersRef from the GatewayClass";
             Problem::new("InvalidParameters", "spec.gatewayClassName", "the class is not accepted", hint)
         });
         Self {
             served,
             rejection: of_class.or_else(|| rejection(spec)),
-            groups: vec![ListenerGroup { owner: served.manifest, rejection: None, listeners }],
+            groups: vec![ListenerGroup { owner: &served.manifest, rejection: None, listeners }],
             pods,
             room: Room::of_gateway(),
             closed_room: Room::of_closed_routes(),
@@ -76,8 +81,8 @@ impl<'a> Gateway<'a> {
     }
 
     /// ListenerSets must come oldest first.
-    pub(super) fn add_listener_set(&mut self, resolved: &'a Resolved<'a>, served: &ServedListenerSet<'a>) {
-        let owner = served.manifest;
+    pub(super) fn add_listener_set(&mut self, resolved: &'a Resolved<'a>, served: &'a ServedListenerSet) {
+        let owner = &served.manifest;
         let specs = &served.set.spec.listeners;
         let problem = |reason, message, hint| Some(Problem::new(reason, "spec.parentRef", message, hint));
         let rejection = if !served.is_allowed {
@@ -157,7 +162,7 @@ impl<'a> Gateway<'a> {
         unused.map(|(index, entry)| {
             let path = format!("spec.tls.frontend.perPort[{index}].port");
             let message = format!("no HTTPS listener has port {}", entry.port);
-            without_effect(self.served.manifest, path, &message)
+            without_effect(&self.served.manifest, path, &message)
                 .hint("use the listener's port, not the target port of its Service")
         })
     }

@@ -1,28 +1,27 @@
 //! Backends outside the cluster, written as in Istio: `kind: Hostname` names the host of a ServiceEntry.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use federation_crds::Kind;
 use mesh::model::{HostPattern, Namespace, Resolution, Service, ServiceEntryConfig, ServiceName};
 
 use super::problem::Problem;
+use crate::compile::compiled::REGISTRY;
+use crate::resolve::store::Store;
 
 pub(super) const GROUP: &str = "networking.istio.io";
 pub(super) const KIND: &str = "Hostname";
 
-/// The compiled hosts of all namespaces.
-pub(super) type Entries = BTreeMap<ServiceName, Service>;
-
 /// The host as the first of `namespaces` defines it that does. Any namespace can define any host, so no other one counts.
-pub(super) fn find<'a>(
-    entries: &'a Entries,
+pub(super) fn find(
+    store: &Store,
     host: &HostPattern,
     namespaces: &[&str],
     path: &str,
-) -> Result<(&'a Service, &'a ServiceEntryConfig), Problem> {
+) -> Result<(Arc<Service>, ServiceEntryConfig), Problem> {
     let defined = |namespace: &&str| {
-        let service = entries.get(&ServiceName::of_service_entry(Namespace::new(*namespace).ok()?, host))?;
-        let entry = service.config.entry.as_ref().filter(|it| it.origin.kind == Kind::ServiceEntry.as_str())?;
+        let service =
+            REGISTRY.get(&store.graph, &ServiceName::of_service_entry(Namespace::new(*namespace).ok()?, host))?;
+        let entry = service.config.entry.clone()?;
         Some((service, entry))
     };
     let (service, entry) = namespaces.iter().find_map(defined).ok_or_else(|| {

@@ -22,6 +22,7 @@ use crate::mesh_config::NamespaceSelector;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::ServedGateway;
 use crate::resolve::gateway_ports::RESERVED_PORTS;
+use crate::resolve::gateways::Gateways;
 use crate::resolve::secrets::ResolvedSecret;
 
 const PROTOCOLS: [(&str, Protocol); 5] = [
@@ -82,7 +83,7 @@ impl<'a> Listener<'a> {
     /// The listeners of a Gateway, or of one of its ListenerSets.
     pub(super) fn all_of(
         resolved: &'a Resolved<'a>,
-        (gateway, clients): (&ServedGateway<'_>, &ClientValidations),
+        (gateway, clients): (&ServedGateway, &ClientValidations),
         (owner, specs): (&'a Manifest, &'a [GatewayListener]),
     ) -> Vec<Self> {
         let read = |(index, spec): (usize, &'a GatewayListener)| {
@@ -117,7 +118,7 @@ impl<'a> Listener<'a> {
             && port.is_none_or(|port| port == self.spec.port)
     }
 
-    fn read(&mut self, resolved: &'a Resolved<'a>, gateway: &ServedGateway<'_>) -> Result<(), Problem> {
+    fn read(&mut self, resolved: &'a Resolved<'a>, gateway: &ServedGateway) -> Result<(), Problem> {
         let spec = self.spec;
         let path = self.path.clone();
         let known = PROTOCOLS.into_iter().find(|(name, _)| *name == spec.protocol);
@@ -242,14 +243,15 @@ impl<'a> Listener<'a> {
         }
     }
 
-    fn check_port(&self, resolved: &Resolved<'_>, gateway: &ServedGateway<'_>) -> Result<(), Problem> {
+    fn check_port(&self, resolved: &Resolved<'_>, gateway: &ServedGateway) -> Result<(), Problem> {
         let unavailable =
             |message: String, hint| Err(Problem::new("PortUnavailable", format!("{}.port", self.path), message, hint));
         let Port { number, is_udp } = self.port;
-        let ports = |name| resolved.local.services.get(name).into_iter().flat_map(|it| &it.ports);
+        let ports = |name| resolved.services().get(name).into_iter().flat_map(|it| &it.ports);
         let has_port = |name| ports(name).any(|it| it.number == number && it.protocol.is_udp() == is_udp);
-        let pods = resolved.gateways.pods_of_api_gateway(&gateway.name).into_iter().flatten();
-        let pods = pods.filter_map(|pod| resolved.local.workloads.get(*pod));
+        let gateways = Gateways::of(resolved);
+        let pods = gateways.pods_of_api_gateway(&gateway.name).into_iter().flatten();
+        let pods = pods.filter_map(|pod| resolved.workloads().get(pod));
         let targets = pods.flat_map(|pod| resolved.gateway_ports.of_listener(&gateway.proxies, pod, self.port));
         if let Some(reserved) = targets.chain([self.port]).find(|it| RESERVED_PORTS.contains(&it.number)) {
             return unavailable(format!("the gateway uses port {} itself", reserved.number), "use another port");

@@ -6,7 +6,7 @@ use federation_crds::{Kind, Manifest, ManifestKey};
 use super::problem::Problem;
 use crate::compile::secrets::{CredentialKind, check_secret, material};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::{ROOT_KINDS, ReferenceError, separate_roots};
+use crate::resolve::gateway_api::{GatewayApi, ROOT_KINDS, ReferenceError, separate_roots};
 use crate::resolve::secrets::ResolvedSecret;
 
 /// The most bytes of roots in one list of references. The public web's roots fit.
@@ -21,7 +21,7 @@ pub(super) fn key_pair<'a>(
     invalid: &'static str,
 ) -> Result<ResolvedSecret<'a>, Problem> {
     let invalid = |message: String, hint: &str| Problem::new(invalid, path, message, hint);
-    let key = resolved.gateway_api.follow(from, to, &[Kind::Secret]).map_err(|error| match error {
+    let key = GatewayApi::of(resolved).follow(from, to, &[Kind::Secret]).map_err(|error| match error {
         ReferenceError::WrongKind => invalid("a certificate must be in a Secret".to_owned(), "remove group and kind"),
         ReferenceError::NotGranted(key) => not_granted(from, &key, path),
     })?;
@@ -57,7 +57,7 @@ impl Roots {
         let mut roots = Self::default();
         for (index, to) in references.iter().enumerate() {
             let path = format!("{path}[{index}]");
-            let key = resolved.gateway_api.follow(from, to, &ROOT_KINDS).map_err(|error| match error {
+            let key = GatewayApi::of(resolved).follow(from, to, &ROOT_KINDS).map_err(|error| match error {
                 ReferenceError::WrongKind => {
                     Problem::new(wrong_kind, &path, "roots must be in a ConfigMap or a Secret", "set kind: ConfigMap")
                 }
@@ -88,7 +88,7 @@ pub(super) fn roots_beside(
     path: &str,
 ) -> Result<mesh::model::Secret, Problem> {
     let follow = |to: &Reference| {
-        resolved.gateway_api.follow(from, to, &[Kind::Secret]).map_err(|error| match error {
+        GatewayApi::of(resolved).follow(from, to, &[Kind::Secret]).map_err(|error| match error {
             ReferenceError::WrongKind => {
                 Problem::new(INVALID_ROOTS, path, "roots must be in a Secret", "remove group and kind")
             }

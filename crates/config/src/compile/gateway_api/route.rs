@@ -8,15 +8,15 @@ use federation_crds::{Manifest, ManifestKey};
 use mesh::model::{HostPattern, HttpRule, Origin, RouteLimits};
 
 use super::backends::{Backends, Caller};
-use super::hostnames::Entries;
+use crate::resolve::stage::Stage;
+
 use super::matches::{every_request, hostname};
 use super::problem::{Problem, without_effect};
 use super::request_rules::{self, ReadRules};
-use super::route_limits::{RoutePolicies, UnclaimedPolicies};
+use super::route_limits::RoutePolicies;
 use super::rules::{RankedRule, Rules};
 use super::{closed, rule};
 use crate::compile::json_size::json_size;
-use crate::compile::memo::Memo;
 use crate::finding::Finding;
 use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
 use crate::object::reference_of;
@@ -29,22 +29,18 @@ const HOST_BYTES: usize = 256;
 /// A route, which is compiled only when a parent of ours needs it.
 pub(super) struct Route<'a> {
     resolved: &'a Resolved<'a>,
-    entries: &'a Entries,
+
     pub(super) manifest: &'a Manifest,
     pub(super) parents: &'a [ParentReference],
     compiled: BTreeMap<Caller<'a>, Arc<CompiledRoute>>,
     policies: RoutePolicies<'a>,
-    remembered: Remembered,
+
     /// With the index of the reference. Most routes have one, and a map would allocate room for eleven.
     statuses: Vec<(usize, ParentStatus)>,
     rejections: Vec<Problem>,
 }
 
-/// The forms in which a route was compiled: for the Gateways of a namespace, or with `None` for sidecars.
-#[derive(Default)]
-pub(crate) struct Remembered(Vec<(Option<String>, Arc<CompiledRoute>)>);
-
-#[derive(Default)]
+#[derive(Default, PartialEq)]
 pub(super) struct CompiledRoute {
     pub(super) hosts: Vec<HostPattern>,
     /// Only in a closed form: it may be meant for more than `hosts`.
@@ -67,13 +63,7 @@ pub(super) struct CompiledRoute {
 
 impl<'a> Route<'a> {
     /// `None` if the object is not a route.
-    pub(super) fn new(
-        resolved: &'a Resolved<'a>,
-        entries: &'a Entries,
-        manifest: &'a Manifest,
-        policies: &mut UnclaimedPolicies<'a>,
-        memo: &mut Memo<Remembered>,
-    ) -> Option<Self> {
+    pub(super) fn new(resolved: &'a Resolved<'a>, manifest: &'a Manifest) -> Option<Self> {
         let parents = match manifest {
             Manifest::HttpRoute(route) => &route.spec.parent_refs,
             Manifest::GrpcRoute(route) => &route.spec.parent_refs,
@@ -84,27 +74,20 @@ impl<'a> Route<'a> {
         let compiled = BTreeMap::new();
         let statuses = Vec::with_capacity(parents.len());
         let rejections = Vec::new();
-        let remembered = memo.take(manifest).unwrap_or_default();
-        let policies = policies.claim(manifest);
-        Some(Self { resolved, entries, manifest, parents, compiled, policies, remembered, statuses, rejections })
+        let policies = RoutePolicies::of(resolved, &manifest.key());
+        Some(Self { resolved, manifest, parents, compiled, policies, statuses, rejections })
     }
 
     /// The route as a caller runs it.
     pub(super) fn compiled(&mut self, caller: Caller<'a>) -> Arc<CompiledRoute> {
-        let backends = Backends {
-            resolved: self.resolved,
-            entries: self.entries,
-            route: self.manifest,
-            caller,
-            unresolved: Vec::new(),
-        };
-        let namespace = if let Caller::Gateway(namespace) = caller { Some(namespace) } else { None };
-        let known = self.remembered.0.iter().find(|(of, _)| of.as_deref() == namespace).map(|(_, it)| Arc::clone(it));
-        let route = known.unwrap_or_else(|| {
-            let route = Arc::new(compile(backends, namespace.and_then(|_| self.policies.limits())));
-            self.remembered.0.push((namespace.map(str::to_owned), Arc::clone(&route)));
-            route
-        });
+        let namespace = if let Caller::Gateway(namespace) = caller { Some(namespace.to_owned()) } else { None };
+        let route =
+            self.resolved.memo(Stage::Parts, &(self.manifest.key(), namespace), |resolved, (key, namespace), _| {
+                let Some(route) = resolved.object(key) else { return CompiledRoute::default() };
+                let caller = namespace.as_deref().map_or(Caller::Sidecars, Caller::Gateway);
+                let limits = namespace.as_ref().and_then(|_| RoutePolicies::of(resolved, key).limits());
+                compile(Backends { resolved, route, caller, unresolved: Vec::new() }, limits)
+            });
         self.compiled.insert(caller, Arc::clone(&route));
         route
     }
@@ -131,12 +114,7 @@ impl<'a> Route<'a> {
     }
 
     /// Adds its findings. Returns its status, if it has a parent of ours.
-    pub(super) fn finish(
-        mut self,
-        memo: &mut Memo<Remembered>,
-        findings: &mut Vec<Finding>,
-    ) -> Option<(ManifestKey, RouteStatus)> {
-        memo.keep(self.manifest, self.remembered);
+    pub(super) fn finish(mut self, findings: &mut Vec<Finding>) -> Option<(ManifestKey, RouteStatus)> {
         let has_gateway = self.compiled.keys().any(|caller| *caller != Caller::Sidecars);
         self.policies.report(has_gateway, self.compiled.contains_key(&Caller::Sidecars), findings);
         let problems = self

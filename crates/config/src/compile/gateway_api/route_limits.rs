@@ -1,50 +1,67 @@
 //! The RateLimitPolicies that target routes. Only gateways enforce them: a client's sidecar would limit only itself.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use federation_crds::{Kind, Manifest};
-use mesh::model::{ObjectRef, RouteLimits};
+use federation_crds::rate_limit_policy::{ROUTE_TARGETS, RateLimitPolicy};
+use federation_crds::{Kind, Manifest, ManifestKey};
+use incremental::Table;
+use mesh::model::RouteLimits;
 
 use crate::compile::request_limits::{body_limit, rate_limits};
 use crate::finding::{Code, Finding, codes};
-use crate::object::{self, reference_of};
+use crate::object::{self};
 use crate::resolve::Resolved;
-use crate::resolve::policies::RouteTarget;
 
 /// The most rate limits of one route, because all namespaces share the time of a gateway.
 const LIMITS_MAX: usize = 64;
 
-/// The policies whose route has not been seen yet.
-pub(super) struct UnclaimedPolicies<'a>(BTreeMap<ObjectRef, Vec<RouteTarget<'a>>>);
+/// The policies that target each route, with the position in `targetRefs`.
+const TARGETS: Table<ManifestKey, (ManifestKey, usize)> = Table::declare();
+
+struct RouteTarget<'a> {
+    policy: &'a RateLimitPolicy,
+    index: usize,
+}
 
 /// The policies of one route, oldest first.
-#[derive(Default)]
 pub(super) struct RoutePolicies<'a>(Vec<RouteTarget<'a>>);
 
-impl<'a> UnclaimedPolicies<'a> {
-    pub(super) fn new(resolved: &Resolved<'a>) -> Self {
-        Self(resolved.policies.by_route())
-    }
-
-    pub(super) fn claim(&mut self, route: &Manifest) -> RoutePolicies<'a> {
-        if self.0.is_empty() {
-            return RoutePolicies::default();
-        }
-        RoutePolicies(self.0.remove(&reference_of(route.key())).unwrap_or_default())
-    }
-
-    /// Reports the targets that do not exist.
-    pub(super) fn report(self, findings: &mut Vec<Finding>) {
-        for (ObjectRef { kind, namespace, name }, targets) in self.0 {
-            let message = format!("{kind} {namespace}/{name} not found");
+/// Enters a RateLimitPolicy under its routes. Even the root namespace can target only its own.
+pub(crate) fn index(resolved: &Resolved<'_>, key: &ManifestKey, findings: &mut Vec<Finding>) {
+    let Some(Manifest::RateLimitPolicy(policy)) = resolved.object(key) else { return };
+    let mut seen = BTreeSet::new();
+    for (index, target) in policy.spec.target_refs.iter().enumerate() {
+        let kind =
+            Kind::find(&target.group, &target.kind).filter(|_| ROUTE_TARGETS.contains(&(&target.group, &target.kind)));
+        let Some(kind) = kind.filter(|kind| seen.insert((*kind, &target.name))) else { continue };
+        let route = object::key(kind, &key.namespace, &target.name);
+        TARGETS.write(&resolved.graph, &route, (key.clone(), index));
+        if resolved.object(&route).is_none() {
             let hint = "put the policy into the route's namespace, and check the route's kind and name";
-            findings.extend(targets.iter().map(|it| finding(it, codes::REFERENCED_RESOURCE_NOT_FOUND, &message, hint)));
+            let message = format!("{route} not found");
+            findings.push(finding(
+                &RouteTarget { policy, index },
+                codes::REFERENCED_RESOURCE_NOT_FOUND,
+                &message,
+                hint,
+            ));
         }
     }
 }
 
-impl RoutePolicies<'_> {
+impl<'a> RoutePolicies<'a> {
+    pub(super) fn of(resolved: &'a Resolved<'_>, route: &ManifestKey) -> Self {
+        let targets =
+            TARGETS.all(&resolved.graph, route).into_iter().filter_map(|it| match resolved.object(&it.0)? {
+                Manifest::RateLimitPolicy(policy) => Some(RouteTarget { policy, index: it.1 }),
+                _ => None,
+            });
+        let mut targets = Vec::from_iter(targets);
+        targets.sort_by_key(|it| object::age(&it.policy.metadata));
+        Self(targets)
+    }
+
     /// What a gateway enforces. The step for workloads reports the limits that do not compile.
     pub(super) fn limits(&self) -> Option<Arc<RouteLimits>> {
         let policies = || self.0[..self.fitting()].iter().map(|target| target.policy);

@@ -11,7 +11,7 @@ use mesh::model::{
 use super::matches::Rank;
 
 /// A rule with one match, and its precedence among the rules of a host.
-#[derive(Clone)]
+#[derive(Clone, PartialEq)]
 pub(super) struct RankedRule {
     pub(super) rank: Rank,
     pub(super) rule: Arc<HttpRule>,
@@ -20,7 +20,7 @@ pub(super) struct RankedRule {
 }
 
 /// The rules of one route. Clones share them.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq)]
 pub(super) struct Rules {
     /// Those of an HTTPRoute or a GRPCRoute.
     pub(super) requests: Arc<[RankedRule]>,

@@ -52,8 +52,16 @@ struct Attachments<'a> {
     closed_ports: BTreeSet<(Audience, u16)>,
 }
 
+/// Finds the routes that VirtualServices give a service.
+pub(crate) type IstioRoutes = fn(&Resolved<'_>, &ServiceName) -> ServiceConfig;
+
 /// `routes` must come oldest first.
-pub(super) fn attach<'a>(resolved: &Resolved<'_>, routes: &mut [Route<'a>], compiled: &mut Compiled) {
+pub(super) fn attach<'a>(
+    resolved: &Resolved<'_>,
+    of_istio: IstioRoutes,
+    routes: &mut [Route<'a>],
+    compiled: &mut Compiled,
+) {
     let mut routes: Vec<&mut Route<'a>> = routes.iter_mut().filter(|it| parents_of(it).next().is_some()).collect();
     routes.sort_by_key(|route| KINDS.iter().position(|kind| *kind == route.manifest.kind()));
     let mut all = Attachments::default();
@@ -76,13 +84,7 @@ pub(super) fn attach<'a>(resolved: &Resolved<'_>, routes: &mut [Route<'a>], comp
             let outcome =
                 rules.rejection.clone().map_or_else(|| selected.clone(), Err).and_then(|(audience, ports)| {
                     let mut findings = all.add(&audience, ports, &path)?;
-                    findings.extend(
-                        compiled
-                            .services
-                            .get(&audience.service)
-                            .into_iter()
-                            .flat_map(|it| replaced(it, &audience, manifest, &path)),
-                    );
+                    findings.extend(replaced(&of_istio(resolved, &audience.service), &audience, manifest, &path));
                     compiled.findings.extend(findings);
                     Ok(())
                 });
@@ -127,8 +129,8 @@ fn select(
     let host = if clusterset { Host::Clusterset(service.clone()) } else { Host::Cluster(service.clone()) };
     let mut ports =
         resolved.hosts.backend_ports(&host, namespace.as_str()).map_err(|it| missing("not found", it.hint()))?;
-    let local = resolved.local.services.get(&service);
-    if local.is_some_and(|it| it.headless || it.names.external_name.is_some()) {
+    let local = resolved.services().get(&service);
+    if local.is_some_and(|it| it.headless || it.external_name.is_some()) {
         let message = format!("{key} has no address of its own");
         return Err(Problem::unsupported(path, message, "use a Service with a cluster IP, or a VirtualService"));
     }

@@ -5,6 +5,7 @@ use federation_crds::{Kind, Manifest};
 use mesh::model::{Namespace, ServiceName};
 
 use super::problem::Problem;
+use crate::object::key;
 use crate::resolve::Resolved;
 
 /// The ports of a target, in the order of precedence.
@@ -26,14 +27,13 @@ pub(super) fn resolve(resolved: &Resolved<'_>, namespace: &Namespace, to: &Backe
     let kind = Kind::find(&to.group, &to.kind);
     let service =
         ServiceName::new(namespace.clone(), to.name.as_str()).ok().filter(|_| kind != Some(Kind::ServiceEntry));
-    let candidates = if kind == Some(Kind::Service) { &[] } else { resolved.manifests.as_slice() };
-    let entry = candidates.iter().filter(|it| it.namespace() == namespace.as_str()).find_map(|it| match it {
-        Manifest::ServiceEntry(entry) if entry.metadata.name.as_ref() == Some(&to.name) => Some(&entry.spec),
+    let entry = resolved.object(&key(Kind::ServiceEntry, namespace.as_str(), &to.name)).and_then(|it| match it {
+        Manifest::ServiceEntry(entry) if kind != Some(Kind::Service) => Some(&entry.spec),
         _ => None,
     });
     let ports = match kind {
         Some(Kind::Service) => {
-            let found = service.as_ref().and_then(|name| resolved.local.services.get(name));
+            let found = service.as_ref().and_then(|name| resolved.services().get(name));
             select(found.map(|it| it.ports.iter().map(|port| (&port.name, Some(port.number)))), to, path)
         }
         Some(Kind::ServiceEntry) => {

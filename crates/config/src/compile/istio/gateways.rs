@@ -10,6 +10,7 @@ mod tls;
 use crate::compile::compiled::Compiled;
 use crate::compile::proxy_protocol::expects_proxy_protocol;
 use crate::resolve::Resolved;
+use crate::resolve::gateways::Gateways;
 use context::{Context, SelectedGateway};
 
 pub(crate) use bind::Bindings;
@@ -26,8 +27,9 @@ pub(crate) enum Party {
 /// Adds the servers of one party to the listeners that the pods have already.
 pub(crate) fn compile(resolved: &Resolved<'_>, bindings: &Bindings<'_>, party: Party, compiled: &mut Compiled) {
     let claims = guests::OwnerClaims::new(resolved);
-    for (key, workload) in &resolved.local.workloads {
-        let mut gateways: Vec<_> = resolved.gateways.run_by(key).map(|it| SelectedGateway::new(it.gateway)).collect();
+    let all = Gateways::of(resolved);
+    for (key, workload) in all.running().into_iter().filter_map(|key| resolved.workloads().get_key_value(key)) {
+        let mut gateways: Vec<_> = all.run_by(key).map(|it| SelectedGateway::new(&it.gateway)).collect();
         gateways.retain(|it| resolved.owns_pod(&it.origin.namespace, key) == (party == Party::Owners));
         if gateways.is_empty() {
             continue;
@@ -40,14 +42,6 @@ pub(crate) fn compile(resolved: &Resolved<'_>, bindings: &Bindings<'_>, party: P
                 expects_proxy_protocol(resolved, key, (&gateway.origin, "spec.selector"), compiled);
         }
         compiled.workloads.entry(key.clone()).or_default().gateway = Some(config);
-    }
-}
-
-/// Tells gateways how many proxies are in front of them.
-pub(crate) fn set_trusted_hops(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    let trusted_hops = resolved.mesh_config.trusted_hops;
-    for key in resolved.local.workloads.keys().filter(|key| trusted_hops > 0 && resolved.gateways.is_gateway(key)) {
-        compiled.workloads.entry(key.clone()).or_default().inbound.trusted_hops = trusted_hops;
     }
 }
 

@@ -6,8 +6,7 @@ mod identities;
 mod inline_keys;
 mod listener_ports;
 mod peer_authentication;
-mod rate_limits;
-mod scope;
+
 mod service_targets;
 mod sources;
 mod tokens;
@@ -15,64 +14,79 @@ mod warnings;
 
 use std::sync::Arc;
 
-use mesh::model::InboundPolicy;
+use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::model::{InboundPolicy, Namespace};
 
-use crate::compile::compiled::Compiled;
+use crate::compile::request_limits::{body_limit, rate_limits};
+use crate::finding::Finding;
 use crate::mesh_config::ROOT_NAMESPACE;
 use crate::resolve::Resolved;
-use scope::selected;
+use crate::resolve::policy_index::Policy;
+use crate::resolve::stage::Stage;
 
-/// Compiles them into `compiled`.
-pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    let peers = peer_authentication::PeerAuthentications::read(resolved, &mut compiled.findings);
-    let access = authorization::read(resolved, &mut compiled.findings);
-    let tokens = tokens::read(resolved);
-    let key_servers = tokens::key_servers(resolved, &tokens);
-    warnings::read(resolved, &mut compiled.findings);
-    let limits = rate_limits::read(resolved, &mut compiled.findings);
-    let service_targets = service_targets::ServiceTargets::read(resolved);
-    let names = identities::LocalNames::new(resolved);
-    for (key, workload) in &resolved.local.workloads {
-        let (mtls, port_mtls) = peers.of(key, workload);
-        let plain_ports = peer_authentication::plain_ports(mtls.as_ref(), &port_mtls);
-        if !plain_ports.is_empty() {
-            compiled.plain_ports.insert(key.clone(), plain_ports);
-        }
-        let for_caller = |policy| authorization::for_caller(resolved, policy, &workload.namespace);
-        let mut inbound = InboundPolicy {
-            mtls,
-            port_mtls,
-            tokens: selected(&tokens, key, workload),
-            key_servers: selected(&key_servers, key, workload).into_iter().map(Arc::unwrap_or_clone).collect(),
-            authorization: selected(&access, key, workload).into_iter().map(for_caller).collect(),
-            rate_limits: selected(&limits.rates, key, workload),
-            body_limits: selected(&limits.bodies, key, workload),
-            ..InboundPolicy::default()
-        };
-        let is_gateway = resolved.gateways.is_gateway(key);
-        service_targets.remove_widening(&mut inbound.authorization, is_gateway, &mut compiled.findings);
-        if is_gateway {
-            inbound.partner_domains = names.partners(&inbound);
-            let as_istio =
-                resolved.mesh_config.gateways_grant_as_istio.unwrap_or(resolved.local.gateways_grant_as_istio);
-            inbound.grants_as_istio = as_istio && !inbound.authorization.is_empty();
-        } else if !inbound.authorization.is_empty() || !inbound.rate_limits.is_empty() {
-            let root = &resolved.mesh_config.root_namespace;
-            inbound.root_namespace = (root != ROOT_NAMESPACE).then(|| root.clone());
-            inbound.trusted_proxy_namespaces.clone_from(&resolved.mesh_config.trusted_proxy_namespaces);
-        }
-        if let Some(gateway) = compiled.workloads.get(key).and_then(|it| it.gateway.as_ref())
-            && is_gateway
-        {
-            listener_ports::translate(&mut inbound, gateway, workload);
-        }
-        if inbound != InboundPolicy::default() {
-            let own = &mut compiled.workloads.entry(key.clone()).or_default().inbound;
-            // Other kinds, which may have been compiled before, set the other fields.
-            let listeners = std::mem::take(&mut own.listeners);
-            *own = InboundPolicy { pool: own.pool.take(), listeners, trusted_hops: own.trusted_hops, ..inbound };
-        }
+pub(crate) use listener_ports::translate as translate_ports;
+pub(crate) use peer_authentication::plain_ports;
+
+/// Reports what is wrong with a policy, whether or not it selects a workload.
+pub(crate) fn report(resolved: &Resolved<'_>, key: &ManifestKey, findings: &mut Vec<Finding>) {
+    let Some(policy) = resolved.policy(key) else { return };
+    match key.kind {
+        Kind::PeerAuthentication => findings.extend(peer_authentication::without_effect(resolved, &policy)),
+        _ => _ = resolved.memo(Stage::Merges, key, part),
     }
+}
+
+/// What one object adds to the policy of each workload that it selects.
+fn part(resolved: &Resolved<'_>, key: &ManifestKey, findings: &mut Vec<Finding>) -> InboundPolicy {
+    let mut part = InboundPolicy::default();
+    match resolved.object(key) {
+        Some(Manifest::AuthorizationPolicy(policy)) => {
+            part.authorization.push(Arc::new(authorization::rules(policy, resolved, findings)));
+            warnings::of_policy(policy, findings);
+        }
+        Some(Manifest::RequestAuthentication(policy)) => {
+            part.tokens = tokens::read(policy);
+
+            inline_keys::report_unusable(policy, findings);
+        }
+        Some(Manifest::RateLimitPolicy(policy)) => {
+            part.rate_limits.extend(rate_limits(policy).filter_map(|it| it.map_err(|why| findings.push(*why)).ok()));
+            part.body_limits.extend(body_limit(policy));
+        }
+        _ => {}
+    }
+    part
+}
+
+/// The policy for the workloads of a namespace that have these objects, which come oldest first.
+pub(crate) fn inbound(
+    resolved: &Resolved<'_>,
+    policies: &[Arc<Policy>],
+    (namespace, is_gateway): (&Namespace, bool),
+    findings: &mut Vec<Finding>,
+) -> InboundPolicy {
+    let (mtls, port_mtls) = peer_authentication::modes(policies);
+    let mut inbound = InboundPolicy { mtls, port_mtls, ..InboundPolicy::default() };
+    for policy in policies {
+        let part = Arc::unwrap_or_clone(resolved.memo(Stage::Merges, &policy.manifest.key(), part));
+        let access = part.authorization.into_iter().map(|it| authorization::for_caller(resolved, it, namespace));
+        inbound.authorization.extend(access);
+        inbound.tokens.extend(part.tokens);
+
+        inbound.rate_limits.extend(part.rate_limits);
+        inbound.body_limits.extend(part.body_limits);
+    }
+    inbound.key_servers = inbound.tokens.iter().filter_map(|rule| tokens::key_server(resolved, rule)).collect();
+    service_targets::ServiceTargets::read(policies).remove_widening(&mut inbound.authorization, is_gateway, findings);
+    if is_gateway {
+        inbound.partner_domains = identities::LocalNames::new(resolved).partners(&inbound);
+        inbound.grants_as_istio = resolved.gateways_grant_as_istio && !inbound.authorization.is_empty();
+    } else if !inbound.authorization.is_empty() || !inbound.rate_limits.is_empty() {
+        let root = &resolved.mesh_config.root_namespace;
+        inbound.root_namespace = (root != ROOT_NAMESPACE).then(|| root.clone());
+        inbound.trusted_proxy_namespaces.clone_from(&resolved.mesh_config.trusted_proxy_namespaces);
+    }
+    inbound
 }
 
 #[cfg(test)]

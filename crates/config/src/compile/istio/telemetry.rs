@@ -12,86 +12,92 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use federation_crds::istio::telemetry::WorkloadMode;
-use federation_crds::{Kind, Manifest};
-use mesh::model::{ObjectRef, Telemetry, TelemetrySettings, Workload};
+use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::model::{Telemetry, TelemetrySettings};
 
-use crate::compile::compiled::Compiled;
 use crate::finding::{Finding, codes};
-use crate::mesh_config::MeshTelemetry;
+use crate::mesh_config::{MeshConfig, MeshTelemetry};
 use crate::object;
 use crate::resolve::Resolved;
-use crate::resolve::policies::{Level, Selection};
+use crate::resolve::calls::resolve_collectors;
+use crate::resolve::policies::Level;
+use crate::resolve::policy_index::Policy;
+use crate::resolve::stage::Stage;
 use rule_reader::RuleReader;
 
 /// One Telemetry object with its providers found and its expressions parsed.
-struct Layer<'a> {
-    origin: ObjectRef,
-    selection: &'a Selection,
-    tracing: Vec<tracing::Rule<'a>>,
+#[derive(PartialEq)]
+struct Layer {
+    tracing: Vec<tracing::Rule>,
     access_logs: Vec<access_logs::Rule>,
     metrics: Vec<metrics::Rule>,
 }
 
-/// Compiles them into `compiled`.
-pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    let layers = read(resolved, &mut compiled.findings);
-    // Most workloads have the same objects, and share the result.
-    let mut merged = BTreeMap::<Vec<usize>, Telemetry>::new();
-    for (key, workload) in &resolved.local.workloads {
-        let telemetry = merged.entry(applicable(&layers, key, workload, &mut compiled.findings));
-        let telemetry = telemetry.or_insert_with_key(|indexes| {
-            let own: Vec<_> = indexes.iter().map(|index| &layers[*index]).collect();
-            let of_mode = |mode| merge(&resolved.mesh_config.telemetry, &own, mode);
-            Telemetry { client: of_mode(WorkloadMode::Client), server: of_mode(WorkloadMode::Server) }
-        });
-        if !telemetry.is_default() {
-            compiled.workloads.entry(key.clone()).or_default().telemetry = telemetry.clone();
-        }
-    }
+/// MeshConfig with its collectors resolved.
+pub(crate) fn with_collectors(resolved: &Resolved<'_>) -> Arc<MeshConfig> {
+    resolved.memo(Stage::Merges, &(), |resolved, (), findings| {
+        let mut config = MeshConfig::clone(&resolved.mesh_config);
+        resolve_collectors(&mut config, resolved.calls(), findings);
+        config
+    })
 }
 
-/// Reads the objects, oldest first. Of those without a selector, only the oldest of each namespace is returned.
-fn read<'a>(resolved: &'a Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<Layer<'a>> {
-    let mut layers = Vec::new();
-    let mut without_selector = BTreeMap::new();
-    let mut patterns_left = BTreeMap::new();
-    for policy in resolved.policies.iter() {
-        let Manifest::Telemetry(telemetry) = policy.manifest else { continue };
-        let origin = object::reference(Kind::Telemetry, &telemetry.metadata);
-        if policy.selection.level() != Level::Workload {
-            let oldest = without_selector.entry(origin.namespace.clone()).or_insert_with(|| origin.name.clone());
-            if *oldest != origin.name {
-                let message = format!("{oldest} is older and also applies to all workloads in {}", origin.namespace);
-                let finding = object::finding(&origin, "", codes::TELEMETRIES_WITHOUT_SELECTOR, message);
-                findings.push(finding.hint("merge the two objects into one"));
-                continue;
-            }
+/// Compiles an object for its findings, whether or not it selects a workload.
+pub(crate) fn report(resolved: &Resolved<'_>, key: &ManifestKey) {
+    resolved.memo(Stage::Merges, &key.namespace, layers);
+}
+
+/// The settings of a workload. Its policies come oldest first.
+pub(crate) fn of_workload(resolved: &Resolved<'_>, policies: &[Arc<Policy>], findings: &mut Vec<Finding>) -> Telemetry {
+    Arc::unwrap_or_clone(resolved.memo(Stage::Parts, &applicable(policies, findings), |resolved, keys, _| {
+        let layer = |key: &ManifestKey| resolved.memo(Stage::Merges, &key.namespace, layers).get(&key.name).cloned();
+        let own = Vec::from_iter(keys.iter().filter_map(layer));
+        let of_mode = |mode| merge(&with_collectors(resolved).telemetry, &own, mode);
+        Telemetry { client: of_mode(WorkloadMode::Client), server: of_mode(WorkloadMode::Server) }
+    }))
+}
+
+/// The objects of a namespace by name. They share a budget of patterns, and only the oldest without a selector counts.
+fn layers(resolved: &Resolved<'_>, namespace: &String, findings: &mut Vec<Finding>) -> BTreeMap<String, Arc<Layer>> {
+    let mesh_config = &with_collectors(resolved);
+    let mut patterns_left = rule_reader::PATTERNS_MAX;
+    let mut objects = resolved.objects_in(Kind::Telemetry, namespace);
+    objects.sort_by(|a, b| object::by_age(a, b));
+    let mut layers = BTreeMap::new();
+    for manifest in objects {
+        let Manifest::Telemetry(telemetry) = manifest else { continue };
+        let origin = object::reference_of(manifest.key());
+        if let Some(oldest) = resolved.policy(&manifest.key()).and_then(|it| resolved.older_general_policy(&it)) {
+            let message = format!("{oldest} is older and also applies to all workloads in {namespace}");
+            let finding = object::finding(&origin, "", codes::TELEMETRIES_WITHOUT_SELECTOR, message);
+            findings.push(finding.hint("merge the two objects into one"));
+            continue;
         }
-        let patterns_left = patterns_left.entry(origin.namespace.clone()).or_insert(rule_reader::PATTERNS_MAX);
-        let reader = &mut RuleReader { origin: &origin, mesh_config: &resolved.mesh_config, findings, patterns_left };
+        let reader = &mut RuleReader { origin: &origin, mesh_config, findings, patterns_left: &mut patterns_left };
         let tracing = tracing::read(&telemetry.spec.tracing, reader);
         let access_logs = access_logs::read(&telemetry.spec.access_logging, reader);
         let metrics = metrics::read(&telemetry.spec.metrics, reader);
-        layers.push(Layer { origin, selection: &policy.selection, tracing, access_logs, metrics });
+        layers.insert(origin.name, Arc::new(Layer { tracing, access_logs, metrics }));
     }
     layers
 }
 
-/// The indexes of the layers that apply to a workload, the most general first.
-fn applicable(layers: &[Layer<'_>], key: &str, workload: &Workload, findings: &mut Vec<Finding>) -> Vec<usize> {
+/// The objects that apply to a workload, the most general first.
+fn applicable(policies: &[Arc<Policy>], findings: &mut Vec<Finding>) -> Vec<ManifestKey> {
     let mut by_level = BTreeMap::new();
-    for (index, layer) in layers.iter().enumerate().filter(|(_, layer)| layer.selection.selects(key, workload)) {
-        let oldest = *by_level.entry(layer.selection.level()).or_insert(index);
-        if oldest != index {
-            let message = format!("{} is older and selects some of the same workloads", layers[oldest].origin.name);
-            let finding = object::finding(&layer.origin, "", codes::CONFLICTING_TELEMETRIES, message);
+    for policy in policies.iter().filter(|it| it.manifest.kind() == Kind::Telemetry) {
+        let (key, level) = (policy.manifest.key(), policy.selection.level());
+        let oldest = by_level.entry(level).or_insert_with(|| key.clone());
+        if *oldest != key && level == Level::Workload {
+            let message = format!("{} is older and selects some of the same workloads", oldest.name);
+            let finding = object::finding(&object::reference_of(key), "", codes::CONFLICTING_TELEMETRIES, message);
             findings.push(finding.hint("merge the two objects into one, or change a selector"));
         }
     }
     by_level.into_values().rev().collect()
 }
 
-fn merge(mesh: &MeshTelemetry, layers: &[&Layer<'_>], mode: WorkloadMode) -> Option<Arc<TelemetrySettings>> {
+fn merge(mesh: &MeshTelemetry, layers: &[Arc<Layer>], mode: WorkloadMode) -> Option<Arc<TelemetrySettings>> {
     let logs: Vec<_> = layers.iter().map(|layer| layer.access_logs.as_slice()).collect();
     let settings = TelemetrySettings {
         tracing: tracing::merge(mesh, layers.iter().flat_map(|layer| &layer.tracing), mode).map(Arc::new),

@@ -18,42 +18,63 @@ mod pool;
 mod retries;
 mod service_entry;
 mod services;
-mod sidecar;
+pub(crate) mod sidecar;
 mod traffic_policy;
 mod virtual_service;
 mod wildcard_budget;
 
-use crate::compile::compiled::Compiled;
-use crate::compile::memo::Memo;
+use std::sync::Arc;
+
+use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::model::{ServiceConfig, ServiceName};
+
+use crate::compile::compiled::Entries;
+use crate::finding::Finding;
+use crate::object::reference_of;
 use crate::resolve::Resolved;
 
-pub(crate) use retries::set_default_retry;
-pub(crate) use virtual_service::{BoundRoutes, Remembered};
+pub(crate) use bind::of_service as routes_of_service;
+pub(crate) use clusters::index as index_cluster_policies;
+pub(crate) use retries::default_retry;
+pub(crate) use service_entry::registry;
+pub(crate) use virtual_service::{BoundRoutes, of_gateways as routes_of_gateways};
 
-/// Compiles the hosts and their routes. Returns the VirtualServices in order of precedence, which gateways bind too.
-pub(crate) fn compile_routes(
-    resolved: &Resolved<'_>,
-    memo: &mut Memo<Remembered>,
-    compiled: &mut Compiled,
-) -> Vec<BoundRoutes> {
-    service_entry::compile(resolved, compiled);
-    let routes = virtual_service::compile(resolved, memo, &mut compiled.findings);
-    bind::routes(resolved, &routes, compiled);
-    routes
+/// Enters an object under its hosts.
+pub(crate) fn index(resolved: &Resolved<'_>, key: &ManifestKey, findings: &mut Vec<Finding>) {
+    match key.kind {
+        Kind::VirtualService => virtual_service::index(resolved, key),
+        Kind::DestinationRule => destination_rule::index(resolved, key, findings),
+        _ => {}
+    }
 }
 
-/// Compiles the other kinds, for the hosts that `compiled` has.
-pub(crate) fn compile_policies(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    destination_rule::compile(resolved, compiled);
-    sidecar::compile(resolved, compiled);
-    clusters::compile(resolved, &resolved.mesh_config, compiled);
-    services::compile(resolved, compiled);
+/// Reports what is wrong with an object, whether or not it applies to anything.
+pub(crate) fn report(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Vec<Finding>) {
+    let key = &manifest.key();
+    let notes = &mut objects::Notes { object: Arc::new(reference_of(key.clone())), findings };
+    match manifest {
+        Manifest::VirtualService(it) if it.spec.hosts.is_empty() => virtual_service::note_unused(resolved, key, notes),
+        Manifest::DestinationRule(_) => destination_rule::report(resolved, key),
+        Manifest::Sidecar(_) => sidecar::report(resolved, key, notes),
+        _ => {}
+    }
 }
 
-/// Compiles only what the configuration of a sidecar's own workload, or a finding about it, can depend on.
-pub(crate) fn compile_for_sidecars(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    service_entry::compile(resolved, compiled);
-    sidecar::compile(resolved, compiled);
+/// What these kinds configure for a local or imported service.
+pub(crate) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> ServiceConfig {
+    let mut config = bind::of_service(resolved, name);
+    config.destinations = destination_rule::of_service(resolved, name);
+    config.clusters = clusters::of_service(resolved, name);
+    services::configure(resolved, name, &mut config);
+    config
+}
+
+/// The hosts that are not services, with their routes and rules.
+pub(crate) fn entries(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Entries {
+    let mut entries = Arc::unwrap_or_clone(registry(resolved));
+    bind::entries(resolved, &mut entries.services, findings);
+    destination_rule::bind_entries(resolved, &mut entries.services, findings);
+    entries
 }
 
 #[cfg(test)]

@@ -72,7 +72,7 @@ impl<'a> Usage<'a> {
     }
 
     /// The parts without which the rest has at most `limit` bytes; `None` if all of it fits.
-    pub(super) fn excess(self, limit: usize, sizes: &mut RuleSizes) -> Option<BTreeSet<Part>> {
+    pub(super) fn excess(self, limit: usize, sizes: &RuleSizes) -> Option<BTreeSet<Part>> {
         let mut total = 0;
         self.visit(sizes, |_, _, bytes| total += bytes);
         let surplus = total.checked_sub(limit).filter(|bytes| *bytes > 0)?;
@@ -83,7 +83,7 @@ impl<'a> Usage<'a> {
         Some(largest_of_the_largest(&parts, surplus))
     }
 
-    fn visit(&self, sizes: &mut RuleSizes, mut add: impl FnMut(Option<&ObjectRef>, &ObjectRef, usize)) {
+    fn visit(&self, sizes: &RuleSizes, mut add: impl FnMut(Option<&ObjectRef>, &ObjectRef, usize)) {
         self.objects.iter().for_each(|(object, bytes)| add(None, object, *bytes));
         for Copies { routes, count, outer_bytes } in self.routes.values() {
             let HostRoutes { origin, visible_to, gateways, http, tls, tcp, wildcard } = routes;

@@ -1,7 +1,9 @@
 //! Whether a host exists for a namespace, and why not.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
+use federation_crds::Kind;
 use mesh::CollectTree as _;
 use mesh::model::{Host, Namespace, ServiceName};
 
@@ -61,7 +63,7 @@ impl Hosts<'_> {
     pub(crate) fn alias_target(&self, host: &str, namespace: &str) -> Option<AliasTarget> {
         let external_name = |host: &Host| {
             let Host::Cluster(name) = host else { return None };
-            Some(alias_target(self.local.services.get(name)?.names.external_name.as_ref()?, name, self.local))
+            Some(alias_target(self.store.services().get(name)?.external_name.as_ref()?, name, self.store))
         };
         let mut host = external_name(&self.host(host, &Namespace::new(namespace).ok()?))?;
         for _ in 0..mesh::request::ALIASES_MAX {
@@ -84,15 +86,13 @@ impl Hosts<'_> {
     }
 
     /// The ServiceEntries for a full name: those with the name itself, then those with a wildcard for it.
-    pub(crate) fn entries_of(&self, name: &str) -> impl Iterator<Item = &Entry<'_>> {
-        let wildcards = self.entry_hosts.range("*".to_owned().."+".to_owned());
-        let wildcards = wildcards.filter(move |(pattern, _)| *pattern != name && name.ends_with(&pattern[1..]));
-        self.entry_hosts.get(name).into_iter().chain(wildcards.map(|(_, entries)| entries)).flatten()
+    pub(crate) fn entries_of(&self, name: &str) -> impl Iterator<Item = Arc<Entry>> {
+        self.store.names_covering(Kind::ServiceEntry, name).into_iter().flat_map(|host| self.entries_named(&host))
     }
 
     /// The ports of a local or imported service; empty if they are unknown or if any port can be called.
     pub(crate) fn service_ports(&self, host: &Host) -> BTreeSet<u16> {
-        let is_alias = |name| self.local.services.get(name).is_some_and(|it| it.names.external_name.is_some());
+        let is_alias = |name| self.store.services().get(name).is_some_and(|it| it.external_name.is_some());
         let known = match host {
             Host::Cluster(name) if !is_alias(name) => self.cluster(name),
             Host::Clusterset(name) => self.clusterset(name),
@@ -125,7 +125,7 @@ impl Hosts<'_> {
     fn service(&self, host: &Host, namespace: &Namespace) -> Result<KnownHost, HostLookupError> {
         match host {
             host if host.service().is_some_and(|name| !self.sees(name, namespace)) => Err(HostLookupError::NotVisible),
-            Host::Cluster(name) if self.imported.contains_key(name) => {
+            Host::Cluster(name) if self.store.imported().contains_key(name) => {
                 self.cluster(name).ok_or(HostLookupError::OnlyRemote)
             }
             Host::Cluster(name) => self.cluster(name).ok_or(HostLookupError::Unknown),
@@ -139,17 +139,17 @@ impl Hosts<'_> {
     }
 
     fn cluster(&self, name: &ServiceName) -> Option<KnownHost> {
-        let service = self.local.services.get(name)?;
+        let service = self.store.services().get(name)?;
         let mut ports: BTreeSet<u16> = service.ports.iter().map(|port| port.number).collect_tree();
         if service.global {
-            ports.extend(self.imported.get(name).iter().flat_map(|imported| &imported.ports));
+            ports.extend(self.store.imported().get(name).iter().flat_map(|imported| &imported.ports));
         }
         Some(KnownHost { ports, service: Some(name.clone()) })
     }
 
     fn clusterset(&self, name: &ServiceName) -> Option<KnownHost> {
-        let local = self.local.services.get(name).filter(|service| service.export.is_some());
-        let imported = self.imported.get(name);
+        let local = self.store.services().get(name).filter(|service| service.is_exported);
+        let imported = self.store.imported().get(name);
         if local.is_none() && imported.is_none() {
             return None;
         }

@@ -1,14 +1,16 @@
-//! The services and workloads that a change of pods and EndpointSlices touches, and what they are built from.
+//! The services and workloads that a change of pods, EndpointSlices, Services and exports touches, and what they are built from.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use federation_crds::EndpointSlice;
+use federation_crds::{EndpointSlice, Kind};
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::changed_shared_keys;
 
-use super::cluster::{LocalCluster, LocalService};
+use super::cluster::LocalCluster;
+use crate::auto_addresses::AddressRange;
 use crate::inventory::slices::{Mention, address_of, as_slice, named_pod, service_of};
 use crate::inventory::{Inventory, Pod, SharedInventory};
 use crate::object::namespace;
@@ -27,17 +29,30 @@ pub(super) struct Touched<'a> {
     workloads: BTreeSet<WorkloadKey<'a>>,
     /// Also the other services of these workloads: a workload has the ports of all.
     needed: BTreeSet<ServiceKey<'a>>,
+    /// Whether a Service came, went or changed.
+    has_other_services: bool,
 }
 
 impl<'a> Touched<'a> {
-    /// `None` if more than pods, EndpointSlices and routes changed.
+    /// `None` if the change can concern any service.
     pub(super) fn between(versions: Versions<'a>) -> Option<Self> {
         let [before, after] = versions.map(|it| it.0);
         let owners = versions.map(|it| it.1);
-        if !before.is_configured_like_except_routes(after) || before.problems != after.problems {
+        if before.manifests.mesh_config() != after.manifests.mesh_config() || before.problems != after.problems {
             return None;
         }
         let mut services: BTreeSet<_> = after.slices.changed_since(&before.slices).map(service_of).collect_tree();
+        let objects = after.manifests.changed_since(&before.manifests);
+        let has_other_services = objects.iter().any(|key| key.kind == Kind::Service);
+        for key in objects {
+            match key.kind {
+                Kind::Service | Kind::ServiceExport if !after.manifests.has_entries_in(&key.namespace) => {
+                    _ = services.insert((&key.namespace, &key.name))
+                }
+                Kind::Service | Kind::ServiceExport | Kind::Namespace | Kind::WorkloadEntry => return None,
+                _ => {}
+            }
+        }
         let pods = changed_shared_keys(&before.pods, &after.pods);
         let addresses: Vec<IpAddr> = pods.iter().flat_map(|key| addresses_of(key, versions)).collect();
         if addresses.iter().any(|address| after.manifests.has_entry_at(*address)) {
@@ -55,7 +70,7 @@ impl<'a> Touched<'a> {
             workloads.extend(own.into_iter().filter_map(as_slice).flat_map(|slice| workloads_of(slice, owners)));
         }
         let needed = &services | &served_by(&workloads, versions);
-        Some(Self { services, workloads, needed })
+        Some(Self { services, workloads, needed, has_other_services })
     }
 
     /// The objects from which what is touched is built as from the whole.
@@ -63,7 +78,7 @@ impl<'a> Touched<'a> {
         let objects = whole.manifests.needed_for(&self.needed, self.workloads.iter().map(|key| key.0));
         let slices = whole.slices.mentioning(self.needed.iter().copied().map(Mention::service));
         let part = Inventory {
-            manifests: objects.chain(slices).cloned().collect(),
+            manifests: objects.into_iter().chain(slices).cloned().collect(),
             cluster_domain: whole.cluster_domain.clone(),
             ..Inventory::default()
         };
@@ -72,23 +87,35 @@ impl<'a> Touched<'a> {
         Inventory { pods, ..part }
     }
 
-    /// Replaces what is touched by what was built from [`Self::part_of`].
-    pub(super) fn replace(&self, mut whole: LocalCluster, mut part: LocalCluster) -> LocalCluster {
-        for (name, service) in part.services {
-            if self.services.contains(&(name.namespace().as_str(), name.name()))
-                && let Some(known) = whole.services.get_mut(&name)
+    /// Replaces what is touched by what was built from [`Self::part_of`], before and after the change. `None` if an
+    /// automatic address may come or go, because those depend on all services.
+    pub(super) fn replace(&self, mut whole: LocalCluster, [old, mut new]: [LocalCluster; 2]) -> Option<LocalCluster> {
+        for name in self.services.iter().filter_map(|(namespace, name)| format!("{namespace}/{name}").parse().ok()) {
+            let [before, after] = [&old, &new].map(|it| it.services.get(&name).map(|service| &service.addresses));
+            let is_readdressed = before != after;
+            if before.into_iter().chain(after).flatten().any(|it| AddressRange::Services.contains(*it))
+                && self.has_other_services
             {
-                // Automatic addresses depend on all services.
-                *known = LocalService { addresses: std::mem::take(&mut known.addresses), ..service };
+                return None;
             }
+            let mut service = new.services.remove(&name);
+            if let Some((service, known)) = service.as_mut().zip(whole.services.get(&name)).filter(|_| !is_readdressed)
+            {
+                service.addresses.clone_from(&known.addresses);
+            }
+            whole.invalid_exports.remove(&name);
+            whole.invalid_exports.extend(new.invalid_exports.remove_entry(&name));
+            set(&mut whole.services, name, service);
         }
         for key in self.workloads.iter().map(text) {
-            whole.workloads.remove(&key);
-            whole.workloads.extend(part.workloads.remove_with_key(&key));
-            whole.unmeshed_workloads.remove(&key);
-            whole.unmeshed_workloads.extend(part.unmeshed_workloads.remove_with_key(&key));
+            set(&mut whole.workloads, key.clone(), new.workloads.remove(&key));
+            set(&mut whole.unmeshed_workloads, key.clone(), new.unmeshed_workloads.remove(&key));
         }
-        whole
+        whole.problems.extend(new.problems);
+        for problem in old.problems {
+            whole.problems.remove(whole.problems.iter().rposition(|it| *it == problem)?);
+        }
+        Some(whole)
     }
 }
 
@@ -128,4 +155,11 @@ fn workloads_of<'a>(slice: &'a EndpointSlice, owners: [&'a PodAddresses; 2]) -> 
 
 fn text((namespace, name): &WorkloadKey<'_>) -> String {
     format!("{namespace}/{name}")
+}
+
+/// Leaves an equal entry alone, so that the versions of the map go on sharing it.
+fn set<K: Ord + Clone, V: Clone + PartialEq>(map: &mut OrdMap<K, V>, key: K, value: Option<V>) {
+    if map.get(&key) != value.as_ref() {
+        *map = map.alter(|_| value, key);
+    }
 }

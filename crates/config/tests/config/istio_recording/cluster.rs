@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::LazyLock;
 
-use config::{GATEWAY_ROLE_LABEL, Input, Inventory, LocalCluster};
+use config::{Compiler, GATEWAY_ROLE_LABEL, Input, Inventory, LocalCluster};
 use federation_crds::{Manifest, Purpose, read_manifests};
 use mesh::model::{SpiffeId, View};
 use serde_json::{Value, json};
@@ -54,7 +54,8 @@ pub(super) struct Pod {
 }
 
 impl Cluster {
-    pub(super) fn with(objects: &[Value]) -> Self {
+    /// `previous` has another situation, and must reach the same result by its changes.
+    pub(super) fn with(objects: &[Value], previous: &mut Option<Compiler>) -> Self {
         let mut inventory = BASE.clone();
         // Certificates are generated only for a fleet.
         for object in objects.iter().filter(|it| it["rejected"] != true && it["kind"] != "Secret") {
@@ -64,6 +65,10 @@ impl Cluster {
         let local = config::local::build(&inventory, &mesh.trust_domain);
         let input = Input { manifests: &inventory.manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() };
         let compiled = config::compile(&input);
+        let input = (&input).into();
+        let compiler = previous.get_or_insert_with(|| Compiler::new(&input));
+        compiler.update(&input);
+        assert_eq!(compiler.configured().to_compiled(), compiled);
         let pods = inventory.pods.iter().map(|(key, pod)| {
             let (namespace, name) = key.split_once('/').unwrap();
             let identity = format!("spiffe://{}/ns/{namespace}/sa/{}", mesh.trust_domain, pod.service_account);

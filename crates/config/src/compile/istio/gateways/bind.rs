@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use mesh::model::{HostPattern, Namespace, ServerHost, ServerProtocol, VirtualHost};
 
@@ -11,7 +12,7 @@ use crate::resolve::routes::attach;
 /// The VirtualServices of each Gateway, by host, so that a server does not search all of them.
 pub(crate) struct Bindings<'a> {
     /// In order of precedence.
-    all: &'a [BoundRoutes],
+    all: &'a [Arc<BoundRoutes>],
     gateways: BTreeMap<&'a str, OfGateway<'a>>,
 }
 
@@ -25,12 +26,12 @@ struct OfGateway<'a> {
 }
 
 impl<'a> Bindings<'a> {
-    pub(crate) fn new(all: &'a [BoundRoutes]) -> Self {
+    pub(crate) fn new(all: &'a [Arc<BoundRoutes>]) -> Self {
         let mut gateways: BTreeMap<&str, OfGateway<'_>> = BTreeMap::new();
         for (position, bound) in all.iter().enumerate() {
             for gateway in &bound.routes.gateways {
                 let own = gateways.entry(gateway).or_default();
-                for host in &bound.requested_hosts {
+                for host in bound.requested_hosts.iter() {
                     let list = if host.is_wildcard() { &mut own.wildcards } else { own.exact.entry(host).or_default() };
                     list.push((position, host));
                 }

@@ -1,17 +1,15 @@
 //! What the Istio Gateway of another namespace may not take from the owners of a pod (ADR 31).
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use federation_crds::Kind;
 use mesh::CollectTree as _;
 use mesh::model::{HostPattern, ObjectRef, Origin, Server, ServerTlsMode, VirtualHost};
 
 use crate::finding::{Finding, Severity, codes};
-use crate::inventory::is_route;
-use crate::object::{self, reference_of};
+use crate::object::{self, key_of};
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::GatewayApi;
 use crate::resolve::hosts::{covers, intersection};
 
 /// Why a guest's server cannot share a port with those of the owners. The connections of mesh peers name no server, so
@@ -27,13 +25,11 @@ pub(super) fn conflict(owners: &[Arc<Server>], guest: &Server) -> Option<String>
 /// Finds the hosts that the owners of a pod have given to others.
 pub(super) struct OwnerClaims<'a> {
     resolved: &'a Resolved<'a>,
-    /// The creation times of routes and Gateways in Unix seconds, where they are known.
-    created: OnceCell<BTreeMap<ObjectRef, i64>>,
 }
 
 impl<'a> OwnerClaims<'a> {
     pub(super) fn new(resolved: &'a Resolved<'a>) -> Self {
-        Self { resolved, created: OnceCell::new() }
+        Self { resolved }
     }
 
     /// Takes those hosts out of a guest's server, and reports the first of them.
@@ -89,22 +85,16 @@ impl<'a> OwnerClaims<'a> {
     /// Whether a namespace may attach routes for a host to a server.
     fn allows(&self, server: &Server, namespace: &str, host: &HostPattern) -> bool {
         if server.protocol.is_isolated() {
-            return self.resolved.gateway_api.listener_allows(&server.origin, namespace);
+            return GatewayApi::of(self.resolved).listener_allows(&server.origin, namespace);
         }
         let mut covering = server.hosts.iter().filter(|it| covers(&it.host, host.as_str()));
         covering.any(|it| it.namespace.as_ref().is_none_or(|allowed| allowed.as_str() == namespace))
     }
 
     fn is_older(&self, one: &ObjectRef, other: &ObjectRef) -> bool {
-        let created = self.created.get_or_init(|| {
-            let objects = self.resolved.manifests.iter().filter(|it| it.kind() == Kind::Gateway || is_route(it.kind()));
-            objects
-                .filter_map(|it| {
-                    Some((reference_of(it.key()), it.metadata().creation_timestamp.as_ref()?.0.as_second()))
-                })
-                .collect_tree()
-        });
-        created.get(one).zip(created.get(other)).is_some_and(|(one, other)| one < other)
+        let created =
+            |it| Some(self.resolved.object(&key_of(it)?)?.metadata().creation_timestamp.as_ref()?.0.as_second());
+        created(one).zip(created(other)).is_some_and(|(one, other)| one < other)
     }
 }
 

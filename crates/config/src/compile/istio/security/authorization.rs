@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use federation_crds::Kind;
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::{Action, DRY_RUN_ANNOTATION, PolicyRule, parse_dry_run};
-use federation_crds::{Kind, Manifest};
 use mesh::model::{
     AuthorizationAction, AuthorizationRule, AuthorizationRules, ConditionKey, ExternalAuthorizer, Namespace, ObjectRef,
     Origin,
@@ -12,24 +12,11 @@ use mesh::model::{
 
 use super::conditions;
 use super::identities::LocalNames;
-use super::scope::Scoped;
 use super::sources::InvalidValue;
 use super::sources::RuleReader;
 use crate::finding::{Finding, codes};
 use crate::object;
 use crate::resolve::Resolved;
-use crate::resolve::policies::Policy;
-
-/// Reads all policies, in an order that does not depend on that of the manifests.
-pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<Scoped<AuthorizationRules>> {
-    let mut scoped = Vec::new();
-    for Policy { manifest, selection: scope } in resolved.policies.iter() {
-        let Manifest::AuthorizationPolicy(policy) = manifest else { continue };
-        let part = rules(policy, resolved, findings);
-        scoped.push(Scoped { scope: scope.clone(), part: Arc::new(part) });
-    }
-    scoped
-}
 
 /// A policy as the proxies of one namespace get it. `failOpen` is meant for outages, so it does not apply if the
 /// configuration keeps these proxies from ever reaching the authorizer.
@@ -50,7 +37,11 @@ pub(super) fn for_caller(
     policy
 }
 
-fn rules(policy: &AuthorizationPolicy, resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> AuthorizationRules {
+pub(super) fn rules(
+    policy: &AuthorizationPolicy,
+    resolved: &Resolved<'_>,
+    findings: &mut Vec<Finding>,
+) -> AuthorizationRules {
     let origin = object::reference(Kind::AuthorizationPolicy, &policy.metadata);
     let annotations = policy.metadata.annotations.as_ref();
     let dry_run =

@@ -24,7 +24,7 @@ struct ListenerNames {
     grants_as_istio: bool,
 }
 
-pub(super) fn translate(policy: &mut InboundPolicy, gateway: &GatewayConfig, pod: &Workload) {
+pub(crate) fn translate(policy: &mut InboundPolicy, gateway: &GatewayConfig, pod: &Workload) {
     let mut listeners = ListenerNames { by_number: BTreeMap::new(), grants_as_istio: policy.grants_as_istio };
     for (all, is_udp) in [(&gateway.listeners, false), (&gateway.udp_listeners, true)] {
         for listener in all {

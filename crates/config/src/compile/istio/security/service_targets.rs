@@ -11,15 +11,15 @@ use mesh::model::{AuthorizationAction, AuthorizationRules, ObjectRef};
 
 use crate::finding::{Finding, codes};
 use crate::object;
-use crate::resolve::Resolved;
+use crate::resolve::policy_index::Policy;
 
 /// The policies that target a Service, and whether they also have targets of other kinds.
 pub(super) struct ServiceTargets(BTreeMap<ObjectRef, bool>);
 
 impl ServiceTargets {
-    pub(super) fn read(resolved: &Resolved<'_>) -> Self {
+    pub(super) fn read(policies: &[Arc<Policy>]) -> Self {
         let mut found = BTreeMap::new();
-        for manifest in &resolved.manifests {
+        for manifest in policies.iter().map(|it| &it.manifest) {
             let Manifest::AuthorizationPolicy(policy) = manifest else { continue };
             let mut targets = policy.spec.target_ref.iter().chain(&policy.spec.target_refs);
             if targets.clone().any(|target| target.kind == "Service") {

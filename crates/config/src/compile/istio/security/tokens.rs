@@ -3,41 +3,26 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use federation_crds::istio::request_authentication::{JwtRule, Presence};
-use federation_crds::{Kind, Manifest, OptionalField as _};
+use federation_crds::istio::request_authentication::{JwtRule, Presence, RequestAuthentication};
+use federation_crds::{Kind, OptionalField as _};
 use mesh::model::{JwksSource, KeyServer, ObjectRef, Origin, TokenHeader, TokenRule};
 
-use super::scope::Scoped;
 use crate::object;
 use crate::resolve::Resolved;
-use crate::resolve::policies::Policy;
 
 /// Istio's default timeout for fetching keys.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Reads all policies, in an order that does not depend on that of the manifests.
-pub(super) fn read(resolved: &Resolved<'_>) -> Vec<Scoped<TokenRule>> {
-    let mut scoped = Vec::new();
-    for Policy { manifest, selection: scope } in resolved.policies.iter() {
-        let Manifest::RequestAuthentication(policy) = manifest else { continue };
-        let origin = Arc::new(object::reference(Kind::RequestAuthentication, &policy.metadata));
-        for (index, rule) in policy.spec.jwt_rules.iter().enumerate() {
-            let path = format!("spec.jwtRules[{index}]");
-            let part = Arc::new(token_rule(&origin, path, rule));
-            scoped.push(Scoped { scope: scope.clone(), part });
-        }
-    }
-    scoped
+pub(super) fn read(policy: &RequestAuthentication) -> Vec<Arc<TokenRule>> {
+    let origin = Arc::new(object::reference(Kind::RequestAuthentication, &policy.metadata));
+    let rules = policy.spec.jwt_rules.iter().enumerate();
+    rules.map(|(index, rule)| Arc::new(token_rule(&origin, format!("spec.jwtRules[{index}]"), rule))).collect()
 }
 
-/// The servers of the rules that fetch their keys.
-pub(super) fn key_servers(resolved: &Resolved<'_>, rules: &[Scoped<TokenRule>]) -> Vec<Scoped<KeyServer>> {
-    let server = |Scoped { scope, part: rule }: &Scoped<TokenRule>| {
-        let target = resolved.calls().key_server(&rule.keys, &rule.origin.object.namespace)?;
-        let root = Some(resolved.mesh_config.root_namespace.clone());
-        Some(Scoped { scope: scope.clone(), part: Arc::new(KeyServer { rule: rule.origin.clone(), target, root }) })
-    };
-    rules.iter().filter_map(server).collect()
+/// The server of a rule that fetches its keys.
+pub(super) fn key_server(resolved: &Resolved<'_>, rule: &TokenRule) -> Option<KeyServer> {
+    let target = resolved.calls().key_server(&rule.keys, &rule.origin.object.namespace)?;
+    Some(KeyServer { rule: rule.origin.clone(), target, root: Some(resolved.mesh_config.root_namespace.clone()) })
 }
 
 fn token_rule(origin: &Arc<ObjectRef>, path: String, rule: &JwtRule) -> TokenRule {

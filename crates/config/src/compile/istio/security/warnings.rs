@@ -1,4 +1,4 @@
-//! Warnings about valid AuthorizationPolicies and RequestAuthentications that are probably unintended.
+//! Warnings about valid AuthorizationPolicies that are probably unintended.
 
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::PolicyRule;
@@ -7,20 +7,8 @@ use mesh::model::ObjectRef;
 
 use crate::finding::{Finding, codes};
 use crate::object;
-use crate::resolve::Resolved;
 
-/// Checks all policies.
-pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) {
-    for manifest in &resolved.manifests {
-        match manifest {
-            Manifest::AuthorizationPolicy(policy) => of_policy(policy, findings),
-            Manifest::RequestAuthentication(policy) => super::inline_keys::report_unusable(policy, findings),
-            _ => {}
-        }
-    }
-}
-
-fn of_policy(policy: &AuthorizationPolicy, findings: &mut Vec<Finding>) {
+pub(super) fn of_policy(policy: &AuthorizationPolicy, findings: &mut Vec<Finding>) {
     let origin = object::reference(Kind::AuthorizationPolicy, &policy.metadata);
     for (index, rule) in policy.spec.rules.iter().enumerate() {
         let path = format!("spec.rules[{index}]");
@@ -78,6 +66,8 @@ fn has_literal_star(value: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use federation_crds::Manifest;
+
     use super::*;
 
     #[test]

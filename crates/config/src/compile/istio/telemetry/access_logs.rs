@@ -10,6 +10,7 @@ use mesh::model::{AccessLogSettings, Expression, LogFormat, LogOutput};
 use super::rule_reader::RuleReader;
 use crate::mesh_config::{DEFAULT_LOG_PROVIDER, LogFile, MeshTelemetry, Provider};
 
+#[derive(PartialEq)]
 pub(super) struct Rule {
     mode: WorkloadMode,
     /// The usable providers that it names. Empty: it applies to all providers in scope.

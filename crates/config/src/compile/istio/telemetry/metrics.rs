@@ -14,6 +14,7 @@ use crate::mesh_config::Provider;
 const UPSERTS_MAX: usize = 32;
 
 /// One override.
+#[derive(PartialEq)]
 pub(super) struct Rule {
     mode: WorkloadMode,
     /// `None`: all metrics.

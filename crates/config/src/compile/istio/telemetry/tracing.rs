@@ -13,15 +13,16 @@ use crate::mesh_config::{MeshTelemetry, Provider, custom_tag, unsupported_operat
 /// Istio's default sampling rate, in percent.
 const DEFAULT_SAMPLING: f64 = 1.0;
 
-pub(super) struct Rule<'a> {
-    spec: &'a TracingRule,
+#[derive(PartialEq)]
+pub(super) struct Rule {
+    spec: TracingRule,
     /// The provider that the rule names, if it is usable.
     provider: Option<TracingProvider>,
     custom_tags: BTreeMap<String, CustomTag>,
 }
 
-pub(super) fn read<'a>(rules: &'a [TracingRule], reader: &mut RuleReader<'_>) -> Vec<Rule<'a>> {
-    let read = |(index, spec): (usize, &'a TracingRule)| {
+pub(super) fn read(rules: &[TracingRule], reader: &mut RuleReader<'_>) -> Vec<Rule> {
+    let read = |(index, spec): (usize, &TracingRule)| {
         let path = format!("spec.tracing[{index}]");
         if spec.use_request_id_for_trace_sampling == Some(true) {
             let hint = "remove the field: sampling is decided by the trace id";
@@ -40,7 +41,7 @@ pub(super) fn read<'a>(rules: &'a [TracingRule], reader: &mut RuleReader<'_>) ->
             let tag = reader.admits_patterns(&path, format, "the tag is not set").then(|| custom_tag(tag))??;
             Some((name.clone(), permitted(tag, &path, reader)?))
         });
-        Rule { spec, provider, custom_tags: tags.collect_tree() }
+        Rule { spec: spec.clone(), provider, custom_tags: tags.collect_tree() }
     };
     rules.iter().enumerate().map(read).collect()
 }
@@ -83,12 +84,12 @@ fn is_public(variable: &str) -> bool {
 /// `None` if the workload has no usable provider.
 pub(super) fn merge<'a>(
     mesh: &MeshTelemetry,
-    rules: impl Iterator<Item = &'a Rule<'a>>,
+    rules: impl Iterator<Item = &'a Rule>,
     mode: WorkloadMode,
 ) -> Option<Tracing> {
     let mut rules: Vec<_> = rules.filter(|rule| rule.spec.r#match.mode.includes(mode)).collect();
     rules.reverse();
-    let flag = |field: fn(&TracingRule) -> Option<bool>| rules.iter().find_map(|rule| field(rule.spec));
+    let flag = |field: fn(&TracingRule) -> Option<bool>| rules.iter().find_map(|rule| field(&rule.spec));
     let with_provider = rules.iter().find(|rule| !rule.spec.providers.is_empty());
     let with_tags = rules.iter().find(|rule| !rule.spec.custom_tags.is_empty());
     let sampling = rules.iter().find_map(|rule| rule.spec.random_sampling_percentage).or(mesh.sampling);

@@ -3,119 +3,90 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use mesh::CollectTree as _;
+use federation_crds::Kind;
 use mesh::model::{
-    HostPattern, HostRoutes, MESH_GATEWAY, Resolution, SYSTEM_NAMESPACE, Service, ServiceConfig, ServiceEntryConfig,
-    ServiceName, Visibility,
+    HostPattern, HostRoutes, Resolution, SYSTEM_NAMESPACE, Service, ServiceConfig, ServiceEntryConfig, ServiceName,
+    Visibility,
 };
 
 use super::objects::{Notes, overlap, union};
-use super::virtual_service::BoundRoutes;
+use super::virtual_service;
 use super::wildcard_budget::{WildcardBudget, smallest_first};
-use crate::compile::compiled::Compiled;
-use crate::finding::codes;
+use crate::finding::{Finding, codes};
 use crate::resolve::Resolved;
-use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
+use crate::resolve::hosts::cluster_host;
+use crate::resolve::stage::Stage;
 
-/// Binds routes. Exact hosts come before wildcards, longer wildcards before shorter ones, then the order of `routes`.
-pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: &mut Compiled) {
-    let mesh = MeshRoutes::of(routes);
-    mesh.note_conflicts(compiled);
-    let services: BTreeSet<&ServiceName> =
-        resolved.local.services.keys().chain(resolved.imported.keys()).collect_tree();
-    for service in services {
-        let own = mesh.of_host(&cluster_host(service));
-        let clusterset = mesh.of_host(&service.clusterset_host());
-        if own.is_empty() && clusterset.is_empty() {
-            continue;
-        }
-        let config = compiled.services.entry(service.clone()).or_default();
-        config.routes = own;
-        config.clusterset_routes = Some(clusterset).filter(|routes| !routes.is_empty());
-    }
+/// The routes of one host or wildcard, in order of precedence.
+#[derive(PartialEq)]
+struct MeshRoutes {
+    exact: Vec<Arc<HostRoutes>>,
+    /// The same for the hosts that a wildcard covers.
+    covering: Vec<Arc<HostRoutes>>,
+}
+
+/// The configuration of a service with nothing but its routes.
+pub(crate) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> ServiceConfig {
+    let clusterset_routes = Some(of_host(resolved, &name.clusterset_host())).filter(|it| !it.is_empty());
+    ServiceConfig { routes: of_host(resolved, &cluster_host(name)), clusterset_routes, ..ServiceConfig::default() }
+}
+
+/// Adds the hosts that only routes define, and the routes of all.
+pub(super) fn entries(
+    resolved: &Resolved<'_>,
+    entries: &mut BTreeMap<ServiceName, Service>,
+    findings: &mut Vec<Finding>,
+) {
     let mut registered: BTreeMap<String, Visibility> = BTreeMap::new();
-    for (name, entry) in &compiled.entries {
-        if let Some(config) = entry.config.entry.as_ref().filter(|_| mesh.by_host.contains_key(name.name())) {
-            let seen_by = registered.entry(name.name().to_owned()).or_insert_with(nowhere);
-            *seen_by = union(seen_by.clone(), &config.visible_to);
+    for (name, config) in entries.iter().filter_map(|(name, it)| Some((name, it.config.entry.as_ref()?))) {
+        let seen_by = registered.entry(name.name().to_owned()).or_insert_with(nowhere);
+        *seen_by = union(std::mem::take(seen_by), &config.visible_to);
+    }
+    for host in virtual_service::OTHER_HOSTS.all(&resolved.graph, &()) {
+        if let Some(entry) = entry_of(&host, &named(resolved, &host).exact, registered.get(&*host)) {
+            entries.entry(entry.name.clone()).or_insert(entry);
         }
     }
-    for (host, bound) in &mesh.by_host {
-        let known = |service: ServiceName| {
-            resolved.local.services.contains_key(&service) || resolved.imported.contains_key(&service)
-        };
-        let service = cluster_service(host).or_else(|| clusterset_service(host));
-        if service.is_some_and(known) {
-            continue;
-        }
-        if let Some(entry) = entry_of(host, bound, registered.get(*host)) {
-            compiled.entries.entry(entry.name.clone()).or_insert(entry);
-        }
-    }
-    bind_entries(&mesh, compiled);
-}
-
-fn bind_entries(mesh: &MeshRoutes<'_>, compiled: &mut Compiled) {
-    let is_covered = |host: &str| mesh.wildcards.iter().any(|(pattern, _)| covers(pattern, host));
     let mut budget = WildcardBudget::default();
-    for entry in smallest_first(&mut compiled.entries, is_covered) {
-        Arc::make_mut(&mut entry.config).routes = budget.limit(mesh.of_host(entry.name.name()), entry.name.namespace());
+    for entry in smallest_first(resolved, entries, Kind::VirtualService) {
+        Arc::make_mut(&mut entry.config).routes =
+            budget.limit(of_host(resolved, entry.name.name()), entry.name.namespace());
     }
-    compiled.findings.extend(budget.findings("spec.hosts"));
+    findings.extend(budget.findings("spec.hosts"));
 }
 
-/// The routes of sidecars by host.
-struct MeshRoutes<'a> {
-    by_host: BTreeMap<&'a str, Vec<&'a BoundRoutes>>,
-    /// Longest first, each with its routes for the hosts that it covers.
-    wildcards: Vec<(&'a HostPattern, Vec<Arc<HostRoutes>>)>,
+/// Exact hosts come before wildcards, and longer wildcards before shorter ones.
+fn of_host(resolved: &Resolved<'_>, host: &str) -> Vec<Arc<HostRoutes>> {
+    let mut all = Vec::new();
+    for name in resolved.names_covering(Kind::VirtualService, host) {
+        let routes = named(resolved, &name);
+        all.extend_from_slice(if name == host { &routes.exact } else { &routes.covering });
+    }
+    all
 }
 
-impl<'a> MeshRoutes<'a> {
-    fn of(routes: &'a [BoundRoutes]) -> Self {
-        let mut by_host: BTreeMap<&str, Vec<&BoundRoutes>> = BTreeMap::new();
-        let mut wildcards = BTreeSet::new();
-        for bound in routes.iter().filter(|bound| bound.routes.gateways.contains(MESH_GATEWAY)) {
-            for host in &bound.hosts {
-                by_host.entry(host.as_str()).or_default().push(bound);
-                if host.is_wildcard() {
-                    wildcards.insert(host);
-                }
-            }
-        }
-        let with_routes = |host: &'a HostPattern| {
-            let routes = by_host[host.as_str()].iter().map(|bound| HostRoutes::clone(&bound.routes));
-            (host, routes.map(|routes| Arc::new(HostRoutes { wildcard: Some(host.clone()), ..routes })).collect())
+fn named(resolved: &Resolved<'_>, host: &String) -> Arc<MeshRoutes> {
+    resolved.memo(Stage::Merges, host, |resolved, host, findings| {
+        let exact = Vec::from_iter(virtual_service::of_host(resolved, host).iter().map(|it| Arc::clone(&it.routes)));
+        note_conflicts(host, &exact, findings);
+        let wildcard = host.parse().ok().filter(HostPattern::is_wildcard);
+        let marked = |it: &Arc<_>| Arc::new(HostRoutes { wildcard: wildcard.clone(), ..HostRoutes::clone(it) });
+        MeshRoutes { covering: exact.iter().filter(|_| wildcard.is_some()).map(marked).collect(), exact }
+    })
+}
+
+/// Reports conflicts: of several objects for one host only the first that a client sees counts, separately for HTTP rules
+/// and for TLS and TCP rules.
+fn note_conflicts(host: &str, all: &[Arc<HostRoutes>], findings: &mut Vec<Finding>) {
+    for (index, newer) in all.iter().enumerate() {
+        let conflicts = |older: &&Arc<HostRoutes>| {
+            overlap(&older.visible_to, &newer.visible_to) && have_same_protocol(older, newer)
         };
-        let mut wildcards: Vec<_> = wildcards.into_iter().map(with_routes).collect();
-        wildcards.sort_by_key(|(host, _)| std::cmp::Reverse(host.specificity()));
-        Self { by_host, wildcards }
-    }
-
-    fn of_host(&self, host: &str) -> Vec<Arc<HostRoutes>> {
-        let exact = self.by_host.get(host).into_iter().flatten().map(|bound| &bound.routes);
-        let wild = self.wildcards.iter().filter(|(pattern, _)| pattern.as_str() != host && covers(pattern, host));
-        exact.chain(wild.flat_map(|(_, routes)| routes)).cloned().collect()
-    }
-
-    /// Reports conflicts: of several objects for one host only the first that a client sees counts, separately for HTTP rules
-    /// and for TLS and TCP rules.
-    fn note_conflicts(&self, compiled: &mut Compiled) {
-        for (host, bound) in &self.by_host {
-            for (index, newer) in bound.iter().enumerate() {
-                let conflicts = |older: &&&BoundRoutes| {
-                    overlap(&older.routes.visible_to, &newer.routes.visible_to)
-                        && have_same_protocol(&older.routes, &newer.routes)
-                };
-                let Some(older) = bound[..index].iter().find(conflicts) else { continue };
-                let object = Arc::new(newer.routes.origin.clone());
-                let mut notes = Notes { object, findings: &mut compiled.findings };
-                let message =
-                    format!("{host:?} already has routes from {}, which takes precedence", older.routes.origin);
-                let hint = "merge the two VirtualServices, use delegates, or export them to different namespaces";
-                notes.add(codes::CONFLICTING_MESH_HOSTS, "spec.hosts", message, hint);
-            }
-        }
+        let Some(older) = all[..index].iter().find(conflicts) else { continue };
+        let mut notes = Notes { object: Arc::new(newer.origin.clone()), findings };
+        let message = format!("{host:?} already has routes from {}, which takes precedence", older.origin);
+        let hint = "merge the two VirtualServices, use delegates, or export them to different namespaces";
+        notes.add(codes::CONFLICTING_MESH_HOSTS, "spec.hosts", message, hint);
     }
 }
 
@@ -128,16 +99,16 @@ fn have_same_protocol(one: &HostRoutes, other: &HostRoutes) -> bool {
 
 /// A host that only routes define, for all clients or for those that are not among the `registered`, who see a ServiceEntry.
 /// Requests that match no rule go to the original destination.
-fn entry_of(host: &str, bound: &[&BoundRoutes], registered: Option<&Visibility>) -> Option<Service> {
+fn entry_of(host: &str, bound: &[Arc<HostRoutes>], registered: Option<&Visibility>) -> Option<Service> {
     let first = bound.first()?;
-    let visible_to = bound.iter().fold(nowhere(), |all, bound| union(all, &bound.routes.visible_to));
+    let visible_to = bound.iter().fold(nowhere(), |all, bound| union(all, &bound.visible_to));
     let namespace = match registered {
-        None => first.namespace.clone(),
+        None => first.origin.namespace.parse().ok()?,
         Some(registered) if union(visible_to.clone(), registered) == *registered => return None,
         // The ServiceEntry may have the same name in the namespace of the routes.
         Some(_) => SYSTEM_NAMESPACE.parse().ok()?,
     };
-    let entry = ServiceEntryConfig::new(first.routes.origin.clone(), Resolution::None);
+    let entry = ServiceEntryConfig::new(first.origin.clone(), Resolution::None);
     let entry = Some(ServiceEntryConfig { visible_to, hidden: registered.is_some(), ..entry });
     let config = ServiceConfig { entry, ..ServiceConfig::default() };
     Some(super::service_entry::service(ServiceName::of_service_entry(namespace, &host.parse().ok()?), config))

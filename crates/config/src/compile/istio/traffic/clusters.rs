@@ -5,44 +5,43 @@ use std::sync::Arc;
 
 use federation_crds::cluster_traffic_policy::{ClusterTrafficPolicy, ClusterTrafficPolicySpec, Tier};
 use federation_crds::{Kind, Manifest, OptionalField as _};
-use mesh::CollectTree as _;
+use incremental::Table;
 use mesh::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, ClusterWeight, ObjectRef, ServiceName};
 
-use crate::compile::compiled::Compiled;
 use crate::finding::{Finding, codes};
 use crate::mesh_config::MeshConfig;
 use crate::object;
 use crate::resolve::Resolved;
 
 /// The scope of a policy. More specific scopes sort first.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Scope {
     Service(String, String),
     Namespace(String),
     Mesh,
 }
 
-pub(super) fn compile(resolved: &Resolved<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) {
-    let mut policies = read(resolved, mesh_config, &mut compiled.findings);
+const POLICIES: Table<Scope, Arc<ClusterTraffic>> = Table::declare();
+
+/// Enters the policy of each scope that has one.
+pub(crate) fn index(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) {
+    let mesh_config = &*resolved.mesh_config;
+    let mut policies = read(resolved, mesh_config, findings);
     let MeshConfig { unmeshed_clients, exported_only, .. } = *mesh_config;
     if unmeshed_clients || exported_only {
         let of_mesh = ClusterTraffic { unmeshed_clients, exported_only, ..ClusterTraffic::default() };
         policies.entry(Scope::Mesh).or_insert_with(|| Arc::new(of_mesh));
     }
-    if policies.is_empty() {
-        return;
+    inherit_imports(&mut policies, findings);
+    for (scope, rules) in policies {
+        POLICIES.write(&resolved.graph, &scope, rules);
     }
-    inherit_imports(&mut policies, &mut compiled.findings);
-    let services: BTreeSet<&ServiceName> =
-        resolved.local.services.keys().chain(resolved.imported.keys()).collect_tree();
-    for name in services {
-        let namespace = name.namespace().to_string();
-        let service = name.name().to_owned();
-        let nearest = [Scope::Service(namespace.clone(), service), Scope::Namespace(namespace), Scope::Mesh];
-        if let Some(rules) = nearest.iter().find_map(|scope| policies.get(scope)) {
-            compiled.services.entry(name.clone()).or_default().clusters = Some(Arc::clone(rules));
-        }
-    }
+}
+
+pub(super) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> Option<Arc<ClusterTraffic>> {
+    let namespace = name.namespace().to_string();
+    let nearest = [Scope::Service(namespace.clone(), name.name().to_owned()), Scope::Namespace(namespace), Scope::Mesh];
+    nearest.iter().find_map(|scope| POLICIES.get(&resolved.graph, scope)).map(Arc::unwrap_or_clone)
 }
 
 /// A policy about something else must not bring back a cluster that a wider policy has excluded.
@@ -79,7 +78,7 @@ fn read(
     mesh_config: &MeshConfig,
     findings: &mut Vec<Finding>,
 ) -> BTreeMap<Scope, Arc<ClusterTraffic>> {
-    let objects = resolved.manifests.iter().filter_map(|manifest| match manifest {
+    let objects = resolved.objects(&[Kind::ClusterTrafficPolicy]).into_iter().filter_map(|manifest| match manifest {
         Manifest::ClusterTrafficPolicy(policy) => Some(policy.as_ref()),
         _ => None,
     });
@@ -127,8 +126,7 @@ fn scopes(origin: &ObjectRef, spec: &ClusterTrafficPolicySpec, mesh_config: &Mes
 
 fn note_missing(resolved: &Resolved<'_>, origin: &ObjectRef, path: &str, scope: &Scope, findings: &mut Vec<Finding>) {
     let Scope::Service(namespace, service) = scope else { return };
-    let is_it = |name: &&ServiceName| name.namespace().as_str() == namespace && name.name() == service;
-    if !resolved.local.services.keys().chain(resolved.imported.keys()).any(|name| is_it(&name)) {
+    if !format!("{namespace}/{service}").parse().is_ok_and(|name| resolved.has_service(&name)) {
         let message = format!(
             "{namespace}/{service} is not a service in this cluster, and no cluster exports it to this cluster"
         );

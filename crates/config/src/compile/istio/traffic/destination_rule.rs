@@ -7,22 +7,79 @@ mod precedence;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::{Kind, Manifest};
-use mesh::model::{DestinationRules, HostPattern, PortPolicies, ServiceName, Subset, Visibility};
+use federation_crds::{Kind, Manifest, ManifestKey};
+use mesh::model::{
+    DestinationRules, HostPattern, HostPatternError, PortPolicies, Service, ServiceName, Subset, Visibility,
+};
 
 use super::objects::{Notes, in_order};
 use super::pool::UpstreamKind;
 use super::traffic_policy::{PolicyLevel, SecretResolver, nearest_first, policies};
+use super::wildcard_budget::{WildcardBudget, smallest_first};
 use crate::compile::compiled::Compiled;
+use crate::compile::configured::output_secrets_and_findings;
 use crate::compile::secrets::share_material;
+use crate::finding::Finding;
+use crate::object::reference_of;
 use crate::resolve::Resolved;
-use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
+use crate::resolve::hosts::cluster_host;
+use crate::resolve::stage::Stage;
 use exports::{ExportIndex, note_replaced};
 use group::{MergeKey, RuleGroup};
 use precedence::BoundRule;
 
-pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    let all = in_order(&resolved.manifests, |manifest| match manifest {
+pub(super) fn index(resolved: &Resolved<'_>, key: &ManifestKey, findings: &mut Vec<Finding>) {
+    match host_of(resolved, key) {
+        Some(Ok(host)) => resolved.index_host(host.as_str(), key),
+        Some(Err(error)) => {
+            Notes { object: Arc::new(reference_of(key.clone())), findings }.not_compiled("spec.host", error)
+        }
+        None => {}
+    }
+}
+
+/// Compiles the rules for an object's host, for their findings and Secrets.
+pub(super) fn report(resolved: &Resolved<'_>, key: &ManifestKey) {
+    if let Some(Ok(host)) = host_of(resolved, key) {
+        resolved.memo(Stage::Merges, &host, compile);
+    }
+}
+
+pub(super) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> Vec<Arc<DestinationRules>> {
+    let hosts = [cluster_host(name), name.clusterset_host()];
+    precedence::of_service(resolved, name, &hosts.map(|host| covering(resolved, &host)))
+}
+
+pub(super) fn bind_entries(
+    resolved: &Resolved<'_>,
+    entries: &mut BTreeMap<ServiceName, Service>,
+    findings: &mut Vec<Finding>,
+) {
+    let mut budget = WildcardBudget::default();
+    for entry in smallest_first(resolved, entries, Kind::DestinationRule) {
+        let rules =
+            precedence::of_entry(&resolved.mesh_config, entry, &covering(resolved, entry.name.name()), &mut budget);
+        Arc::make_mut(&mut entry.config).destinations = rules;
+    }
+    findings.extend(budget.findings("spec.host"));
+}
+
+fn host_of(resolved: &Resolved<'_>, key: &ManifestKey) -> Option<Result<HostPattern, HostPatternError>> {
+    let Manifest::DestinationRule(rule) = resolved.object(key)? else { return None };
+    Some(resolved.hosts.full_name(&rule.spec.host, &key.namespace.parse().ok()?).parse())
+}
+
+/// The rules for a host and for the wildcards that cover it, oldest first.
+fn covering(resolved: &Resolved<'_>, host: &str) -> Vec<Arc<BoundRule>> {
+    let names = resolved.names_covering(Kind::DestinationRule, host).into_iter().filter_map(|it| it.parse().ok());
+    let mut rules = Vec::from_iter(names.flat_map(|name| resolved.memo(Stage::Merges, &name, compile).to_vec()));
+    rules.sort_by(|a, b| a.object.age().cmp(&b.object.age()));
+    rules
+}
+
+/// The rules that have exactly this host or wildcard.
+fn compile(resolved: &Resolved<'_>, host: &HostPattern, findings: &mut Vec<Finding>) -> Vec<Arc<BoundRule>> {
+    let all = in_order(&resolved.objects_for(Kind::DestinationRule, host.as_str()), |manifest| match manifest {
         Manifest::DestinationRule(object) => Some(object.as_ref()),
         _ => None,
     });
@@ -30,21 +87,14 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     let mut index: BTreeMap<MergeKey, usize> = BTreeMap::new();
     let mut by_exports = ExportIndex::default();
     for (object, rule) in all {
-        let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
-        let host = match resolved.hosts.full_name(&rule.spec.host, &object.namespace).parse::<HostPattern>() {
-            Ok(host) => host,
-            Err(error) => {
-                notes.not_compiled("spec.host", error);
-                continue;
-            }
-        };
+        let mut notes = Notes { object: Arc::clone(&object.reference), findings };
         let mut visible_to =
             resolved.scoping.visibility(Kind::DestinationRule, &rule.spec.export_to, &object.namespace);
         // Only the rule itself can exclude its own namespace. MeshConfig's default cannot.
         if let (Visibility::Namespaces(some), []) = (&mut visible_to, &rule.spec.export_to[..]) {
             some.insert(object.namespace.clone());
         }
-        let mut group = RuleGroup::of(object, host, visible_to, rule);
+        let mut group = RuleGroup::of(object, host.clone(), visible_to, rule);
         for older in by_exports.maybe_narrower(&group) {
             groups[older].merge_wider(&mut group, &mut notes);
         }
@@ -57,16 +107,18 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             }
         }
     }
-    note_replaced(&groups, compiled);
-    let needs_nearest = resolved.local.services.values().any(|service| service.traffic_distribution.is_some())
-        || resolved.imported.values().any(|service| service.nearest_first);
-    let bound: Vec<BoundRule> =
-        groups.into_iter().map(|group| group.compile(resolved, needs_nearest, compiled)).collect();
-    precedence::bind(resolved, bound, compiled);
+    let mut compiled = Compiled::default();
+    note_replaced(&groups, &mut compiled);
+    let needs_nearest =
+        host.is_wildcard() || resolved.hosts.services_covered_by(host).iter().any(|it| resolved.nearest_first(it));
+    let bound =
+        groups.into_iter().map(|group| Arc::new(group.compile(resolved, needs_nearest, &mut compiled))).collect();
+    output_secrets_and_findings(resolved, compiled);
+    bound
 }
 
 impl RuleGroup<'_> {
-    /// `needs_nearest`: a service has a `trafficDistribution`, so the rules are compiled for such services too.
+    /// `needs_nearest`: a service may have a `trafficDistribution`, so the rules are compiled for such services too.
     fn compile(self, resolved: &Resolved<'_>, needs_nearest: bool, compiled: &mut Compiled) -> BoundRule {
         let mut secrets = SecretResolver {
             secrets: &resolved.secrets,
@@ -109,7 +161,7 @@ impl RuleGroup<'_> {
         let nearest_policy = nearest(&policy, &outer);
         for named in &secrets.named {
             for reader in resolved.readers_for_rule(&named.name, self.object.namespace.as_str(), &self.selector) {
-                share_material(named, reader, compiled);
+                share_material(named, &reader, compiled);
             }
         }
         let rules = DestinationRules {
@@ -128,20 +180,10 @@ impl RuleGroup<'_> {
 
 /// Whether endpoints of a host have sidecars. Remote endpoints count as meshed, because gateways connect to them.
 fn upstream_kind(resolved: &Resolved<'_>, host: &HostPattern) -> UpstreamKind {
-    let has_sidecars = |name: &ServiceName| {
-        let local = resolved.local.services.get(name);
-        resolved.imported.contains_key(name)
-            || local.is_some_and(|service| service.endpoints.iter().any(|endpoint| endpoint.identity.is_some()))
-    };
-    let shared = if host.is_wildcard() {
-        let mut names = resolved.local.services.keys().chain(resolved.imported.keys());
-        names.any(|name| {
-            let hosts = [cluster_host(name), name.clusterset_host()];
-            hosts.iter().any(|named| covers(host, named)) && has_sidecars(name)
+    let shared = *resolved.memo(Stage::Objects, host, |resolved, host, _| {
+        resolved.hosts.services_covered_by(host).iter().any(|name| {
+            resolved.imported().contains_key(name) || resolved.services().get(name).is_some_and(|it| it.has_sidecars)
         })
-    } else {
-        let named = cluster_service(host.as_str()).or_else(|| clusterset_service(host.as_str()));
-        named.is_some_and(|name| has_sidecars(&name))
-    };
+    });
     if shared { UpstreamKind::Meshed } else { UpstreamKind::Unmeshed }
 }

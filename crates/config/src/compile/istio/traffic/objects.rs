@@ -9,7 +9,7 @@ use mesh::model::{Namespace, ObjectRef, Visibility};
 use crate::finding::{Code, Finding, Severity, codes};
 
 /// The metadata that compilation needs of an object.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub(super) struct Object {
     pub(super) reference: Arc<ObjectRef>,
     pub(super) namespace: Namespace,

@@ -8,19 +8,23 @@ use federation_crds::istio::virtual_service::HttpRetry;
 use mesh::model::{ObjectRef, RetryCondition, RetryPolicy};
 
 use super::objects::Notes;
-use crate::compile::compiled::Compiled;
-use crate::finding::codes;
+use crate::finding::{Finding, codes};
 use crate::mesh_config::ROOT_NAMESPACE;
 use crate::resolve::Resolved;
+use crate::resolve::stage::Stage;
 
 /// Gives every proxy the `defaultHttpRetryPolicy` of MeshConfig.
-pub(crate) fn set_default_retry(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    let Some(written) = &resolved.mesh_config.default_retry else { return };
+pub(crate) fn default_retry(resolved: &Resolved<'_>) -> Option<Arc<RetryPolicy>> {
+    Arc::unwrap_or_clone(resolved.memo(Stage::Merges, &(), |resolved, (), findings| read_default(resolved, findings)))
+}
+
+fn read_default(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Option<Arc<RetryPolicy>> {
+    let written = resolved.mesh_config.default_retry.as_ref()?;
     let object =
         Arc::new(ObjectRef { kind: "ConfigMap".into(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() });
     let path = "data.mesh.defaultHttpRetryPolicy";
-    let mut findings = Vec::new();
-    let mut notes = Notes { object, findings: &mut findings };
+
+    let mut notes = Notes { object, findings };
     if u32::try_from(written.attempts).is_err() {
         notes.not_compiled(format!("{path}.attempts"), format!("invalid number of retries {}", written.attempts));
     }
@@ -34,12 +38,7 @@ pub(crate) fn set_default_retry(resolved: &Resolved<'_>, compiled: &mut Compiled
     for finding in findings.iter_mut().filter(|finding| finding.code == codes::NOT_COMPILED) {
         finding.code = codes::MESH_CONFIG;
     }
-    if findings.iter().all(|finding| finding.code != codes::MESH_CONFIG) {
-        for key in resolved.local.workloads.keys() {
-            compiled.workloads.entry(key.clone()).or_default().default_retry = Some(Arc::clone(&policy));
-        }
-    }
-    compiled.findings.extend(findings);
+    findings.iter().all(|finding| finding.code != codes::MESH_CONFIG).then_some(policy)
 }
 
 /// The retry policy of a rule. Absent fields are as in the default policy; zero attempts means no retries.

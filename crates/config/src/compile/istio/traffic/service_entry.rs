@@ -17,24 +17,31 @@ use mesh::model::{
 
 use super::objects::{Notes, Object, in_order};
 use crate::auto_addresses::{AddressRange, allocate};
-use crate::compile::compiled::Compiled;
-use crate::finding::codes;
+use crate::compile::compiled::{Entries, REGISTRY};
+use crate::finding::{Finding, codes};
 use crate::resolve::Resolved;
+use crate::resolve::stage::Stage;
 
-pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    for manifest in &resolved.manifests {
+/// The hosts of all ServiceEntries, without routes and rules.
+pub(crate) fn registry(resolved: &Resolved<'_>) -> Arc<Entries> {
+    resolved.memo(Stage::Merges, &(), |resolved, (), findings| compile(resolved, findings))
+}
+
+fn compile(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Entries {
+    let mut compiled = Entries::default();
+    for manifest in resolved.objects(&[Kind::WorkloadEntry]) {
         let Manifest::WorkloadEntry(entry) = manifest else { continue };
         let Some(object) = Object::of(manifest.kind(), &entry.metadata) else { continue };
-        let mut notes = Notes { object: object.reference, findings: &mut compiled.findings };
+        let mut notes = Notes { object: object.reference, findings };
         endpoints::note_network(&entry.spec, "spec", &mut notes);
     }
-    let all = in_order(&resolved.manifests, |manifest| match manifest {
+    let all = in_order(&resolved.objects(&[Kind::ServiceEntry]), |manifest| match manifest {
         Manifest::ServiceEntry(object) => Some(object.as_ref()),
         _ => None,
     });
     let automatic = automatic(&all);
     for (object, entry) in &all {
-        let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
+        let mut notes = Notes { object: Arc::clone(&object.reference), findings };
         let found = endpoints::EndpointCollector { resolved, object, entry }.collect(&mut notes);
         let ports = ports(entry, &mut notes);
         let visible_to = resolved.scoping.visibility(Kind::ServiceEntry, &entry.spec.export_to, &object.namespace);
@@ -47,22 +54,24 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
                 }
             };
             let service = entry_service((object, &visible_to), entry, &host, &ports, found.clone(), &automatic);
-            match compiled.entries.get_mut(&service.name) {
+            match compiled.services.get_mut(&service.name) {
                 Some(first) => merge(first, service, &mut notes),
                 None => {
-                    compiled.entries.insert(service.name.clone(), service);
+                    compiled.services.insert(service.name.clone(), service);
                 }
             }
         }
     }
-    drop_needless_ages(&mut compiled.entries);
-    for (name, service) in &compiled.entries {
+    drop_needless_ages(&mut compiled.services);
+    for (name, service) in &compiled.services {
+        REGISTRY.write(&resolved.graph, name, service.clone());
         if service.cluster_addresses.is_empty() || name.name().starts_with('*') {
             continue;
         }
         let entry = HostEntry::of_service_entry(name.clone(), service.cluster_addresses.clone());
         compiled.hosts.insert(name.clone(), entry);
     }
+    compiled
 }
 
 /// Automatic addresses, for hosts without addresses whose endpoints the proxy resolves; not for wildcards.

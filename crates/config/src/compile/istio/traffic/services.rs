@@ -3,25 +3,19 @@
 use std::collections::BTreeMap;
 
 use federation_crds::Kind;
-use mesh::model::{Host, HostnameEndpoint, Labels, ObjectRef, Resolution, ServiceEntryConfig, ServiceName};
+use mesh::model::{
+    Host, HostnameEndpoint, Labels, ObjectRef, Resolution, ServiceConfig, ServiceEntryConfig, ServiceName,
+};
 
-use crate::compile::compiled::Compiled;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::alias_target;
 
-pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    for name in resolved.hosts.services() {
-        let Some(visible_to) = resolved.hosts.visibility(name).filter(|it| !it.is_everywhere()) else { continue };
-        compiled.services.entry(name.clone()).or_default().visible_to = visible_to.into_owned();
-    }
-    for (name, service) in &resolved.local.services {
-        let Some(external_name) = &service.names.external_name else { continue };
-        let target = alias_target(external_name, name, resolved.local);
-        let config = compiled.services.entry(name.clone()).or_default();
-        if let Host::External(host) = &target {
-            config.entry = Some(entry(name, host));
-        }
-        config.alias = Some(target);
+pub(super) fn configure(resolved: &Resolved<'_>, name: &ServiceName, config: &mut ServiceConfig) {
+    config.visible_to = resolved.hosts.visibility(name).unwrap_or_default().into_owned();
+    let external_name = resolved.services().get(name).and_then(|it| it.external_name.as_ref());
+    config.alias = external_name.map(|it| alias_target(it, name, resolved));
+    if let Some(Host::External(host)) = &config.alias {
+        config.entry = Some(entry(name, host));
     }
 }
 

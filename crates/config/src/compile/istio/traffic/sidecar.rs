@@ -5,120 +5,104 @@ mod egress;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use federation_crds::Manifest;
-use federation_crds::istio::{Sidecar, sidecar as crd};
+use federation_crds::istio::sidecar as crd;
+use federation_crds::{Kind, Manifest, ManifestKey};
+use incremental::Table;
 use mesh::CollectTree as _;
-use mesh::model::{InboundListener, Namespace, OutboundPolicy, Protocol, UnknownHosts, Workload};
+use mesh::model::{
+    InboundListener, Namespace, ObjectRef, OutboundPolicy, Protocol, UnknownHosts, Workload, WorkloadConfig,
+};
 
 use super::destination::{RuleContext, destination};
 use super::objects::{Notes, Object};
 use super::pool::{UpstreamKind, pool};
-use crate::compile::compiled::Compiled;
-use crate::finding::codes;
-use crate::mesh_config::MeshConfig;
+use crate::finding::{Finding, codes};
+use crate::object::reference_of;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::Hosts;
-use crate::resolve::policies::{Level, Selection};
+use crate::resolve::policy_index::Policy;
+use crate::resolve::stage::Stage;
 use egress::egress_hosts;
 
 /// One compiled Sidecar.
-struct CompiledSidecar<'a> {
-    object: Object,
-    selection: &'a Selection,
-    egress: &'a [crd::EgressListener],
-    /// For the workloads in the Sidecar's own namespace.
+#[derive(Clone, PartialEq)]
+struct CompiledSidecar {
     outbound: OutboundPolicy,
     pool: Option<mesh::model::ConnectionPool>,
     listeners: BTreeMap<u16, InboundListener>,
 }
 
-impl CompiledSidecar<'_> {
-    fn outbound_in(&self, namespace: &Namespace, known: &Hosts<'_>) -> OutboundPolicy {
-        if *namespace == self.object.namespace || self.egress.is_empty() {
-            return self.outbound.clone();
-        }
-        // The findings are the same in every namespace, and have been reported.
-        let mut notes = Notes { object: Arc::clone(&self.object.reference), findings: &mut Vec::new() };
-        OutboundPolicy { hosts: Some(egress_hosts(self.egress, namespace, known, &mut notes)), ..self.outbound.clone() }
-    }
+/// For each Sidecar with ingress listeners, the ports of each workload that it applies to.
+const PORTS: Table<ObjectRef, BTreeSet<u16>> = Table::declare();
+
+/// Applies the Sidecar among a workload's policies: one that selects it, else that of its namespace, else that of the root
+/// namespace. The policies come oldest first, and the oldest of several wins.
+pub(crate) fn apply(
+    resolved: &Resolved<'_>,
+    policies: &[Arc<Policy>],
+    namespace: &Namespace,
+    config: &mut WorkloadConfig,
+) {
+    let own = policies.iter().filter(|it| it.manifest.kind() == Kind::Sidecar).min_by_key(|it| it.selection.level());
+    let Some(sidecar) = own.and_then(|it| compiled(resolved, it.manifest.key(), namespace.clone())) else { return };
+    config.outbound = sidecar.outbound;
+    config.inbound.pool = sidecar.pool;
+    config.inbound.listeners = sidecar.listeners;
 }
 
-pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
-    let Resolved { mesh_config, hosts, .. } = resolved;
-    let mut sidecars: Vec<CompiledSidecar<'_>> = Vec::new();
-    for policy in resolved.policies.iter() {
-        let Manifest::Sidecar(sidecar) = policy.manifest else { continue };
-        let Some(object) = Object::of(policy.manifest.kind(), &sidecar.metadata) else { continue };
-        let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
-        sidecars.push(compile_one((object, &policy.selection), sidecar, mesh_config, hosts, &mut notes));
+/// Reports the Sidecars that select a workload in vain, and notes its ports for the one that applies.
+pub(crate) fn note_workload(
+    resolved: &Resolved<'_>,
+    (workload, config): (&Workload, &WorkloadConfig),
+    selected_by: &BTreeSet<ManifestKey>,
+    findings: &mut Vec<Finding>,
+) {
+    let Some(applied) = &config.outbound.origin else { return };
+    if !config.inbound.listeners.is_empty() {
+        PORTS.write(&resolved.graph, applied, workload.ports.iter().map(|port| port.number).collect_tree());
     }
-    note_unselective(&sidecars, compiled);
-    let mut selected: BTreeMap<usize, Vec<&Workload>> = BTreeMap::new();
-    for (key, workload) in &resolved.local.workloads {
-        // A Sidecar does not apply to gateways in its namespace.
-        let found = if resolved.gateways.is_gateway(key) { None } else { select(&sidecars, key, workload, compiled) };
-        if let Some(index) = found {
-            selected.entry(index).or_default().push(workload);
-        }
-        let unknown = mesh_config.unknown_hosts.clone();
-        let outbound = found.map_or(OutboundPolicy { unknown, ..Default::default() }, |index| {
-            sidecars[index].outbound_in(&workload.namespace, hosts)
-        });
-        let inbound = found.map(|index| (sidecars[index].pool.clone(), sidecars[index].listeners.clone()));
-        let (pool, listeners) = inbound.unwrap_or_default();
-        if outbound == OutboundPolicy::default() && pool.is_none() && listeners.is_empty() {
-            continue;
-        }
-        let config = compiled.workloads.entry(key.clone()).or_default();
-        config.outbound = outbound;
-        config.inbound.pool = pool;
-        config.inbound.listeners = listeners;
-    }
-    for (index, workloads) in selected {
-        note_unknown_ports(&sidecars[index], &workloads, compiled);
-    }
-}
-
-/// The Sidecar of a workload: one that selects it, else that of its namespace, else that of the root namespace; the oldest
-/// of several.
-fn select(sidecars: &[CompiledSidecar<'_>], key: &str, workload: &Workload, compiled: &mut Compiled) -> Option<usize> {
-    let matching = || sidecars.iter().enumerate().filter(|(_, it)| it.selection.selects(key, workload));
-    let (index, first) = matching().min_by_key(|(_, it)| it.selection.level())?;
-    for (_, newer) in matching().filter(|(_, it)| it.selection.level() == Level::Workload).skip(1) {
-        let object = Arc::clone(&newer.object.reference);
-        let mut notes = Notes { object, findings: &mut compiled.findings };
-        let message = format!("{} is older and already selects workload {}", first.object.reference, workload.name);
+    let sidecars = selected_by.iter().filter(|key| key.kind == Kind::Sidecar).cloned().map(reference_of);
+    for newer in sidecars.filter(|it| it != applied) {
+        let message = format!("{applied} is older and already selects workload {}", workload.name);
         let hint = "make sure that only one Sidecar selects each workload";
-        notes.add(codes::CONFLICTING_SIDECARS, "spec.workloadSelector", message, hint);
+        Notes { object: Arc::new(newer), findings }.add(
+            codes::CONFLICTING_SIDECARS,
+            "spec.workloadSelector",
+            message,
+            hint,
+        );
     }
-    Some(index)
 }
 
-fn note_unselective(sidecars: &[CompiledSidecar<'_>], compiled: &mut Compiled) {
-    let mut seen: BTreeSet<&Namespace> = BTreeSet::new();
-    for sidecar in sidecars.iter().filter(|sidecar| sidecar.selection.level() != Level::Workload) {
-        if seen.insert(&sidecar.object.namespace) {
-            continue;
-        }
-        let mut notes = Notes { object: Arc::clone(&sidecar.object.reference), findings: &mut compiled.findings };
+pub(super) fn report(resolved: &Resolved<'_>, key: &ManifestKey, notes: &mut Notes<'_>) {
+    if resolved.policy(key).is_some_and(|it| resolved.older_general_policy(&it).is_some()) {
         let message = "an older Sidecar in the namespace also has no workloadSelector";
         let hint = "keep only one of the Sidecars, or add a workloadSelector";
         notes.add(codes::SIDECARS_WITHOUT_SELECTOR, "spec.workloadSelector", message, hint);
     }
+    if let Some(sidecar) = key.namespace.parse().ok().and_then(|own| compiled(resolved, key.clone(), own)) {
+        note_unknown_ports(&sidecar, &PORTS.all(&resolved.graph, &notes.object), notes);
+    }
 }
 
-fn compile_one<'a>(
-    (object, selection): (Object, &'a Selection),
-    sidecar: &'a Sidecar,
-    mesh_config: &MeshConfig,
-    hosts: &Hosts<'_>,
-    notes: &mut Notes<'_>,
-) -> CompiledSidecar<'a> {
-    let spec = &sidecar.spec;
+/// A Sidecar for the workloads of a namespace.
+fn compiled(resolved: &Resolved<'_>, key: ManifestKey, namespace: Namespace) -> Option<CompiledSidecar> {
+    Arc::unwrap_or_clone(resolved.memo(Stage::Merges, &(key, namespace), compile))
+}
+
+fn compile(
+    resolved: &Resolved<'_>,
+    (key, namespace): &(ManifestKey, Namespace),
+    findings: &mut Vec<Finding>,
+) -> Option<CompiledSidecar> {
+    let Manifest::Sidecar(sidecar) = resolved.object(key)? else { return None };
+    let object = Object::of(key.kind, &sidecar.metadata)?;
+    let notes = &mut Notes { object: Arc::clone(&object.reference), findings };
+    let (spec, hosts) = (&sidecar.spec, &resolved.hosts);
     let listeners = listeners(&spec.ingress, notes);
-    let egress = (!spec.egress.is_empty()).then(|| egress_hosts(&spec.egress, &object.namespace, hosts, notes));
+    let egress = (!spec.egress.is_empty()).then(|| egress_hosts(&spec.egress, namespace, hosts, notes));
     let unknown = match &spec.outbound_traffic_policy {
-        None => mesh_config.unknown_hosts.clone(),
+        None => resolved.mesh_config.unknown_hosts.clone(),
         Some(policy) => unknown_hosts(policy, &object.namespace, hosts, notes),
     };
     let outbound = OutboundPolicy { origin: Some(object.reference.as_ref().clone()), hosts: egress, unknown };
@@ -126,7 +110,7 @@ fn compile_one<'a>(
         .inbound_connection_pool
         .as_ref()
         .map(|it| pool(it, "spec.inboundConnectionPool", UpstreamKind::Application, notes));
-    CompiledSidecar { object, selection, egress: &spec.egress, outbound, pool, listeners }
+    Some(CompiledSidecar { outbound, pool, listeners })
 }
 
 /// `ingress`: the application's address for a port, its protocol, and the port's circuit breaking.
@@ -171,12 +155,9 @@ fn note_listener(listener: &crd::IngressListener, path: &str, notes: &mut Notes<
 }
 
 /// Reports listeners of ports that no Service maps to: they get no traffic.
-fn note_unknown_ports(sidecar: &CompiledSidecar<'_>, workloads: &[&Workload], compiled: &mut Compiled) {
-    let known: BTreeSet<u16> =
-        workloads.iter().flat_map(|workload| &workload.ports).map(|port| port.number).collect_tree();
-    for number in sidecar.listeners.keys().filter(|number| !known.contains(*number)) {
-        let object = Arc::clone(&sidecar.object.reference);
-        let mut notes = Notes { object, findings: &mut compiled.findings };
+fn note_unknown_ports(sidecar: &CompiledSidecar, of_workloads: &[Arc<BTreeSet<u16>>], notes: &mut Notes<'_>) {
+    let is_unknown = |number: &&u16| !of_workloads.is_empty() && of_workloads.iter().all(|it| !it.contains(number));
+    for number in sidecar.listeners.keys().filter(is_unknown) {
         let message =
             format!("no Service maps to port {number} of the selected workloads, so the port receives no traffic");
         let hint = "set the targetPort of a Service to this port";

@@ -1,27 +1,26 @@
 //! VirtualService: names resolved, delegates merged, rules compiled.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use federation_crds::istio::VirtualService;
 use federation_crds::istio::virtual_service::{Destination, HttpRoute, VirtualServiceSpec};
-use federation_crds::{Kind, Manifest};
-use mesh::CollectTree as _;
+use federation_crds::{Kind, Manifest, ManifestKey};
+use incremental::Table;
 use mesh::model::{HostPattern, HostRoutes, HttpRule, MESH_GATEWAY, Namespace, Origin, Visibility};
 
 use super::costly_rules::affordable;
 use super::delegate;
 use super::destination::RuleContext;
 use super::http;
-use super::objects::{Notes, Object, in_order};
+use super::objects::{Notes, Object};
 use super::opaque;
-use crate::compile::memo::Memo;
-use crate::finding::{Finding, codes};
-use crate::mesh_config::MeshConfig;
+use crate::finding::codes;
+use crate::object::by_age;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_names::{gateway, gateways};
 use crate::resolve::hosts::Hosts;
-use crate::resolve::scoping::Scoping;
+use crate::resolve::stage::Stage;
 
 /// A compiled VirtualService; [`HostRoutes::gateways`] tells whether it is for sidecars or gateways.
 #[derive(Debug, Clone, PartialEq)]
@@ -29,90 +28,89 @@ pub(crate) struct BoundRoutes {
     /// The namespace of the object.
     pub(crate) namespace: Namespace,
     /// Its hosts, as full names.
-    pub(crate) hosts: Vec<HostPattern>,
+    pub(crate) hosts: Arc<[HostPattern]>,
     /// The hosts as clients of a gateway write them.
-    pub(crate) requested_hosts: Vec<HostPattern>,
+    pub(crate) requested_hosts: Arc<[HostPattern]>,
     /// The compiled routes.
     pub(crate) routes: Arc<HostRoutes>,
 }
 
-/// The result of a VirtualService that has no delegates.
-pub(crate) struct Remembered {
-    bound: BoundRoutes,
-    findings: Vec<Finding>,
+/// The VirtualServices that name a Gateway.
+const FOR_GATEWAYS: Table<(), ManifestKey> = Table::declare();
+/// The hosts of routes for sidecars that are not the names of services.
+pub(super) const OTHER_HOSTS: Table<(), String> = Table::declare();
+/// The delegates that a rule names.
+const USED: Table<ManifestKey, ()> = Table::declare();
+
+/// A VirtualService with the rules of its delegates; `None` unless it has hosts.
+fn compiled(resolved: &Resolved<'_>, key: &ManifestKey) -> Option<Arc<BoundRoutes>> {
+    Arc::unwrap_or_clone(resolved.memo(Stage::Objects, key, |resolved, key, findings| {
+        let Manifest::VirtualService(written) = resolved.object(key)? else { return None };
+        let object = Object::of(key.kind, &written.metadata).filter(|_| !written.spec.hosts.is_empty())?;
+        let notes = &mut Notes { object: Arc::clone(&object.reference), findings };
+        Some(Arc::new(VirtualServiceCompiler { resolved, hosts: &resolved.hosts, notes }.bound(&object, written)))
+    }))
 }
 
-/// VirtualServices without hosts, by namespace and name.
-pub(super) type Delegates<'a> = BTreeMap<(String, String), (Object, &'a VirtualService)>;
-
-/// All VirtualServices that have hosts, in Istio's precedence: by the reach of `exportTo`, then by age. Delegates are
-/// merged into those that name them.
-pub(super) fn compile(
-    resolved: &Resolved<'_>,
-    memo: &mut Memo<Remembered>,
-    findings: &mut Vec<Finding>,
-) -> Vec<BoundRoutes> {
-    let hosts = &resolved.hosts;
-    let all = in_order(&resolved.manifests, |manifest| (manifest.kind() == Kind::VirtualService).then_some(manifest));
-    let all = all.into_iter().filter_map(|(object, manifest)| match manifest {
-        Manifest::VirtualService(it) => Some((object, manifest, it.as_ref())),
-        _ => None,
-    });
-    let (roots, delegates): (Vec<_>, Vec<_>) = all.partition(|(.., it)| !it.spec.hosts.is_empty());
-    let key = |object: &Object| (object.reference.namespace.clone(), object.reference.name.clone());
-    let with_hosts: BTreeSet<_> = roots.iter().map(|(object, ..)| key(object)).collect_tree();
-    let delegates: Delegates<'_> =
-        delegates.into_iter().map(|(object, _, it)| (key(&object), (object, it))).collect_tree();
-    let mut used = BTreeSet::new();
-    let mut bound = Vec::new();
-    for (object, manifest, virtual_service) in roots {
-        let result = memo.take(manifest).unwrap_or_else(|| {
-            let mut findings = Vec::new();
-            let mut compiler = VirtualServiceCompiler {
-                hosts,
-                scoping: &resolved.scoping,
-                mesh_config: &resolved.mesh_config,
-                delegates: &delegates,
-                with_hosts: &with_hosts,
-                used: &mut used,
-                notes: &mut Notes { object: Arc::clone(&object.reference), findings: &mut findings },
-            };
-            Remembered { bound: compiler.bound(&object, virtual_service), findings }
-        });
-        bound.push(result.bound.clone());
-        findings.extend_from_slice(&result.findings);
-        // Delegates are routes too, and can change while this object does not.
-        if virtual_service.spec.http.iter().all(|rule| rule.delegate.is_none()) {
-            memo.keep(manifest, result);
+pub(super) fn index(resolved: &Resolved<'_>, key: &ManifestKey) {
+    let Some(bound) = compiled(resolved, key) else { return };
+    if bound.routes.gateways.iter().any(|it| it != MESH_GATEWAY) {
+        FOR_GATEWAYS.write(&resolved.graph, &(), key.clone());
+    }
+    for host in bound.hosts.iter().filter(|_| bound.routes.gateways.contains(MESH_GATEWAY)) {
+        resolved.index_host(host.as_str(), key);
+        if resolved.hosts.service_named(host.as_str()).is_none() {
+            OTHER_HOSTS.write(&resolved.graph, &(), host.to_string());
         }
     }
-    for (key, (object, _)) in delegates.iter().filter(|(key, _)| !used.contains(*key)) {
-        let mut notes = Notes { object: Arc::clone(&object.reference), findings };
+}
+
+pub(super) fn note_unused(resolved: &Resolved<'_>, delegate: &ManifestKey, notes: &mut Notes<'_>) {
+    if !USED.has(&resolved.graph, delegate) {
+        let ManifestKey { namespace, name, .. } = delegate;
         let message = "has no hosts, and no VirtualService delegates to it";
-        let hint = format!("add spec.hosts, or delegate: {{name: {}, namespace: {}}} to a rule", key.1, key.0);
+        let hint = format!("add spec.hosts, or delegate: {{name: {name}, namespace: {namespace}}} to a rule");
         notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.hosts", message, hint);
     }
-    memo.finish();
-    by_reach(&bound)
+}
+
+/// The VirtualServices of all Gateways, in order of precedence.
+pub(crate) fn of_gateways(resolved: &Resolved<'_>) -> Vec<Arc<BoundRoutes>> {
+    let keys = FOR_GATEWAYS.unsorted(&resolved.graph, &());
+    let all = oldest_first(resolved, keys.iter().filter_map(|key| resolved.object(key)).collect());
+    by_reach(&all, |one, other| one.hosts.iter().any(|host| other.hosts.contains(host)))
+}
+
+/// The VirtualServices for sidecars that have exactly this host or wildcard, in order of precedence.
+pub(super) fn of_host(resolved: &Resolved<'_>, host: &str) -> Vec<Arc<BoundRoutes>> {
+    by_reach(&oldest_first(resolved, resolved.objects_for(Kind::VirtualService, host)), |_, _| true)
+}
+
+fn oldest_first(resolved: &Resolved<'_>, mut objects: Vec<&Manifest>) -> Vec<Arc<BoundRoutes>> {
+    objects.sort_by(|a, b| by_age(a, b));
+    objects.iter().filter_map(|it| compiled(resolved, &it.key())).collect()
 }
 
 /// Orders objects as each client ranks them: those that its own namespace keeps for itself, those that others export to it
 /// by name, public ones. An object can be the first for one client and the second for another; where that decides, it is
 /// listed once for each.
-fn by_reach(oldest_first: &[BoundRoutes]) -> Vec<BoundRoutes> {
+fn by_reach(
+    oldest_first: &[Arc<BoundRoutes>],
+    share_host: fn(&BoundRoutes, &BoundRoutes) -> bool,
+) -> Vec<Arc<BoundRoutes>> {
     let mut own = Vec::new();
     let mut named = Vec::new();
     let mut public = Vec::new();
     for bound in oldest_first {
-        let competes = |other: &BoundRoutes| {
+        let competes = |other: &Arc<BoundRoutes>| {
             !other.routes.visible_to.is_everywhere()
                 && other.routes.origin != bound.routes.origin
-                && other.hosts.iter().any(|host| bound.hosts.contains(host))
+                && share_host(bound, other)
         };
         let seen_by = |namespaces| {
             let routes =
                 HostRoutes { visible_to: Visibility::Namespaces(namespaces), ..HostRoutes::clone(&bound.routes) };
-            BoundRoutes { routes: Arc::new(routes), ..bound.clone() }
+            Arc::new(BoundRoutes { routes: Arc::new(routes), ..BoundRoutes::clone(bound) })
         };
         match &bound.routes.visible_to {
             Visibility::Everywhere => public.push(bound.clone()),
@@ -129,14 +127,8 @@ fn by_reach(oldest_first: &[BoundRoutes]) -> Vec<BoundRoutes> {
 }
 
 struct VirtualServiceCompiler<'a, 'b> {
-    mesh_config: &'a MeshConfig,
+    resolved: &'a Resolved<'a>,
     hosts: &'a Hosts<'a>,
-    scoping: &'a Scoping,
-    delegates: &'a Delegates<'a>,
-    /// VirtualServices that are not delegates.
-    with_hosts: &'a BTreeSet<(String, String)>,
-    /// Delegates that a rule names.
-    used: &'a mut BTreeSet<(String, String)>,
     notes: &'a mut Notes<'b>,
 }
 
@@ -154,7 +146,7 @@ impl VirtualServiceCompiler<'_, '_> {
         let scope = opaque::L4RuleContext { hosts: self.hosts, object };
         let routes = HostRoutes {
             origin: object.reference.as_ref().clone(),
-            visible_to: self.scoping.visibility(Kind::VirtualService, &spec.export_to, namespace),
+            visible_to: self.resolved.scoping.visibility(Kind::VirtualService, &spec.export_to, namespace),
             gateways: gateways(&spec.gateways, namespace),
             http: self.http(object, spec),
             tls: opaque::tls(&spec.tls, &scope, self.notes),
@@ -164,7 +156,7 @@ impl VirtualServiceCompiler<'_, '_> {
         note_claims(&routes, self.notes);
         let requested_hosts =
             spec.hosts.iter().filter_map(|host| self.hosts.requested_name(host, namespace).parse().ok()).collect();
-        BoundRoutes { namespace: namespace.clone(), hosts, requested_hosts, routes: Arc::new(routes) }
+        BoundRoutes { namespace: namespace.clone(), hosts: hosts.into(), requested_hosts, routes: Arc::new(routes) }
     }
 
     fn http(&mut self, object: &Object, spec: &VirtualServiceSpec) -> Vec<Arc<HttpRule>> {
@@ -177,7 +169,7 @@ impl VirtualServiceCompiler<'_, '_> {
             }
             let origin = origin(object, index, &route.name);
             let mut scope = RuleContext { hosts: self.hosts, namespace: &object.namespace, notes: self.notes };
-            rules.extend(http::rule(&route, origin, self.mesh_config, &mut scope).map(Arc::new));
+            rules.extend(http::rule(&route, origin, &self.resolved.mesh_config, &mut scope).map(Arc::new));
         }
         rules
     }
@@ -192,18 +184,18 @@ impl VirtualServiceCompiler<'_, '_> {
     ) -> Vec<Arc<HttpRule>> {
         let path = format!("spec.http[{index}].delegate");
         let namespace = if target.namespace.is_empty() { object.namespace.as_str() } else { &target.namespace };
-        let key = (namespace.to_owned(), target.name.clone());
-        let Some((owner, delegate)) = self.delegates.get(&key) else {
-            // Analysis reports a missing delegate.
-            if self.with_hosts.contains(&key) {
-                let message = format!("VirtualService {}/{} has hosts, so it cannot be a delegate", key.0, key.1);
-                let hint = "remove its spec.hosts and spec.gateways, or delegate to a different VirtualService";
-                self.notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, path, message, hint);
-            }
+        let key = crate::object::key(Kind::VirtualService, namespace, &target.name);
+        // Analysis reports a missing delegate.
+        let Some(Manifest::VirtualService(delegate)) = self.resolved.object(&key) else { return Vec::new() };
+        let Some(owner) = &Object::of(key.kind, &delegate.metadata).filter(|_| delegate.spec.hosts.is_empty()) else {
+            let message = format!("{key} has hosts, so it cannot be a delegate");
+            let hint = "remove its spec.hosts and spec.gateways, or delegate to a different VirtualService";
+            self.notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, path, message, hint);
             return Vec::new();
         };
-        self.used.insert(key);
+        USED.write(&self.resolved.graph, &key, ());
         if !self
+            .resolved
             .scoping
             .visibility(Kind::VirtualService, &delegate.spec.export_to, &owner.namespace)
             .includes(&object.namespace)
@@ -231,7 +223,7 @@ impl VirtualServiceCompiler<'_, '_> {
             let origin = origin(owner, inner, &merged.name);
             let mut notes = Notes { object: Arc::clone(&owner.reference), findings: self.notes.findings };
             let mut scope = RuleContext { hosts: self.hosts, namespace: &owner.namespace, notes: &mut notes };
-            rules.extend(http::rule(&merged, origin, self.mesh_config, &mut scope).map(Arc::new));
+            rules.extend(http::rule(&merged, origin, &self.resolved.mesh_config, &mut scope).map(Arc::new));
         }
         rules
     }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use federation_crds::Kind;
 use mesh::model::{HostRoutes, Namespace, ObjectRef, Origin, Service, ServiceName, TcpRule};
 use serde::Serialize;
 
@@ -11,6 +12,7 @@ use crate::compile::failing::{failing, nowhere};
 use crate::compile::json_size::json_size;
 use crate::finding::{Finding, codes};
 use crate::object;
+use crate::resolve::store::Store;
 
 /// For all copies of the routes of one namespace.
 const BYTES_MAX: usize = 32 << 20;
@@ -76,10 +78,12 @@ impl WildcardBudget {
 }
 
 /// The namespaces with the most covered hosts come last, so that only their hosts fail if a wildcard has too many copies.
-pub(super) fn smallest_first(
-    entries: &mut BTreeMap<ServiceName, Service>,
-    is_covered: impl Fn(&str) -> bool,
-) -> Vec<&mut Service> {
+pub(super) fn smallest_first<'a>(
+    store: &Store,
+    entries: &'a mut BTreeMap<ServiceName, Service>,
+    kind: Kind,
+) -> Vec<&'a mut Service> {
+    let is_covered = |host: &str| store.names_covering(kind, host).iter().any(|name| name.starts_with('*'));
     let mut by_namespace: BTreeMap<&Namespace, Vec<&mut Service>> = BTreeMap::new();
     for (name, entry) in entries {
         by_namespace.entry(name.namespace()).or_default().push(entry);

@@ -5,69 +5,56 @@ use std::sync::Arc;
 
 use federation_crds::Kind;
 use mesh::model::{
-    ClientTls, DestinationRules, HostPattern, Labels, ObjectRef, PortPolicies, ServiceName, TrafficPolicy, Visibility,
+    ClientTls, DestinationRules, HostPattern, Labels, ObjectRef, PortPolicies, Service, ServiceName, TrafficPolicy,
+    Visibility,
 };
 
-use crate::compile::compiled::Compiled;
 use crate::compile::failing::failing_destination;
 use crate::compile::istio::traffic::objects::{Object, union};
 use crate::compile::istio::traffic::traffic_policy::{self, of_mesh};
-use crate::compile::istio::traffic::wildcard_budget::{WildcardBudget, smallest_first};
+use crate::compile::istio::traffic::wildcard_budget::WildcardBudget;
 use crate::mesh_config::MeshConfig;
 use crate::resolve::Resolved;
-use crate::resolve::hosts::{cluster_host, covers};
 
-/// Binds rules to services and ServiceEntries.
-pub(super) fn bind(resolved: &Resolved<'_>, bound: Vec<BoundRule>, compiled: &mut Compiled) {
+/// `of_hosts` are the rules for the service's `cluster.local` name, and those for its clusterset name.
+pub(super) fn of_service(
+    resolved: &Resolved<'_>,
+    name: &ServiceName,
+    of_hosts: &[Vec<Arc<BoundRule>>; 2],
+) -> Vec<Arc<DestinationRules>> {
     let mesh_config = &resolved.mesh_config;
-    let exact: BTreeMap<&str, Vec<&BoundRule>> = bound.iter().fold(BTreeMap::new(), |mut map, bound| {
-        map.entry(bound.host.as_str()).or_insert_with(Vec::new).push(bound);
-        map
-    });
-    let wildcards: Vec<&BoundRule> = bound.iter().filter(|bound| bound.host.is_wildcard()).collect();
-    let of_hosts = |hosts: &[String]| {
-        let mut found: Vec<(usize, &BoundRule)> = Vec::new();
-        for (rank, host) in hosts.iter().enumerate() {
-            found.extend(exact.get(host.as_str()).into_iter().flatten().map(|bound| (rank, *bound)));
-            let wild = wildcards.iter().filter(|bound| bound.host.as_str() != host && covers(&bound.host, host));
-            found.extend(wild.map(|bound| (rank, *bound)));
-        }
-        found
-    };
-    let of_mesh = of_mesh(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy)));
-    for service in resolved.hosts.services() {
-        let found = of_hosts(&[cluster_host(service), service.clusterset_host()]);
-        let nearest_first = resolved.nearest_first(service);
-        let mut rules =
-            in_precedence(mesh_config, service, found, ServiceRequirements { subject_alt_names: &[], nearest_first });
-        match nearest_first {
-            true => rules.push(Arc::new(of_service(mesh_config, service))),
-            false => rules.extend(of_mesh.clone()),
-        }
-        if !rules.is_empty() {
-            compiled.services.entry(service.clone()).or_default().destinations = rules;
-        }
+    let found = of_hosts.iter().enumerate().flat_map(|(rank, all)| all.iter().map(move |it| (rank, &**it))).collect();
+    let nearest_first = resolved.nearest_first(name);
+    let mut rules =
+        in_precedence(mesh_config, name, found, ServiceRequirements { subject_alt_names: &[], nearest_first });
+    match nearest_first {
+        true => rules.push(Arc::new(of_distribution(mesh_config, name))),
+        false => rules.extend(of_mesh(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy)))),
     }
-    let of_entries = traffic_policy::of_entries(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy)));
-    let mut budget = WildcardBudget::default();
-    for entry in smallest_first(&mut compiled.entries, |host| wildcards.iter().any(|it| covers(&it.host, host))) {
-        let name = &entry.name;
-        let mut found = of_hosts(&[name.name().to_owned()]);
-        let mut is_copied = |bound: &BoundRule| budget.take(&bound.rules, &bound.rules.origin, name.namespace());
-        let mut replacements = BTreeMap::new();
-        for (_, lost) in found.extract_if(.., |(_, it)| it.host.as_str() != name.name() && !is_copied(it)) {
-            // One for each namespace, or the replacements would be unbounded too.
-            let rules = &mut replacements.entry(&lost.object.namespace).or_insert_with(|| failing(lost)).rules;
-            rules.visible_to = union(rules.visible_to.clone(), &lost.clients());
-        }
-        found.extend(replacements.values().map(|it| (0, it)));
-        let names = entry.config.entry.as_ref().map(|it| it.subject_alt_names.clone()).unwrap_or_default();
-        let requirements = ServiceRequirements { subject_alt_names: &names, nearest_first: false };
-        let mut rules = in_precedence(mesh_config, name, found, requirements);
-        rules.extend(of_entries.clone());
-        Arc::make_mut(&mut entry.config).destinations = rules;
+    rules
+}
+
+pub(super) fn of_entry(
+    mesh_config: &MeshConfig,
+    entry: &Service,
+    of_host: &[Arc<BoundRule>],
+    budget: &mut WildcardBudget,
+) -> Vec<Arc<DestinationRules>> {
+    let name = &entry.name;
+    let mut found = Vec::from_iter(of_host.iter().map(|it| (0, &**it)));
+    let mut is_copied = |bound: &BoundRule| budget.take(&bound.rules, &bound.rules.origin, name.namespace());
+    let mut replacements = BTreeMap::new();
+    for (_, lost) in found.extract_if(.., |(_, it)| it.host.as_str() != name.name() && !is_copied(it)) {
+        // One for each namespace, or the replacements would be unbounded too.
+        let rules = &mut replacements.entry(&lost.object.namespace).or_insert_with(|| failing(lost)).rules;
+        rules.visible_to = union(rules.visible_to.clone(), &lost.clients());
     }
-    compiled.findings.extend(budget.findings("spec.host"));
+    found.extend(replacements.values().map(|it| (0, it)));
+    let names = entry.config.entry.as_ref().map(|it| it.subject_alt_names.clone()).unwrap_or_default();
+    let requirements = ServiceRequirements { subject_alt_names: &names, nearest_first: false };
+    let mut rules = in_precedence(mesh_config, name, found, requirements);
+    rules.extend(traffic_policy::of_entries(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy))));
+    rules
 }
 
 /// In place of a wildcard, which may ask for TLS.
@@ -83,7 +70,7 @@ fn mesh_wide(mesh_config: &MeshConfig, policy: TrafficPolicy) -> DestinationRule
 }
 
 /// The effect of a Service's `trafficDistribution` if it has no rule.
-fn of_service(mesh_config: &MeshConfig, service: &ServiceName) -> DestinationRules {
+fn of_distribution(mesh_config: &MeshConfig, service: &ServiceName) -> DestinationRules {
     let namespace = service.namespace().to_string();
     let name = service.name().to_owned();
     let origin = ObjectRef { kind: Kind::Service.to_string(), namespace, name };
@@ -158,6 +145,7 @@ fn with_names(rules: &mut DestinationRules, names: &[String]) {
 }
 
 /// Rules of one host in one namespace, with the clients that they apply to.
+#[derive(PartialEq)]
 pub(super) struct BoundRule {
     pub(super) object: Object,
     pub(super) host: HostPattern,

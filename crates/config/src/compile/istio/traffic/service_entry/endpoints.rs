@@ -2,18 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
-use federation_crds::Manifest;
 use federation_crds::istio::ServiceEntry;
 use federation_crds::istio::service_entry::{EntryPort, Location, Resolution};
 use federation_crds::istio::workload_entry::WorkloadEntrySpec;
+use federation_crds::{Kind, Manifest};
 use mesh::CollectTree as _;
-use mesh::model::{Endpoint, HostnameEndpoint, Labels};
+use mesh::model::{Endpoint, HostnameEndpoint, Labels, Namespace};
 
 use crate::compile::istio::traffic::objects::{Notes, Object, in_order};
 use crate::finding::codes;
+use crate::object::has_labels;
 use crate::resolve::Resolved;
 use crate::resolve::local::workload_entries::{identity, weight};
+use crate::resolve::stage::Stage;
+use crate::resolve::store::Store;
 
 /// Endpoints with an address, and those with a host name.
 #[derive(Debug, Clone, Default)]
@@ -96,7 +100,7 @@ impl EndpointCollector<'_> {
     /// WorkloadEntries and pods of the namespace that have the labels.
     fn selected(&self, selector: &Labels, findings: &mut EntryEndpoints, notes: &mut Notes<'_>) {
         let fits = |labels: &Labels| selector.iter().all(|(key, value)| labels.get(key) == Some(value));
-        let entries = in_order(&self.resolved.manifests, |manifest| match manifest {
+        let entries = in_order(&self.resolved.objects(&[Kind::WorkloadEntry]), |manifest| match manifest {
             Manifest::WorkloadEntry(object) => Some(object.as_ref()),
             _ => None,
         });
@@ -105,12 +109,7 @@ impl EndpointCollector<'_> {
                 self.add(&object.reference.name, &entry.spec, "spec.workloadSelector", findings, notes);
             }
         }
-        let services = self.resolved.local.services.iter();
-        let pods = services.filter(|(name, _)| *name.namespace() == self.object.namespace);
-        for pod in pods
-            .flat_map(|(_, service)| &service.endpoints)
-            .filter(|pod| pod.belongs_to(&self.object.namespace) && fits(&pod.labels))
-        {
+        for pod in selected_pods(self.resolved, &self.object.namespace, selector).iter() {
             if findings.endpoints.iter().any(|known| known.address == pod.address) {
                 continue;
             }
@@ -122,6 +121,14 @@ impl EndpointCollector<'_> {
             });
         }
     }
+}
+
+/// It is a memo, so that other pods of the namespace come and go without a compilation of all ServiceEntries.
+fn selected_pods(store: &Store, namespace: &Namespace, selector: &Labels) -> Arc<Vec<Endpoint>> {
+    store.memo(Stage::Objects, &(namespace.clone(), selector.clone()), |store, (namespace, selector)| {
+        let pods = store.services_in(namespace).flat_map(|service| &service.endpoints);
+        pods.filter(|pod| pod.belongs_to(namespace) && has_labels(&pod.labels, selector)).cloned().collect()
+    })
 }
 
 /// Reports `network`: proxies connect to endpoints of other networks directly.

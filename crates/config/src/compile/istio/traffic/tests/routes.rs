@@ -86,11 +86,8 @@ fn objects_for_gateways_only_do_not_govern_sidecars() {
     let mesh = mesh_info();
     let local = local::build(&crate::Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     let input = Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() };
-    let bound = crate::compile::istio::traffic::compile_routes(
-        &crate::resolve::Resolved::new(&input),
-        &mut Default::default(),
-        &mut Compiled::default(),
-    );
+    let compiler = crate::Compiler::new(&(&input).into());
+    let bound = crate::compile::istio::traffic::routes_of_gateways(&crate::resolve::Resolved::new(&compiler.store));
     assert_eq!(bound[0].hosts[0].as_str(), "reviews.default.svc.cluster.local");
     assert_eq!(bound[0].routes.gateways, BTreeSet::from(["default/front".to_owned()]));
 }

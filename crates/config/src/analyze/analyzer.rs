@@ -1,0 +1,102 @@
+//! Follows the findings of a cluster, with the same computations and records as the compiler (ADR 44).
+
+use std::sync::Arc;
+
+use federation_crds::{Manifest, credentials};
+use mesh::model::Secret;
+
+use super::checks;
+use super::credentials::{KEY_PAIRS, rejected};
+use super::excerpt::Gaps;
+use crate::compile::Compiler;
+use crate::compile::configured::{Changed, Configured};
+use crate::finding::Finding;
+use crate::finding_set::FindingSet;
+use crate::inventory::SharedInventory;
+use crate::resolve::input::{Input, SharedInput};
+use crate::resolve::stage::{Stage, Subject};
+use crate::resolve::{Resolved, local};
+
+/// A compiler that also runs the checks. A clone takes constant time.
+#[derive(Debug, Clone)]
+pub struct Analyzer {
+    compiler: Compiler,
+    input: SharedInput,
+    gaps: Arc<Gaps>,
+}
+
+impl Analyzer {
+    /// Analyzes a cluster. It shares what `compiler` has compiled of it.
+    pub fn new(mut compiler: Compiler, input: SharedInput, gaps: Gaps) -> Self {
+        compiler.update(&input);
+        let mut analyzer = Self { compiler, input, gaps: Arc::new(gaps) };
+        analyzer.settle(&analyzer.compiler.store.subjects());
+        analyzer
+    }
+
+    pub(super) fn of(input: &Input<'_>, gaps: &Gaps) -> Self {
+        let input = input.into();
+        Self::new(Compiler::new(&input), input, gaps.clone())
+    }
+
+    /// Checks what depends on the difference from the previous input.
+    pub fn update(&mut self, input: SharedInput) {
+        let (subjects, _) = self.compiler.take_input(&input);
+        self.input = input;
+        self.settle(&subjects);
+    }
+
+    /// All findings that need no other cluster's objects. `check` is as for [`check_key_pairs`](super::check_key_pairs).
+    pub fn findings(&self, check: impl FnMut(&Secret) -> Result<(), String>) -> FindingSet {
+        let mut all = self.configured().findings.clone();
+        for finding in rejected(&KEY_PAIRS.unsorted(self.compiler.graph(), &()), check, &all) {
+            all.add(Arc::new(finding));
+        }
+        all
+    }
+
+    /// The findings that an object would have if it were applied to `inventory`, which the newest input was built from.
+    /// Those about its Secrets are left out: an agent reads a Secret only once an object names it.
+    pub fn of_candidate(mut self, candidate: &Manifest, inventory: &SharedInventory) -> Vec<Finding> {
+        let mut with = inventory.clone();
+        with.manifests.set(&candidate.key(), Some(candidate));
+        let local = Arc::new(local::update(&self.input.local, inventory, &with, &self.input.mesh.trust_domain));
+        self.update(SharedInput { manifests: with.manifests, local, ..self.input.clone() });
+        let secrets = credentials(candidate);
+        let own = self.configured().findings.of(crate::reference_of(candidate.key()));
+        own.filter(|finding| secrets.iter().all(|secret| secret.path != finding.path)).cloned().collect()
+    }
+
+    /// The computations, for their statistics.
+    pub fn graph(&self) -> &incremental::Graph {
+        self.compiler.graph()
+    }
+
+    pub(super) fn configured(&self) -> &Configured {
+        self.compiler.configured()
+    }
+
+    /// The findings without a check of key pairs, sorted. Those that the gaps explain are only remarks.
+    pub(super) fn excused_findings(&self) -> Vec<Finding> {
+        let mut findings = Vec::from_iter(self.configured().findings.iter().cloned());
+        self.gaps.excuse(&self.input.manifests, &mut findings);
+        findings.sort();
+        findings.dedup();
+        findings
+    }
+
+    fn settle(&mut self, subjects: &[Subject]) {
+        for subject in subjects.iter().filter(|it| !matches!(it, Subject::Workload(_))) {
+            let gaps = Arc::clone(&self.gaps);
+            self.compiler
+                .store
+                .follow(Stage::Analysis, subject, move |store, it| checks::run(&Resolved::new(store), it, &gaps));
+        }
+        self.compiler.settle(subjects, &mut Changed::default());
+    }
+}
+
+/// The [findings](Analyzer::findings) of a cluster that does not change.
+pub fn of_running_cluster(input: &Input<'_>, check: impl FnMut(&Secret) -> Result<(), String>) -> Vec<Finding> {
+    Analyzer::of(input, &Gaps::default()).findings(check).iter().cloned().collect()
+}

@@ -1,0 +1,135 @@
+//! Collects the outputs of all computations.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use incremental::Change;
+use mesh::CollectTree as _;
+use mesh::model::{PlainPorts, ServiceConfig, ServiceName, WorkloadConfig};
+
+use super::compiled::{Compiled, Entries, SharedSecret};
+use crate::finding::Finding;
+use crate::finding_set::FindingSet;
+use crate::gateway_status::Status;
+use crate::resolve::store::Store;
+
+/// The same as [`Compiled`], for a cluster that changes. Clones share what they do not change.
+#[derive(Debug, Clone, Default)]
+pub struct Configured {
+    /// Configuration of local and imported services.
+    pub services: OrdMap<ServiceName, Arc<ServiceConfig>>,
+    /// Hosts that are added to the registry.
+    pub entries: Arc<Entries>,
+    /// Configuration of workloads, by `<namespace>/<pod>`. Those with the same policies share it.
+    pub workloads: OrdMap<String, Arc<WorkloadConfig>>,
+    /// The ports at which sidecars accept no mTLS, by `<namespace>/<pod>`.
+    pub plain_ports: OrdMap<String, PlainPorts>,
+    /// The status of the objects of the Gateway API.
+    pub gateway_api: Arc<Status>,
+    /// What is wrong.
+    pub findings: FindingSet,
+    /// Several computations can each give a Secret to some readers.
+    secrets: OrdMap<String, Vec<SharedSecret>>,
+}
+
+/// The keys at which a [`Configured`] may have changed.
+#[derive(Debug, Default)]
+pub struct Changed {
+    /// Names of services.
+    pub services: BTreeSet<ServiceName>,
+    /// Workloads, as `<namespace>/<pod>`.
+    pub workloads: BTreeSet<String>,
+    /// Secrets, as `<namespace>/<name>`.
+    pub secrets: BTreeSet<String>,
+}
+
+/// What computations output, apart from findings.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Output {
+    Service(ServiceName, Arc<ServiceConfig>),
+    Entries(Arc<Entries>),
+    Workload(String, Arc<WorkloadConfig>),
+    PlainPorts(String, PlainPorts),
+    GatewayApi(Arc<Status>),
+    Secret(String, SharedSecret),
+}
+
+impl Configured {
+    /// A Secret with all of its readers.
+    pub fn secret(&self, name: &str) -> Option<SharedSecret> {
+        let shares = self.secrets.get(name)?;
+        let readers = shares.iter().flat_map(|it| &it.readers).cloned().collect_tree();
+        Some(SharedSecret { secret: Arc::clone(&shares.first()?.secret), readers })
+    }
+
+    /// All of its keys.
+    pub fn keys(&self) -> Changed {
+        Changed {
+            services: self.services.keys().cloned().collect_tree(),
+            workloads: self.workloads.keys().cloned().collect_tree(),
+            secrets: self.secrets.keys().cloned().collect_tree(),
+        }
+    }
+
+    /// A copy in plain maps.
+    pub fn to_compiled(&self) -> Compiled {
+        Compiled {
+            services: self.services.iter().map(|(name, it)| (name.clone(), ServiceConfig::clone(it))).collect_tree(),
+            entries: self.entries.services.clone(),
+            hosts: self.entries.hosts.clone(),
+            workloads: self.workloads.iter().map(|(key, it)| (key.clone(), WorkloadConfig::clone(it))).collect_tree(),
+            secrets: self.secrets.keys().filter_map(|name| Some((name.clone(), self.secret(name)?))).collect_tree(),
+            plain_ports: self.plain_ports.clone().into_iter().collect_tree(),
+            gateway_api: Arc::clone(&self.gateway_api),
+            findings: self.findings.iter().cloned().collect(),
+        }
+    }
+
+    pub(super) fn apply(&mut self, Change { value, is_added }: Change, changed: &mut Changed) {
+        let output = match value.downcast::<Finding>() {
+            Ok(finding) if is_added => return self.findings.add(finding),
+            Ok(finding) => return self.findings.remove(&finding),
+            Err(other) => other.downcast_ref::<Output>().cloned(),
+        };
+        match output {
+            Some(Output::Service(name, config)) => {
+                changed.services.insert(name.clone());
+                set(&mut self.services, name, is_added.then_some(config));
+            }
+            Some(Output::Workload(key, config)) => {
+                changed.workloads.insert(key.clone());
+                set(&mut self.workloads, key, is_added.then_some(config));
+            }
+            Some(Output::Secret(name, share)) => {
+                changed.secrets.insert(name.clone());
+                let mut shares = self.secrets.remove(&name).unwrap_or_default();
+                match shares.iter().position(|it| !is_added && *it == share) {
+                    Some(position) => _ = shares.swap_remove(position),
+                    None => shares.push(share),
+                }
+                set(&mut self.secrets, name, Some(shares).filter(|it| !it.is_empty()));
+            }
+            Some(Output::PlainPorts(key, ports)) => set(&mut self.plain_ports, key, is_added.then_some(ports)),
+            // These two always exist, so the new value follows the removal of the old one.
+            Some(Output::Entries(entries)) => self.entries = entries,
+            Some(Output::GatewayApi(status)) => self.gateway_api = status,
+            None => {}
+        }
+    }
+}
+
+fn set<K: Ord + Clone, V: Clone>(map: &mut OrdMap<K, V>, key: K, value: Option<V>) {
+    match value {
+        Some(value) => map.insert(key, value),
+        None => map.remove(&key),
+    };
+}
+
+/// Outputs the Secrets and findings that a computation has collected.
+pub(crate) fn output_secrets_and_findings(store: &Store, compiled: Compiled) {
+    for (name, share) in compiled.secrets {
+        store.graph.output(Output::Secret(name, share));
+    }
+    store.report(compiled.findings);
+}
