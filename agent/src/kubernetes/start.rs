@@ -27,7 +27,7 @@ use super::state::{SecretsError, StateSecrets};
 use super::status::{self, InForce, StatusSources};
 use super::token_review::TokenReviewer;
 use super::trust::TrustObjects;
-use super::watch::{Objects, last_valid};
+use super::watch::{Objects, last_valid_files};
 use super::{accepted, properties, proxy_config, webhook};
 use crate::config::{Config, GatewayConfig};
 use crate::exports::signed_exports::SignedExports;
@@ -180,8 +180,8 @@ impl Cluster {
     ) -> Option<watch::Receiver<Arc<ClusterView>>> {
         let away_since = self.replica.away_since.clone();
         let path = config.state_dir().join("last-valid.json");
-        let (stored, record) = watch::channel(Arc::new(last_valid::load(&path)));
-        let keep = last_valid::keep(path, self.objects(), self.leadership(), stored);
+        let (stored, record) = watch::channel(Arc::new(last_valid_files::load(&path)));
+        let keep = last_valid_files::keep(path, self.objects(), self.leadership(), stored);
         telemetry::spawn(stop.clone().run_until_cancelled_owned(keep));
         let (client, objects) = (self.client.clone(), self.objects.clone());
         telemetry::spawn(super::watch::run(client, objects, away_since, record, metrics, stop.clone()));

@@ -12,7 +12,8 @@
 mod definitions;
 mod follow;
 mod gateways;
-pub(crate) mod last_valid;
+mod last_valid;
+pub(crate) mod last_valid_files;
 mod lost;
 mod objects;
 mod observed;
@@ -117,7 +118,7 @@ pub(crate) async fn run(
                 objects.send_replace(Arc::new(next));
             }
             Ok(()) = away_since.changed() => pace.handle_change(Instant::now()),
-            Ok(()) = last_valid.changed() => pace.handle_change(Instant::now()),
+            Ok(()) = last_valid.changed(), if !objects.borrow().refused.is_empty() => pace.handle_change(Instant::now()),
             _ = age.tick() => {
                 metrics.source_age(objects.borrow().lost_since);
                 if source.is_overdue() {

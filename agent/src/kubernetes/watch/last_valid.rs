@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use config::SharedInventory;
+use config::{Configuration, SharedInventory};
 use federation_crds::{Kind, Manifest, ManifestKey, parse_served};
 use mesh::CollectTree as _;
 use serde::{Deserialize, Serialize};
@@ -19,28 +19,74 @@ use crate::leadership::Leadership;
 use crate::state::{self, StateError};
 
 /// Bytes of all stored objects. Escaping and keys add to them, and a state file may have twice as many.
-const BUDGET: usize = 12 << 20;
-/// The least time between two writes.
-const WRITE_INTERVAL: Duration = Duration::from_secs(1);
+pub(super) const BUDGET: usize = 12 << 20;
+/// Bytes of recent objects, beyond which all objects are stored again.
+const RECENT_MAX: usize = 32 << 10;
 
-/// The content of `state/last-valid.json`.
+/// The JSON of objects, by `<plural>.<group>/<namespace>/<name>`. It is parsed only when it is needed.
+type Texts = BTreeMap<String, String>;
+
+/// The content of `state/last-valid.json`, with what has changed since.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct LastValid {
-    /// The JSON of each object, by `<plural>.<group>/<namespace>/<name>`. It is parsed only when it is needed.
-    objects: BTreeMap<String, String>,
+    objects: Arc<Texts>,
+    #[serde(skip)]
+    pub(super) recent: Recent,
+}
+
+/// The content of `state/last-valid-recent.json`. It keeps a change of one object from writing all of them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Recent {
+    /// The digest of the objects that these follow. Agents before 0.5.0 replace those and leave this file alone.
+    follows: String,
+    pub(super) objects: Texts,
 }
 
 impl LastValid {
     /// The stored content of an object, unless it is of an earlier object of that name or this build rejects it.
     pub(super) fn find(&self, key: &ManifestKey, uid: &str) -> Option<Manifest> {
-        let json = serde_json::from_str(self.objects.get(&name(key))?).ok()?;
+        let json = serde_json::from_str(self.text(key)?).ok()?;
         parse_served(key.kind, json, "").ok().filter(|manifest| manifest.metadata().uid.as_deref() == Some(uid))
     }
 
+    fn text(&self, key: &ManifestKey) -> Option<&String> {
+        self.recent.objects.get(&name(key)).or_else(|| self.objects.get(&name(key)))
+    }
+
+    /// The same objects without recent ones, ready to get some.
+    pub(super) fn sealed(self) -> Self {
+        let follows = identity::root_hash(&serde_json::to_vec(&self.objects).unwrap_or_default());
+        Self { recent: Recent { follows, objects: Texts::new() }, ..self }
+    }
+
+    /// Takes the stored recent objects, unless they follow another version.
+    pub(super) fn with_recent(mut self, recent: Recent) -> Self {
+        if recent.follows == self.recent.follows {
+            self.recent = recent;
+        }
+        self
+    }
+
+    /// Adds what has changed between two versions to the recent objects; `None` if those become too large. A deleted object
+    /// can stay, because no later one has its UID.
+    pub(super) fn with_changes(&self, before: &Configuration, after: &Configuration) -> Option<Self> {
+        let mut next = self.clone();
+        for key in after.changed_since(before).into_iter().filter(|key| key.kind.descriptor().is_configuration()) {
+            let json = after.get(key).and_then(|manifest| manifest.to_json().ok());
+            next.recent.objects.extend(json.map(|json| (name(key), json.to_string())));
+        }
+        (next.recent.objects.values().map(String::len).sum::<usize>() <= RECENT_MAX).then_some(next)
+    }
+
     /// What to store next. Beyond the budget, the namespaces with the most bytes lose objects, and rejected ones last.
-    fn followed_by(&self, inventory: &SharedInventory, refused: &BTreeMap<ManifestKey, String>, budget: usize) -> Self {
+    pub(super) fn followed_by(
+        &self,
+        inventory: &SharedInventory,
+        refused: &BTreeMap<ManifestKey, String>,
+        budget: usize,
+    ) -> Self {
         // Another agent may have stored what this one has not put into force yet.
-        let stored = |key: &ManifestKey| Some((key.clone(), self.objects.get(&name(key))?.clone()));
+        let stored = |key: &ManifestKey| Some((key.clone(), self.text(key)?.clone()));
         let mut all: BTreeMap<ManifestKey, String> = refused.keys().filter_map(stored).collect_tree();
         for manifest in inventory.manifests.iter() {
             // Services are many, and few of their fields can be rejected. Endpoints go out of date, and Secrets stay
@@ -65,76 +111,15 @@ impl LastValid {
             total += name.len() + json.len();
             total <= budget
         });
-        Self { objects: fitting.map(|(_, name, json)| (name, json)).collect_tree() }
+        Self {
+            objects: Arc::new(fitting.map(|(_, name, json)| (name, json)).collect_tree()),
+            recent: Recent::default(),
+        }
     }
 }
 
 fn name(key: &ManifestKey) -> String {
     format!("{}/{}/{}", key.kind.descriptor().definition_name(), key.namespace, key.name)
-}
-
-/// Reads the file. Without it rejected objects are lost, which is no reason not to start.
-pub(crate) fn load(path: &Path) -> LastValid {
-    let warn = |error: &StateError| {
-        tracing::error!(error = error as &dyn std::error::Error, "cannot load the last valid versions of objects")
-    };
-    state::read(path).inspect_err(warn).ok().flatten().unwrap_or_default()
-}
-
-/// Stores the objects while this agent leads, and reads what the leader stored while it does not.
-pub(crate) async fn keep(
-    path: PathBuf,
-    mut objects: watch::Receiver<Arc<Objects>>,
-    mut leadership: Leadership,
-    record: watch::Sender<Arc<LastValid>>,
-) {
-    let mut written: Option<Arc<Objects>> = None;
-    loop {
-        let (leads, mut is_failing) = (leadership.leads(), false);
-        if leadership.take_news(&path) {
-            let path = path.clone();
-            record.send_replace(Arc::new(tokio::task::spawn_blocking(move || load(&path)).await.unwrap_or_default()));
-            written = None;
-        }
-        let current = Arc::clone(&objects.borrow_and_update());
-        if leads && !written.as_ref().is_some_and(|written| is_same(written, &current)) {
-            let (path, objects, before) = (path.clone(), Arc::clone(&current), Arc::clone(&record.borrow()));
-            match tokio::task::spawn_blocking(move || store(&path, &objects, before)).await {
-                Ok(Ok(stored)) => {
-                    record.send_if_modified(|known| !Arc::ptr_eq(&std::mem::replace(known, stored), known));
-                    written = Some(current);
-                }
-                Ok(Err(error)) => {
-                    tracing::warn!(
-                        error = &error as &dyn std::error::Error,
-                        "failed to store the last valid versions of objects"
-                    );
-                    is_failing = !matches!(error, StateError::Newer { .. });
-                }
-                Err(_) => return,
-            }
-        }
-        tokio::time::sleep(WRITE_INTERVAL).await;
-        tokio::select! {
-            () = std::future::ready(()), if is_failing => {}
-            () = leadership.changed() => {}
-            changed = objects.changed() => if changed.is_err() { return },
-        }
-    }
-}
-
-fn is_same(one: &Objects, other: &Objects) -> bool {
-    let inventories = one.inventory.as_ref().zip(other.inventory.as_ref());
-    one.refused == other.refused && inventories.is_some_and(|(one, other)| one.is_configured_like(other))
-}
-
-/// Returns what is in the file afterwards. Blocking.
-fn store(path: &Path, objects: &Objects, before: Arc<LastValid>) -> Result<Arc<LastValid>, StateError> {
-    let next = objects.inventory.as_ref().map(|inventory| before.followed_by(inventory, &objects.refused, BUDGET));
-    match next.filter(|next| *next != *before) {
-        Some(next) => state::write_or_reload(path, next).map(Arc::new),
-        None => Ok(before),
-    }
 }
 
 #[cfg(test)]
@@ -163,6 +148,19 @@ mod tests {
         let manifest = inventory.manifests.iter().next().unwrap();
         assert_eq!(golden.find(&manifest.key(), "u").as_ref(), Some(manifest));
         assert_eq!(golden.find(&manifest.key(), "another"), None);
+    }
+
+    #[test]
+    fn a_recent_object_counts_only_after_the_objects_that_it_follows() {
+        let [before, after] = ["[{}]", "[]"].map(|rules| inventory(&policy("shop", 0).replace("[{}]", rules)));
+        let store = |all| LastValid::default().followed_by(all, &BTreeMap::new(), BUDGET).sealed();
+        let recent = store(&before).with_changes(&before.manifests, &after.manifests).unwrap().recent;
+        let key = after.manifests.iter().next().unwrap().key();
+        assert_eq!(store(&before).with_recent(recent.clone()).find(&key, "u").as_ref(), after.manifests.get(&key));
+
+        let many = inventory(&(0..500).map(|name| policy("shop", name)).collect::<String>());
+        assert_eq!(store(&many).with_recent(recent).find(&key, "u").as_ref(), many.manifests.get(&key));
+        assert_eq!(store(&before).with_changes(&before.manifests, &many.manifests), None);
     }
 
     #[test]

@@ -26,9 +26,9 @@ fn server() -> ApiServer {
 /// The source of a sole agent, and what it has stored.
 fn agent(server: &ApiServer, state: &Path) -> (Running, watch::Receiver<Arc<LastValid>>) {
     let path = state.join("last-valid.json");
-    let (stored, record) = watch::channel(Arc::new(last_valid::load(&path)));
+    let (stored, record) = watch::channel(Arc::new(last_valid_files::load(&path)));
     let source = start_with(server.clone(), record.clone());
-    telemetry::spawn(last_valid::keep(path, source.objects.clone(), Leadership::sole(), stored));
+    telemetry::spawn(last_valid_files::keep(path, source.objects.clone(), Leadership::sole(), stored));
     (source, record)
 }
 
@@ -36,8 +36,11 @@ fn agent(server: &ApiServer, state: &Path) -> (Running, watch::Receiver<Arc<Last
 async fn the_last_valid_content_survives_restarts_even_if_no_agent_saw_the_typo() {
     let (server, state) = (server(), tempfile::tempdir().expect("a directory"));
     let (mut first, mut record) = agent(&server, state.path());
-    let valid = first.until_names(&[POLICY]).await.inventory.clone();
+    let original = first.until_names(&[POLICY]).await.inventory.clone();
     record.changed().await.expect("stored");
+    server.set(POLICIES, policy("1", "notPaths"));
+    let valid = first.until("edited", |objects| objects.inventory != original).await.inventory.clone();
+    record.wait_for(|it| it.recent.objects.len() == 1).await.expect("stored");
     drop(first);
     server.set(POLICIES, policy("1", "path"));
     for _ in 0..2 {
