@@ -1,6 +1,7 @@
 //! What became of the objects of the Gateway API. Times, addresses and the state of pods are left to whoever writes it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use federation_crds::ManifestKey;
 use federation_crds::gateway_api::ParentReference;
@@ -91,7 +92,7 @@ pub struct PresentedCertificate {
     pub(crate) listener: String,
     /// The path of the reference.
     pub(crate) path: String,
-    pub(crate) secret: Secret,
+    pub(crate) secret: Arc<Secret>,
 }
 
 /// A condition without its time.

@@ -4,19 +4,12 @@
 //! breaks an object may be made while no agent runs: that is when the webhook cannot reject it.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use config::{Configuration, SharedInventory};
 use federation_crds::{Kind, Manifest, ManifestKey, parse_served};
 use mesh::CollectTree as _;
 use serde::{Deserialize, Serialize};
-use tokio::sync::watch;
-
-use super::objects::Objects;
-use crate::leadership::Leadership;
-use crate::state::{self, StateError};
 
 /// Bytes of all stored objects. Escaping and keys add to them, and a state file may have twice as many.
 pub(super) const BUDGET: usize = 12 << 20;
@@ -148,6 +141,10 @@ mod tests {
         let manifest = inventory.manifests.iter().next().unwrap();
         assert_eq!(golden.find(&manifest.key(), "u").as_ref(), Some(manifest));
         assert_eq!(golden.find(&manifest.key(), "another"), None);
+
+        let recent = serde_json::from_str(include_str!("../../state/golden/last-valid-recent.json")).unwrap();
+        let edited = golden.sealed().with_recent(recent).find(&manifest.key(), "u").unwrap();
+        assert_eq!(edited.to_json().unwrap()["spec"]["action"], "DENY");
     }
 
     #[test]

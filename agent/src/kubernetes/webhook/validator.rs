@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 
 use super::review::{ReviewError, decode};
 use super::verdict::{Verdict, verdict};
-use super::wait_budget::{FREE_WAIT, WaitBudget};
+use super::wait_budget::WaitBudget;
 use crate::kubernetes::status::InForce;
 
 /// How long an answer waits for findings. An object such as MeshConfig concerns the whole cluster.
@@ -75,10 +75,8 @@ impl Validator {
         telemetry::spawn(async move {
             let began = Instant::now();
             drop(answer.send(spawn_blocking(move || in_force.findings_of(&manifest)).await.ok()));
-            // Slow analyses get half of one core at most.
-            if began.elapsed() > FREE_WAIT {
-                tokio::time::sleep(began.elapsed()).await;
-            }
+            // Analysis gets half of one core at most.
+            tokio::time::sleep(began.elapsed()).await;
             drop(turn);
         });
         findings.await.ok().flatten()

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// A wait of this length costs nothing, so any number of ordinary objects is analyzed.
-pub(super) const FREE_WAIT: Duration = Duration::from_millis(100);
+const FREE_WAIT: Duration = Duration::from_millis(100);
 /// The total wait of a user who has applied nothing for a while.
 const BURST: Duration = Duration::from_secs(5);
 /// A wait is forgotten after this multiple of its duration.

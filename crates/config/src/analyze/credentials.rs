@@ -7,7 +7,7 @@ use incremental::Table;
 use mesh::model::Secret;
 
 use crate::compile::gateway_api::presented_certificates;
-use crate::compile::secrets::material;
+use crate::compile::secrets::shared_material;
 use crate::finding::{Finding, codes};
 use crate::finding_set::FindingSet;
 use crate::object::{finding, reference_of};
@@ -20,7 +20,7 @@ use crate::resolve::secrets::places;
 pub(super) struct KeyPair {
     object: ManifestKey,
     path: String,
-    secret: Secret,
+    secret: Arc<Secret>,
 }
 
 /// No computation can check them, because that takes a clock.
@@ -39,7 +39,7 @@ pub(super) fn of_object(resolved: &Resolved<'_>, object: &Manifest) -> Vec<KeyPa
         let named = namespaces.iter().map(|namespace| resolved.secrets.get(namespace, credential.name));
         // The pods of a Gateway may be unknown. Its Secret is then looked for in the usual places.
         let usual = namespaces.is_empty().then(|| resolved.secrets.of_rule(object.namespace(), credential.name));
-        let secrets = named.chain(usual).filter_map(|it| Some(material(&it.key, it.secret?)));
+        let secrets = named.chain(usual).filter_map(|it| shared_material(resolved, &it.key));
         pairs.extend(secrets.map(|secret| KeyPair { object: object.key(), path: credential.path.clone(), secret }));
     }
     pairs

@@ -1,6 +1,7 @@
 //! ServiceEntries that disagree on the protocol of a port.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use federation_crds::Manifest;
 
@@ -8,23 +9,22 @@ use super::findings::{FindingDetails, Findings};
 use crate::compile::istio::traffic::objects::overlap;
 use crate::finding::codes;
 use crate::resolve::Resolved;
-use crate::resolve::hosts::normal;
+use crate::resolve::hosts::{Entry, normal};
+use crate::resolve::stage::Stage;
 
 pub(super) fn check(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
     let (Manifest::ServiceEntry(entry), Ok(namespace)) = (manifest, manifest.namespace().parse()) else { return };
     let visible_to = resolved.scoping.visibility(manifest.kind(), &entry.spec.export_to, &namespace);
     for host in entry.spec.hosts.iter().map(|host| normal(host)) {
-        let mut declared: BTreeMap<i64, Vec<(String, &Manifest)>> = BTreeMap::new();
-        let others = resolved.hosts.entries_named(&host);
-        for other in others.iter().filter(|it| overlap(&it.visible_to, &visible_to)) {
-            for (_, port, protocol) in ports(&other.manifest) {
-                declared.entry(port).or_default().push((protocol, &other.manifest));
-            }
-        }
+        let declared = resolved.memo(Stage::Reports, &host, |resolved, host, _| declared(resolved, host));
         for (index, port, own) in ports(manifest) {
-            let Some((protocol, other)) = declared.get(&port).into_iter().flatten().find(|it| it.0 != own) else {
+            let mut others = declared.get(&port).into_iter().flatten();
+            let Some((protocol, other)) =
+                others.find(|(protocol, other)| *protocol != own && overlap(&other.visible_to, &visible_to))
+            else {
                 continue;
             };
+            let other = &other.manifest;
             let details = FindingDetails {
                 path: &format!("spec.ports[{index}].protocol"),
                 message: format!("{host}:{port} is {own:?} in this ServiceEntry and {protocol:?} in {}", other.key()),
@@ -33,6 +33,17 @@ pub(super) fn check(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut
             findings.add_for(manifest, codes::CONFLICTING_ENTRY_PROTOCOLS, details);
         }
     }
+}
+
+/// For each port of a host, the protocols and the entries that declare them.
+fn declared(resolved: &Resolved<'_>, host: &str) -> BTreeMap<i64, Vec<(String, Arc<Entry>)>> {
+    let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for entry in resolved.hosts.entries_named(host) {
+        for (_, port, protocol) in ports(&entry.manifest) {
+            all.entry(port).or_default().push((protocol, Arc::clone(&entry)));
+        }
+    }
+    all
 }
 
 /// The position, number and protocol of each port. A UDP port is another port than the TCP port of its number.

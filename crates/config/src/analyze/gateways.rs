@@ -1,6 +1,7 @@
 //! What goes wrong at gateways: shared certificates, claims that nobody verifies, subsets that are bypassed.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use federation_crds::istio::gateway::{Server, TlsMode};
 use federation_crds::{Kind, Manifest, ManifestKey};
@@ -15,6 +16,8 @@ use crate::object::has_labels;
 use crate::resolve::Resolved;
 use crate::resolve::gateways::{Gateways, ResolvedGateway};
 use crate::resolve::routes::{Backend, Route};
+use crate::resolve::stage::Stage;
+use crate::resolve::store::Store;
 
 /// For each host, the VirtualServices for sidecars that select its subsets.
 const DIVIDED: Table<str, ManifestKey> = Table::declare();
@@ -105,7 +108,7 @@ pub(super) fn bypassed_subsets(resolved: &Resolved<'_>, route: &Route<'_>, findi
             DIVIDED.write(&resolved.graph, &host, manifest.key());
         } else if is_for_gateways
             && !has_subset
-            && let Some(other) = DIVIDED.all(&resolved.graph, &host).first()
+            && let Some(other) = &*first_dividing(resolved, &host)
         {
             let message =
                 format!("{other} selects subsets of {}, but not for requests through a gateway", destination.host);
@@ -113,4 +116,8 @@ pub(super) fn bypassed_subsets(resolved: &Resolved<'_>, route: &Route<'_>, findi
             findings.add_for(manifest, codes::SUBSETS_BYPASSED, FindingDetails { path, message, hint });
         }
     }
+}
+
+fn first_dividing(store: &Store, host: &String) -> Arc<Option<Arc<ManifestKey>>> {
+    store.memo(Stage::Analysis, host, |store, host| DIVIDED.unsorted(&store.graph, host).into_iter().min())
 }

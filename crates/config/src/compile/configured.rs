@@ -104,7 +104,9 @@ impl Configured {
             Some(Output::Secret(name, share)) => {
                 changed.secrets.insert(name.clone());
                 let mut shares = self.secrets.remove(&name).unwrap_or_default();
-                match shares.iter().position(|it| !is_added && *it == share) {
+                // A removal brings the very value that was added, so large Secrets need not be compared.
+                let is_same = |it: &SharedSecret| Arc::ptr_eq(&it.secret, &share.secret) && it.readers == share.readers;
+                match shares.iter().position(|it| !is_added && is_same(it)) {
                     Some(position) => _ = shares.swap_remove(position),
                     None => shares.push(share),
                 }

@@ -9,7 +9,9 @@ use crate::compile::compiled::{Compiled, SharedSecret};
 use crate::finding::{Code, codes};
 use crate::inventory::Configuration;
 use crate::object;
-use crate::resolve::secrets::ResolvedSecret;
+use crate::resolve::secrets::{ResolvedSecret, Secrets};
+use crate::resolve::stage::Stage;
+use crate::resolve::store::Store;
 
 /// The expected content of a Secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -78,6 +80,24 @@ pub fn read_secret(manifests: &Configuration, key: &str) -> Option<mesh::model::
     let (namespace, name) = key.split_once('/')?;
     let Manifest::Secret(secret) = manifests.get(&object::key(Kind::Secret, namespace, name))? else { return None };
     Some(material(key, secret))
+}
+
+/// The same as [`read_secret`]. Thousands of fields can name one large Secret, and they all share the result.
+pub(crate) fn shared_material(store: &Store, key: &String) -> Option<Arc<mesh::model::Secret>> {
+    Arc::unwrap_or_clone(store.memo(Stage::Names, key, |store, key| {
+        let (namespace, name) = key.split_once('/')?;
+        Some(Arc::new(material(key, Secrets { store }.named(namespace, name).secret?)))
+    }))
+}
+
+/// Material with a name of its own, the roots of one Secret, and the key pair of another.
+pub(crate) fn combined_material(store: &Store, keys: &(String, String, Option<String>)) -> Arc<mesh::model::Secret> {
+    store.memo(Stage::Objects, keys, |store, (name, roots, pair)| {
+        let [roots, pair] = [Some(roots), pair.as_ref()]
+            .map(|key| shared_material(store, key?))
+            .map(|it| Arc::unwrap_or_clone(it.unwrap_or_default()));
+        mesh::model::Secret { name: name.clone(), ca: roots.ca, crl: roots.crl, ..pair }
+    })
 }
 
 /// Kubernetes' names (`tls.crt` …) or Istio's generic ones (`cert` …).

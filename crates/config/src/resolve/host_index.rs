@@ -35,7 +35,9 @@ impl Store {
         let suffixes = self.memo(Stage::Merges, &kind, |store, kind| -> BTreeSet<String> {
             WILDCARDS.unsorted(&store.graph, kind).iter().map(|wildcard| wildcard[1..].to_owned()).collect_tree()
         });
-        let own = host.char_indices().skip(1).map(|(at, _)| &host[at..]).chain([""]);
+        // Only in a ServiceEntry, the star can stand for nothing.
+        let own =
+            host.char_indices().skip(usize::from(kind != Kind::ServiceEntry)).map(|(at, _)| &host[at..]).chain([""]);
         let wildcards = own.filter(|suffix| suffixes.contains(*suffix)).map(|suffix| format!("*{suffix}"));
         let exact = self.has_objects_for(kind, host).then(|| host.to_owned());
         exact.into_iter().chain(wildcards.filter(|wildcard| wildcard != host)).collect()

@@ -34,7 +34,7 @@ const NEED_DISCOVERY: [Kind; 13] = [
 pub(crate) struct Scoping {
     defaults: ExportDefaults,
     selectors: Vec<NamespaceSelector>,
-    /// Whether each declared namespace is selected. The mesh's own namespaces always are.
+    /// Whether a namespace is selected, if its name alone does not tell. The mesh's own namespaces always are.
     declared: BTreeMap<String, bool>,
     /// `serviceEntryVisibility`, with the labels of the declared namespaces.
     entries: Option<(EntryVisibility, BTreeMap<String, Labels>)>,
@@ -54,7 +54,9 @@ impl Scoping {
         }
         for (name, labels) in namespaces() {
             let is_selected = scoping.matches(&name, labels);
-            scoping.declared.insert(name, is_selected);
+            if is_selected != scoping.matches(&name, Labels::new()) {
+                scoping.declared.insert(name, is_selected);
+            }
         }
         let own = [config.root_namespace.as_str(), ROOT_NAMESPACE, SYSTEM_NAMESPACE];
         scoping.declared.extend(own.map(|name| (name.to_owned(), true)));

@@ -25,7 +25,7 @@ pub type WantedSecrets = BTreeSet<ManifestKey>;
 
 /// The Secrets of a cluster.
 pub(crate) struct Secrets<'a> {
-    pub(super) store: &'a Store,
+    pub(crate) store: &'a Store,
 }
 
 /// What a name leads to.

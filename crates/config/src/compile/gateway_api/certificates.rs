@@ -5,7 +5,7 @@ use federation_crds::gateway_api::{GatewayListener, ListenerTls};
 
 use super::material::key_pair;
 use super::problem::Problem;
-use crate::compile::secrets::material;
+use crate::compile::secrets::shared_material;
 use crate::gateway_status::PresentedCertificate;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::GatewayApi;
@@ -60,11 +60,11 @@ fn of_owner(resolved: &Resolved<'_>, owner: &Manifest, listeners: &[GatewayListe
         };
         let all = ListenerCertificates::read(resolved, owner, tls, &format!("spec.listeners[{index}]"));
         for (found, path) in all.found.iter().zip(all.paths) {
-            presented.extend(found.secret.map(|secret| PresentedCertificate {
+            presented.extend(shared_material(resolved, &found.key).map(|secret| PresentedCertificate {
                 owner: owner.key(),
                 listener: listener.name.clone(),
                 path,
-                secret: material(&found.key, secret),
+                secret,
             }));
         }
     }

@@ -2,7 +2,7 @@
 
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::PolicyRule;
-use federation_crds::{Kind, Manifest, texts};
+use federation_crds::{Kind, texts};
 use mesh::model::ObjectRef;
 
 use crate::finding::{Finding, codes};

@@ -33,6 +33,8 @@ pub(crate) struct BoundRoutes {
     pub(crate) requested_hosts: Arc<[HostPattern]>,
     /// The compiled routes.
     pub(crate) routes: Arc<HostRoutes>,
+    /// If its `exportTo` names its own namespace and others: the routes for the former, and for the latter.
+    halves: Option<[Arc<HostRoutes>; 2]>,
 }
 
 /// The VirtualServices that name a Gateway.
@@ -107,23 +109,28 @@ fn by_reach(
                 && other.routes.origin != bound.routes.origin
                 && share_host(bound, other)
         };
-        let seen_by = |namespaces| {
-            let routes =
-                HostRoutes { visible_to: Visibility::Namespaces(namespaces), ..HostRoutes::clone(&bound.routes) };
-            Arc::new(BoundRoutes { routes: Arc::new(routes), ..BoundRoutes::clone(bound) })
+        let half = |index: usize| {
+            let routes = Arc::clone(&bound.halves.as_ref()?[index]);
+            Some(Arc::new(BoundRoutes { routes, ..BoundRoutes::clone(bound) }))
         };
         match &bound.routes.visible_to {
             Visibility::Everywhere => public.push(bound.clone()),
             Visibility::Namespaces(all) if !all.contains(&bound.namespace) => named.push(bound.clone()),
             Visibility::Namespaces(all) if all.len() > 1 && oldest_first.iter().any(competes) => {
-                let (home, others) = all.iter().cloned().partition(|namespace| *namespace == bound.namespace);
-                own.push(seen_by(home));
-                named.push(seen_by(others));
+                own.extend(half(0));
+                named.extend(half(1));
             }
             Visibility::Namespaces(_) => own.push(bound.clone()),
         }
     }
     own.into_iter().chain(named).chain(public).collect()
+}
+
+fn halves(routes: &HostRoutes, own: &Namespace) -> Option<[Arc<HostRoutes>; 2]> {
+    let Visibility::Namespaces(all) = &routes.visible_to else { return None };
+    let (home, others) = all.iter().cloned().partition(|namespace| namespace == own);
+    let seen_by = |some| Arc::new(HostRoutes { visible_to: Visibility::Namespaces(some), ..routes.clone() });
+    (all.len() > 1 && all.contains(own)).then(|| [home, others].map(seen_by))
 }
 
 struct VirtualServiceCompiler<'a, 'b> {
@@ -156,7 +163,13 @@ impl VirtualServiceCompiler<'_, '_> {
         note_claims(&routes, self.notes);
         let requested_hosts =
             spec.hosts.iter().filter_map(|host| self.hosts.requested_name(host, namespace).parse().ok()).collect();
-        BoundRoutes { namespace: namespace.clone(), hosts: hosts.into(), requested_hosts, routes: Arc::new(routes) }
+        BoundRoutes {
+            namespace: namespace.clone(),
+            hosts: hosts.into(),
+            requested_hosts,
+            halves: halves(&routes, namespace),
+            routes: Arc::new(routes),
+        }
     }
 
     fn http(&mut self, object: &Object, spec: &VirtualServiceSpec) -> Vec<Arc<HttpRule>> {

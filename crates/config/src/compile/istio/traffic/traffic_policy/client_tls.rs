@@ -97,7 +97,7 @@ impl SecretResolver<'_> {
     /// Resolves a Secret in the clients' namespace: that of the rule, or that of the gateways.
     fn named(&mut self, name: &str, path: &str, notes: &mut Notes<'_>) -> TlsMaterial {
         let found = self.secrets.of_rule(self.namespace.as_str(), name);
-        self.named.extend(self.read(&found, &format!("{path}.credentialName"), notes).map(Arc::new));
+        self.named.extend(self.read(&found, &format!("{path}.credentialName"), notes));
         TlsMaterial::Secret(found.key)
     }
 
@@ -123,20 +123,21 @@ impl SecretResolver<'_> {
                 format!("{}:roots-for:{}", roots.key, pair.key),
                 self.read(&pair, &format!("{path}.credentialName"), notes),
             ),
-            None => (format!("{}:roots", roots.key), Some(Secret::default())),
+            None => (format!("{}:roots", roots.key), None),
         };
         let Some(roots) = self.read(&roots, &field, notes) else { return TlsMaterial::Secret(name) };
         if let Some(wrong) = check_secret(&roots, CredentialKind::Roots) {
             let hint = "put certificates in PEM format under the key ca.crt";
             notes.add(codes::INVALID_CREDENTIAL, field, format!("Secret {} {wrong}", roots.name), hint);
-        } else if let Some(pair) = pair {
-            self.named.push(Arc::new(Secret { name: name.clone(), ca: roots.ca, crl: roots.crl, ..pair }));
+        } else if pair.is_some() || !is_mutual {
+            let keys = (name.clone(), roots.name.clone(), pair.map(|it| it.name.clone()));
+            self.named.push(secrets::combined_material(self.secrets.store, &keys));
         }
         TlsMaterial::Secret(name)
     }
 
     /// The content of a Secret. A missing Secret is a finding.
-    fn read(&self, found: &ResolvedSecret<'_>, field: &str, notes: &mut Notes<'_>) -> Option<Secret> {
+    fn read(&self, found: &ResolvedSecret<'_>, field: &str, notes: &mut Notes<'_>) -> Option<Arc<Secret>> {
         if found.secret.is_none() {
             let (_, name) = found.key.split_once('/').unwrap_or_default();
             let message = format!("Secret {name:?} not found");
@@ -145,7 +146,7 @@ impl SecretResolver<'_> {
             let (message, hint) = found.unread.map_or((message, hint), |it| (it.message(), it.hint()));
             notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, field, message, hint);
         }
-        Some(secrets::material(&found.key, found.secret?))
+        secrets::shared_material(self.secrets.store, &found.key)
     }
 }
 
