@@ -8,7 +8,7 @@ use federation_crds::istio::authorization_policy::PolicyRule;
 use mesh::CollectTree as _;
 use mesh::model::{GatewayConfig, ServerTlsMode, Workload};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::compile::workload::LISTENERS;
 use crate::finding::{Code, codes};
 use crate::object::namespace_of_key;
@@ -24,12 +24,9 @@ type Note = (Code, String, &'static str);
 pub(super) fn check(resolved: &Resolved<'_>, Policy { manifest, selection }: &Policy, findings: &mut Findings) {
     let Manifest::AuthorizationPolicy(policy) = manifest else { return };
     if policy.spec.target_ref.iter().chain(&policy.spec.target_refs).any(|target| target.kind == "Service") {
-        let details = FindingDetails {
-            path: "spec.targetRefs",
-            message: "applies to all ports of the Service's pods, while Istio's sidecars ignore it".to_owned(),
-            hint: "select the pods with spec.selector instead",
-        };
-        findings.add_for(manifest, codes::DIFFERS_FROM_ISTIO, details);
+        let message = "applies to all ports of the Service's pods, while Istio's sidecars ignore it".to_owned();
+        let hint = "select the pods with spec.selector instead";
+        findings.add_for(manifest, codes::DIFFERS_FROM_ISTIO, "spec.targetRefs", message, hint);
     }
     let gateways = running_gateways(resolved);
     let selected = gateways.iter().filter(|(pod, workload)| selection.selects(pod, workload));
@@ -48,7 +45,7 @@ pub(super) fn check(resolved: &Resolved<'_>, Policy { manifest, selection }: &Po
             selected.iter().find_map(|gateway| identity_without_mesh_tls(rule, gateway)),
         ];
         for (code, message, hint) in notes.into_iter().flatten() {
-            findings.add_for(manifest, code, FindingDetails { path: &format!("spec.rules[{index}]"), message, hint });
+            findings.add_for(manifest, code, &format!("spec.rules[{index}]"), message, hint);
         }
     }
 }

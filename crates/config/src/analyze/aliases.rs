@@ -3,7 +3,7 @@
 use federation_crds::{Manifest, Service};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 use crate::resolve::Resolved;
 
@@ -30,12 +30,8 @@ fn external_name(resolved: &Resolved<'_>, manifest: &Manifest, service: &Service
     if alias.in_mesh
         && let Err(missing) = resolved.hosts.lookup(&alias.host, &key.namespace)
     {
-        let details = FindingDetails {
-            path: "spec.externalName",
-            message: format!("host {:?} not found", alias.host),
-            hint: missing.hint(),
-        };
-        findings.add_for(manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, details);
+        let message = format!("host {:?} not found", alias.host);
+        findings.add_for(manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, "spec.externalName", message, missing.hint());
     }
     let ports = service.spec.iter().flat_map(|spec| spec.ports.iter().flatten()).enumerate();
     for (index, port) in ports {
@@ -50,7 +46,7 @@ fn external_name(resolved: &Resolved<'_>, manifest: &Manifest, service: &Service
                 "has no effect: an ExternalName Service is a DNS alias and does not translate ports".to_owned();
             let hint =
                 "connect to the port of the external host directly, or use a ServiceEntry to map one port to another";
-            findings.add_for(manifest, codes::WITHOUT_EFFECT, FindingDetails { path: &path, message, hint });
+            findings.add_for(manifest, codes::WITHOUT_EFFECT, &path, message, hint);
         }
     }
 }
@@ -62,5 +58,5 @@ fn rule_of(resolved: &Resolved<'_>, manifest: &Manifest, host: &str, path: &str,
     };
     let message = format!("{host} is an alias of {}, whose routes and policies apply instead", alias.host);
     let hint = format!("use {}", alias.host);
-    findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, FindingDetails { path, message, hint: &hint });
+    findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, path, message, &hint);
 }

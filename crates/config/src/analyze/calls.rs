@@ -8,7 +8,7 @@ use federation_crds::istio::request_authentication::JwtRule;
 use mesh::CollectTree as _;
 use mesh::model::{CallTarget, Namespace, UrlServer, has_top_level_domain};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 use crate::object::namespace_of_key;
 use crate::resolve::Resolved;
@@ -19,7 +19,7 @@ use crate::resolve::policy_index::Policy;
 pub(super) fn check(resolved: &Resolved<'_>, policy: &Policy, findings: &mut Findings) {
     let mut report = |path: &str, problems: Vec<Problem>| {
         for Problem { code, message, hint } in problems {
-            findings.add_for(&policy.manifest, code, FindingDetails { path, message, hint: &hint });
+            findings.add_for(&policy.manifest, code, path, message, &hint);
         }
     };
     match &policy.manifest {

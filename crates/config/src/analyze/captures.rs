@@ -10,7 +10,7 @@ use ipnet::IpNet;
 use mesh::CollectTree as _;
 use mesh::model::{HostPattern, Namespace, Visibility};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::compile::steps::ENTRIES;
 use crate::finding::codes;
 use crate::object::age;
@@ -54,7 +54,7 @@ fn check_hosts(
 fn report(manifest: &Manifest, path: &str, owner: Option<String>, findings: &mut Findings) {
     let Some(owner) = owner else { return };
     let message = format!("captures traffic for {owner}, including traffic from clients in other namespaces");
-    findings.add_for(manifest, codes::CAPTURES_FOREIGN_HOST, FindingDetails { path, message, hint: HINT });
+    findings.add_for(manifest, codes::CAPTURES_FOREIGN_HOST, path, message, HINT);
 }
 
 fn affects_others(resolved: &Resolved<'_>, manifest: &Manifest, export_to: &[String], own: &Namespace) -> bool {

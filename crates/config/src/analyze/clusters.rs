@@ -11,7 +11,7 @@ use super::analyzer::Analyzer;
 use super::credentials;
 use super::excerpt::{self, Gaps};
 use super::exported_routing::Hashing;
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::Finding;
 use crate::finding::codes;
 use crate::inventory::Inventory;
@@ -182,7 +182,7 @@ fn exports(own: &ClusterManifests, other: &ClusterManifests, findings: &mut Find
         let message =
             format!("{} also exports {name}, with different settings: {}", other.mesh.cluster, differing.join("; "));
         let hint = "give the Services the same ports and protocols; the oldest export takes precedence";
-        findings.add(object, codes::INCONSISTENT_ACROSS_CLUSTERS, FindingDetails { path: "", message, hint });
+        findings.add(object, codes::INCONSISTENT_ACROSS_CLUSTERS, "", message, hint);
     }
 }
 
@@ -225,11 +225,7 @@ fn differences(own: &ClusterManifests, other: &ClusterManifests, findings: &mut 
             other.mesh.cluster
         );
         let hint = "apply the same object to both clusters if their clients should behave the same way";
-        findings.add(
-            crate::reference_of(key),
-            codes::DIFFERENT_ACROSS_CLUSTERS,
-            FindingDetails { path, message, hint },
-        );
+        findings.add(crate::reference_of(key), codes::DIFFERENT_ACROSS_CLUSTERS, path, message, hint);
     }
 }
 

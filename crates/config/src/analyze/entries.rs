@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use federation_crds::Manifest;
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::compile::istio::traffic::objects::overlap;
 use crate::finding::codes;
 use crate::resolve::Resolved;
@@ -25,12 +25,10 @@ pub(super) fn check(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut
                 continue;
             };
             let other = &other.manifest;
-            let details = FindingDetails {
-                path: &format!("spec.ports[{index}].protocol"),
-                message: format!("{host}:{port} is {own:?} in this ServiceEntry and {protocol:?} in {}", other.key()),
-                hint: "use the same protocol in both ServiceEntries, or export them to different namespaces",
-            };
-            findings.add_for(manifest, codes::CONFLICTING_ENTRY_PROTOCOLS, details);
+            let path = &format!("spec.ports[{index}].protocol");
+            let message = format!("{host}:{port} is {own:?} in this ServiceEntry and {protocol:?} in {}", other.key());
+            let hint = "use the same protocol in both ServiceEntries, or export them to different namespaces";
+            findings.add_for(manifest, codes::CONFLICTING_ENTRY_PROTOCOLS, path, message, hint);
         }
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use mesh::model::{ClusterName, HASHED_PODS_MAX, ObjectRef, ServiceConfig, ServiceName};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::compile::configured::Configured;
 use crate::compile::exported::{exported_routing, has_hash, routing_among};
 use crate::finding::codes;
@@ -27,8 +27,7 @@ pub(super) fn check(store: &Store, name: &ServiceName, config: &ServiceConfig, f
     if routing.lists_pods && store.endpoints(name).iter().filter(|it| it.ready).count() > HASHED_PODS_MAX {
         let message = format!("sticky sessions from other clusters use only {HASHED_PODS_MAX} of the pods of {name}");
         let hint = "use sessionPersistence in the clients' routes, which has no limit, or run fewer pods";
-        let details = FindingDetails { path: "", message, hint };
-        found.add(object("ServiceExport", name), codes::SESSIONS_NOT_STICKY, details);
+        found.add(object("ServiceExport", name), codes::SESSIONS_NOT_STICKY, "", message, hint);
     }
 }
 
@@ -59,7 +58,7 @@ impl Hashing {
             let message = format!("sessions change pods in {exporter}, because its export of {service} lists no pods");
             let hint =
                 "set consistentHash or sessionAffinity in that cluster too, and leave isthmus.dev/export-routing on";
-            found.add(object.clone(), codes::SESSIONS_NOT_STICKY, FindingDetails { path: "", message, hint });
+            found.add(object.clone(), codes::SESSIONS_NOT_STICKY, "", message, hint);
         }
     }
 }

@@ -9,7 +9,7 @@ use incremental::Table;
 use mesh::model::{GatewayConfig, MESH_GATEWAY};
 
 use super::excerpt::Gaps;
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::compile::workload::WORKLOADS;
 use crate::finding::codes;
 use crate::object::has_labels;
@@ -41,14 +41,12 @@ pub(super) fn shared_certificates(gateways: &Gateways, findings: &mut Findings) 
         for (own, index) in users {
             let others = users.iter().filter(|(other, _)| other.name != own.name && same_workload(own, other));
             let Some(other) = others.map(|(other, _)| &other.name).min() else { continue };
-            let details = FindingDetails {
-                path: &format!("spec.servers[{index}].tls"),
-                message: format!(
-                    "Gateway {other} also presents {certificate}; a client that reuses its connection finds no route"
-                ),
-                hint: "list all hosts of the certificate in one server, or give each server its own certificate",
-            };
-            findings.add_for(&own.manifest, codes::DUPLICATE_CERTIFICATE, details);
+            let path = &format!("spec.servers[{index}].tls");
+            let message = format!(
+                "Gateway {other} also presents {certificate}; a client that reuses its connection finds no route"
+            );
+            let hint = "list all hosts of the certificate in one server, or give each server its own certificate";
+            findings.add_for(&own.manifest, codes::DUPLICATE_CERTIFICATE, path, message, hint);
         }
     }
 }
@@ -74,12 +72,10 @@ pub(super) fn unverified_claims(
             let mut here =
                 rule.matches.iter().filter(|it| it.gateways.is_empty() || it.gateways.contains(&server.gateway));
             if here.any(|it| !it.claims.is_empty() || !it.without_claims.is_empty()) {
-                let details = FindingDetails {
-                    path: &format!("{}.match", rule.origin.path),
-                    message: format!("Gateway {} does not verify tokens, so no request has claims", server.gateway),
-                    hint: "add a RequestAuthentication that selects the gateway's pods",
-                };
-                findings.add(rule.origin.object.as_ref().clone(), codes::CLAIM_ROUTING, details);
+                let path = &format!("{}.match", rule.origin.path);
+                let message = format!("Gateway {} does not verify tokens, so no request has claims", server.gateway);
+                let hint = "add a RequestAuthentication that selects the gateway's pods";
+                findings.add(rule.origin.object.as_ref().clone(), codes::CLAIM_ROUTING, path, message, hint);
             }
         }
     }
@@ -113,7 +109,7 @@ pub(super) fn bypassed_subsets(resolved: &Resolved<'_>, route: &Route<'_>, findi
             let message =
                 format!("{other} selects subsets of {}, but not for requests through a gateway", destination.host);
             let hint = "specify the subsets in this VirtualService too";
-            findings.add_for(manifest, codes::SUBSETS_BYPASSED, FindingDetails { path, message, hint });
+            findings.add_for(manifest, codes::SUBSETS_BYPASSED, path, message, hint);
         }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use mesh::CollectTree as _;
 use mesh::model::{GatewayConfig, HttpMatch, Listener, ObjectRef, Origin, Server, StringMatch, VirtualHost};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 
 pub(super) fn check(gateway: &GatewayConfig, findings: &mut Findings) {
@@ -29,12 +29,10 @@ fn check_host(listener: &Listener, server: &Server, host: &VirtualHost, findings
     let Some(taker) = taker else { return };
     let also_there: BTreeSet<&ObjectRef> = winner.routes_for(name).flat_map(objects_of).collect_tree();
     for route in objects_of(host).difference(&also_there) {
-        let details = FindingDetails {
-            path: if server.protocol.is_isolated() { "spec.hostnames" } else { "spec.hosts" },
-            message: format!("{taker} gets all traffic for {name} on port {}", listener.port),
-            hint: "attach the route to that listener, or use another host name",
-        };
-        findings.add(ObjectRef::clone(route), codes::ROUTE_OVERRIDDEN, details);
+        let path = if server.protocol.is_isolated() { "spec.hostnames" } else { "spec.hosts" };
+        let message = format!("{taker} gets all traffic for {name} on port {}", listener.port);
+        let hint = "attach the route to that listener, or use another host name";
+        findings.add(ObjectRef::clone(route), codes::ROUTE_OVERRIDDEN, path, message, hint);
     }
 }
 

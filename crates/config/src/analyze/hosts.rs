@@ -2,7 +2,7 @@
 
 use mesh::model::HostPattern;
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::routes::{Parent, Route, attach, server_host};
@@ -22,6 +22,6 @@ pub(super) fn check(resolved: &Resolved<'_>, route: &Route<'_>, findings: &mut F
         }
         let message = format!("Gateway {name} serves none of {}", object.spec.hosts.join(", "));
         let hint = "add the host to spec.servers[].hosts of the Gateway, as a fully qualified name";
-        findings.add_for(manifest, codes::HOST_NOT_IN_GATEWAY, FindingDetails { path: "spec.hosts", message, hint });
+        findings.add_for(manifest, codes::HOST_NOT_IN_GATEWAY, "spec.hosts", message, hint);
     }
 }

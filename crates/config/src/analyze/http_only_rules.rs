@@ -4,7 +4,7 @@ use federation_crds::Manifest;
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::{Action, Operation, PolicyRule, Source};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::compile::workload::LISTENERS;
 use crate::finding::codes;
 use crate::resolve::Resolved;
@@ -18,12 +18,10 @@ pub(super) fn check(resolved: &Resolved<'_>, own @ Policy { manifest, .. }: &Pol
         return;
     }
     for (index, _) in policy.spec.rules.iter().enumerate().filter(|(_, rule)| is_for_http_only(rule)) {
-        let details = FindingDetails {
-            path: &format!("spec.rules[{index}]"),
-            message: "denies all traffic on TCP ports, because the rule has only HTTP fields".to_owned(),
-            hint: "limit the rule to its HTTP ports with to[].operation.ports",
-        };
-        findings.add_for(manifest, codes::SCHEMA_WARNING, details);
+        let path = &format!("spec.rules[{index}]");
+        let message = "denies all traffic on TCP ports, because the rule has only HTTP fields".to_owned();
+        let hint = "limit the rule to its HTTP ports with to[].operation.ports";
+        findings.add_for(manifest, codes::SCHEMA_WARNING, path, message, hint);
     }
 }
 

@@ -9,7 +9,7 @@ use incremental::Table;
 use mesh::CollectTree as _;
 use mesh::model::{HostPattern, Namespace, Protocol, ServiceConfig};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::cluster_service;
@@ -49,7 +49,7 @@ pub(super) fn hiding_rules(config: &ServiceConfig, findings: &mut Findings) {
     for (object, path) in hiding {
         let message = "other clients use the next rule for the host; in Istio, this rule can hide it".to_owned();
         let hint = "add a rule for the other clients, with the same namespace and host";
-        findings.add(object.clone(), codes::DIFFERS_FROM_ISTIO, FindingDetails { path, message, hint });
+        findings.add(object.clone(), codes::DIFFERS_FROM_ISTIO, path, message, hint);
     }
 }
 
@@ -192,8 +192,7 @@ impl Check<'_, '_> {
                 self.add(path, message.to_owned(), "set the protocol");
             } else if spec.resolution == Resolution::None {
                 let message = format!("matches the connections to port {} of every server", port.number);
-                let details = FindingDetails { path, message, hint };
-                self.findings.add_for(self.manifest, codes::ENTRY_WITHOUT_ADDRESSES, details);
+                self.findings.add_for(self.manifest, codes::ENTRY_WITHOUT_ADDRESSES, path, message, hint);
             } else {
                 let message = format!(
                     "gets the connections to port {} of other servers if it has TLS or a route, or with REGISTRY_ONLY; \
@@ -214,6 +213,6 @@ impl Check<'_, '_> {
     }
 
     fn add(&mut self, path: &str, message: String, hint: &str) {
-        self.findings.add_for(self.manifest, codes::DIFFERS_FROM_ISTIO, FindingDetails { path, message, hint });
+        self.findings.add_for(self.manifest, codes::DIFFERS_FROM_ISTIO, path, message, hint);
     }
 }

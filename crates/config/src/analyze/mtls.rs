@@ -7,7 +7,7 @@ use mesh::model::{
     AuthorizationRules, ClientTls, DestinationRules, Endpoint, MtlsMode, Resolution, ServiceConfig, ServiceName,
 };
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::compile::compiled::Entries;
 use crate::compile::workload::{WITHOUT_MTLS, WORKLOADS};
 use crate::finding::codes;
@@ -44,11 +44,7 @@ pub(super) fn entries_without_identity(entries: &Entries, findings: &mut Finding
             let Some(policy) = mutual.filter(|_| seen.insert(&rules.origin)) else { continue };
             let message = format!("calls to {} fail, because its servers have no mesh identity", entry.name.name());
             let hint = "use another TLS mode for this host, or list endpoints with an IP address and a serviceAccount";
-            findings.add(
-                rules.origin.clone(),
-                codes::MTLS_CONFLICT,
-                FindingDetails { path: &policy.path, message, hint },
-            );
+            findings.add(rules.origin.clone(), codes::MTLS_CONFLICT, &policy.path, message, hint);
         }
     }
 }
@@ -107,11 +103,7 @@ impl ServiceRules<'_> {
         for message in conflicts {
             let hint = "use the same TLS mode on both sides, or remove trafficPolicy.tls so that clients follow the \
                  server's mode";
-            findings.add(
-                self.rules.origin.clone(),
-                codes::MTLS_CONFLICT,
-                FindingDetails { path: &policy.path, message, hint },
-            );
+            findings.add(self.rules.origin.clone(), codes::MTLS_CONFLICT, &policy.path, message, hint);
         }
         self.remote(policy, findings);
     }
@@ -140,11 +132,7 @@ impl ServiceRules<'_> {
         }
         let message = format!("other clusters export {}; traffic to those clusters still uses mTLS", self.name);
         let hint = "no action is needed: traffic between clusters always uses mTLS";
-        findings.add(
-            self.rules.origin.clone(),
-            codes::PLAIN_TEXT_STAYS_LOCAL,
-            FindingDetails { path: &policy.path, message, hint },
-        );
+        findings.add(self.rules.origin.clone(), codes::PLAIN_TEXT_STAYS_LOCAL, &policy.path, message, hint);
     }
 }
 
@@ -156,7 +144,7 @@ fn verification(rules: &DestinationRules, policy: &TlsPolicy<'_>, findings: &mut
     let message = "the server's certificate is not verified, so anyone can impersonate the server".to_owned();
     let hint = "remove insecureSkipVerify; if the system's root certificates are not enough, set caCertificates or \
          credentialName";
-    findings.add(rules.origin.clone(), code, FindingDetails { path: &policy.path, message, hint });
+    findings.add(rules.origin.clone(), code, &policy.path, message, hint);
 }
 
 /// Reports rules about principals or namespaces on workloads that accept plain text only.
@@ -170,11 +158,7 @@ pub(super) fn identities(resolved: &Resolved<'_>, findings: &mut Findings) {
             }
             let message = format!("requires the client's identity, but {pod} does not accept mTLS");
             let hint = "set PeerAuthentication to PERMISSIVE or STRICT for the workload";
-            findings.add(
-                rules.origin.clone(),
-                codes::IDENTITY_NEEDS_MTLS,
-                FindingDetails { path: "spec.rules", message, hint },
-            );
+            findings.add(rules.origin.clone(), codes::IDENTITY_NEEDS_MTLS, "spec.rules", message, hint);
         }
     }
 }

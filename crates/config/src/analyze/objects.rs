@@ -5,7 +5,7 @@ use mesh::model::{ClusterName, Endpoint, Labels, Protocol, TopologyLabels};
 use serde_json::{Map, Value};
 
 use super::excerpt::Gaps;
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 use crate::inventory::PROXY_CONFIG_ANNOTATION;
 use crate::mesh_config::ROOT_NAMESPACE;
@@ -72,7 +72,7 @@ fn annotations(manifest: &Manifest, findings: &mut Findings) {
                 false => "is not recognized and has no effect".to_owned(),
             };
             let hint = "see the page for this kind in docs/config for the supported annotations";
-            findings.add_for(manifest, codes::UNKNOWN_ANNOTATION, FindingDetails { path: &path, message, hint });
+            findings.add_for(manifest, codes::UNKNOWN_ANNOTATION, &path, message, hint);
         }
     }
 }
@@ -99,11 +99,7 @@ fn node_preferences(manifest: &Manifest, service: &Service, findings: &mut Findi
     if spec.internal_traffic_policy.as_deref() == Some("Local") {
         let message = "node-local routing is not supported: clients use the endpoints on all nodes".to_owned();
         let hint = "set trafficDistribution: PreferClose to prefer the nearest endpoints, or remove the field";
-        findings.add_for(
-            manifest,
-            codes::WITHOUT_EFFECT,
-            FindingDetails { path: "spec.internalTrafficPolicy", message, hint },
-        );
+        findings.add_for(manifest, codes::WITHOUT_EFFECT, "spec.internalTrafficPolicy", message, hint);
     }
     let annotation = format!("metadata.annotations[{TRAFFIC_DISTRIBUTION_ANNOTATION:?}]");
     let path = if spec.traffic_distribution.is_some() { "spec.trafficDistribution" } else { annotation.as_str() };
@@ -115,7 +111,7 @@ fn node_preferences(manifest: &Manifest, service: &Service, findings: &mut Findi
         Some(TrafficDistribution::Zone) | None => return,
     };
     let hint = "use PreferSameZone";
-    findings.add_for(manifest, codes::WITHOUT_EFFECT, FindingDetails { path, message: message.to_owned(), hint });
+    findings.add_for(manifest, codes::WITHOUT_EFFECT, path, message.to_owned(), hint);
 }
 
 fn port_names(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
@@ -141,7 +137,7 @@ fn port_names(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findi
             port.number, port.name
         );
         let hint = "set appProtocol, or prefix the port name with the protocol, such as http-web";
-        findings.add_for(manifest, code, FindingDetails { path: "spec.ports", message, hint });
+        findings.add_for(manifest, code, "spec.ports", message, hint);
     }
 }
 
@@ -180,7 +176,7 @@ fn subset_labels(
     let labels: Vec<String> = labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let message = format!("no endpoint of {name} has the labels {}", labels.join(","));
     let hint = "fix the labels; until then, requests for the subset get 503";
-    findings.add_for(manifest, codes::SUBSET_NOT_EVERYWHERE, FindingDetails { path: &subset_ref.path, message, hint });
+    findings.add_for(manifest, codes::SUBSET_NOT_EVERYWHERE, &subset_ref.path, message, hint);
 }
 
 fn placed<'a>(endpoint: &'a Endpoint, own: &'a ClusterName) -> TopologyLabels<'a> {

@@ -2,7 +2,7 @@
 
 use federation_crds::{Kind, Manifest};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use super::subsets;
 use crate::finding::codes;
 use crate::object::key;
@@ -24,9 +24,8 @@ pub(super) fn destination_rule(resolved: &Resolved<'_>, manifest: &Manifest, fin
         return;
     }
     if let Err(missing) = resolved.hosts.lookup(host, manifest.namespace()) {
-        let details =
-            FindingDetails { path: "spec.host", message: format!("host {host:?} not found"), hint: missing.hint() };
-        findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, details);
+        let message = format!("host {host:?} not found");
+        findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, "spec.host", message, missing.hint());
     }
 }
 
@@ -39,8 +38,7 @@ struct RouteCheck<'a> {
 
 impl RouteCheck<'_> {
     fn missing(&mut self, path: &str, message: String, hint: &str) {
-        let details = FindingDetails { path, message, hint };
-        self.findings.add_for(self.route.manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, details);
+        self.findings.add_for(self.route.manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, path, message, hint);
     }
 
     fn parents(&mut self) {
@@ -85,8 +83,8 @@ impl RouteCheck<'_> {
             }
             None if known.ports.len() > 1 && !self.is_own_host(host) => {
                 let message = format!("{host} has several ports, but the destination does not specify one");
-                let details = FindingDetails { path, message, hint: &format!("set port.number to one of {}", ports()) };
-                self.findings.add_for(self.route.manifest, codes::PORT_REQUIRED, details);
+                let hint = &format!("set port.number to one of {}", ports());
+                self.findings.add_for(self.route.manifest, codes::PORT_REQUIRED, path, message, hint);
             }
             _ => {}
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use federation_crds::Manifest;
 use federation_crds::istio::virtual_service::{HttpMatchRequest, L4MatchAttributes, StringMatch, TlsMatchAttributes};
 
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 use crate::resolve::routes::Route;
 
@@ -43,21 +43,14 @@ fn rules<'a, M: Default + 'a>(
         if useless.len() == matches.len() {
             let by: Vec<String> = useless.iter().map(|(_, rule)| format!("spec.{list}[{rule}]")).collect();
             let message = format!("unreachable: {} matches all requests that this rule matches", unique(by).join(", "));
-            let details = FindingDetails {
-                path: &format!("spec.{list}[{number}]"),
-                message,
-                hint: "move the rule up, or remove it",
-            };
-            findings.add_for(manifest, codes::UNREACHABLE_RULE, details);
+            let path = &format!("spec.{list}[{number}]");
+            let hint = "move the rule up, or remove it";
+            findings.add_for(manifest, codes::UNREACHABLE_RULE, path, message, hint);
         } else {
             for (index, rule) in useless {
                 let path = format!("spec.{list}[{number}].match[{index}]");
                 let message = format!("has no effect: spec.{list}[{rule}] already matches these requests");
-                findings.add_for(
-                    manifest,
-                    codes::INEFFECTIVE_MATCH,
-                    FindingDetails { path: &path, message, hint: "remove the match" },
-                );
+                findings.add_for(manifest, codes::INEFFECTIVE_MATCH, &path, message, "remove the match");
             }
         }
         earlier.extend(matches.iter().map(|conditions| EarlierMatch { rule: number, conditions }));

@@ -4,7 +4,7 @@ use federation_crds::{Kind, Manifest};
 use mesh::model::{Labels, ServiceName, Workload};
 
 use super::excerpt::Gaps;
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::gateways::{GATEWAY_LABEL, Gateways};
@@ -29,8 +29,7 @@ pub(super) fn check_gateways(resolved: &Resolved<'_>, gateways: &Gateways, gaps:
         }
         let message = format!("no gateway has the labels {}", describe(labels));
         let hint = "start an ingress or egress gateway with these labels, or correct the selector";
-        let details = FindingDetails { path: "spec.selector", message, hint };
-        findings.add_for(&gateway.manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, details);
+        findings.add_for(&gateway.manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, "spec.selector", message, hint);
     }
 }
 
@@ -47,13 +46,13 @@ pub(super) fn check_policy(resolved: &Resolved<'_>, policy: &Policy, gaps: &Gaps
         let path =
             if manifest.kind() == Kind::Sidecar { "spec.workloadSelector.labels" } else { "spec.selector.matchLabels" };
         let hint = "correct the selector, or the labels of the pods";
-        findings.add_for(manifest, codes::NO_MATCHING_WORKLOADS, FindingDetails { path, message, hint });
+        findings.add_for(manifest, codes::NO_MATCHING_WORKLOADS, path, message, hint);
     }
     if manifest.kind() == Kind::ResponsePolicy && selects_only_sidecars(resolved, gaps, policy) {
         let message = "the policy selects no ingress or egress gateway, and sidecars do not apply it".to_owned();
         let hint = "create the policy in the gateway's namespace and select the gateway; for the response headers of \
                     calls between workloads, use a VirtualService";
-        findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, FindingDetails { path: "spec", message, hint });
+        findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, "spec", message, hint);
     }
     if !gaps.excerpt {
         check_unmeshed_targets(resolved, manifest, findings);
@@ -70,7 +69,7 @@ fn check_unmeshed_targets(resolved: &Resolved<'_>, manifest: &Manifest, findings
             let message = format!("no pod of {name} has a sidecar, so requests from this cluster are not limited");
             let hint = "add sidecars, or target the HTTPRoute or Gateway in front of the Service";
             let path = &format!("spec.targetRefs[{index}]");
-            findings.add_for(manifest, codes::NO_MATCHING_WORKLOADS, FindingDetails { path, message, hint });
+            findings.add_for(manifest, codes::NO_MATCHING_WORKLOADS, path, message, hint);
         }
     }
 }

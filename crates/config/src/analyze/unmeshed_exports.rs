@@ -3,7 +3,7 @@
 use mesh::model::ServiceName;
 
 use super::exported_routing::object;
-use super::findings::{FindingDetails, Findings};
+use super::findings::Findings;
 use crate::LocalService;
 use crate::finding::codes;
 use crate::resolve::store::Store;
@@ -12,7 +12,7 @@ pub(super) fn check(store: &Store, name: &ServiceName, found: &mut Findings) {
     let Some(service) = store.services_with_endpoints().get(name) else { return };
     let Some((effect, hint)) = problem(service, store.mesh_config.network.is_some()) else { return };
     let message = format!("other clusters {effect} {name}, because its pods have no sidecar");
-    found.add(object("ServiceExport", name), codes::EXPORT_NOT_CALLABLE, FindingDetails { path: "", message, hint });
+    found.add(object("ServiceExport", name), codes::EXPORT_NOT_CALLABLE, "", message, hint);
 }
 
 fn problem(service: &LocalService, has_network: bool) -> Option<(&'static str, &'static str)> {

@@ -6,7 +6,7 @@ use federation_crds::{Kind, Manifest};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::{Namespace, ObjectRef, Visibility};
 
-use crate::finding::{Code, Finding, Severity, codes};
+use crate::finding::{Code, Finding, codes};
 
 /// The metadata that compilation needs of an object.
 #[derive(Debug, Clone, PartialEq)]
@@ -79,14 +79,7 @@ impl Notes<'_> {
         message: impl Into<String>,
         hint: impl Into<String>,
     ) {
-        self.findings.push(Finding {
-            object: ObjectRef::clone(&self.object),
-            path: path.into(),
-            code,
-            severity: codes::info(code).map_or(Severity::Warning, |info| info.severity),
-            message: message.into(),
-            hint: hint.into(),
-        });
+        self.findings.push(crate::object::finding(&self.object, path, code, message).hint(hint));
     }
 
     /// Adds a finding for a value that passes validation but does not compile. It has no effect.
