@@ -103,7 +103,10 @@ impl Compiler {
             self.snapshot.held = held;
         }
         self.put(&changes, &losses);
-        Recompiled { services: changes.services.len(), workloads: changes.workloads.len() }
+        Recompiled {
+            services: changes.services.len(),
+            workloads: changes.workloads.union(&changes.reconfigured).count(),
+        }
     }
 
     /// What proxies get, at revision 0.
@@ -138,7 +141,7 @@ impl Compiler {
         });
         let after = self.config.configured();
         changes.services.extend(changed.services);
-        changes.workloads.extend(changed.workloads);
+        changes.reconfigured = changed.workloads;
         if !Arc::ptr_eq(&before.entries, &after.entries) {
             entries::put(&mut self.snapshot, &before.entries, &after.entries);
             // A service can have the same name, so they are put together.
@@ -159,7 +162,7 @@ impl Compiler {
     fn put(&mut self, changes: &Changes, losses: &Losses<'_>) {
         let inputs =
             Inputs { sources: &self.sources, configured: self.config.configured(), listeners: &self.listeners };
-        workloads::put(&mut self.snapshot, &inputs, &self.workloads, losses, &changes.workloads);
+        workloads::put(&mut self.snapshot, &inputs, &self.workloads, losses, changes);
         topology::put(&mut self.snapshot, &inputs);
         trust::put(&mut self.snapshot, &self.sources);
         for (name, service) in services::compile(&inputs, &changes.services) {

@@ -20,6 +20,7 @@ pub mod imports;
 pub mod listeners;
 pub mod source;
 pub mod trust;
+mod work;
 
 mod admin;
 mod facts;

@@ -6,6 +6,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use crate::work::{and_free_memory, pause_until};
 use config::{FindingSet, LostObject};
 use discovery::server::Snapshot;
 use identity::bootstrap::RegistrationRecord;
@@ -97,7 +98,9 @@ impl Publisher {
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
         let mut registrations = BTreeMap::new();
         let mut rescan = true;
+        let mut paused_until = tokio::time::Instant::now();
         loop {
+            pause_until(paused_until).await;
             if rescan {
                 let directory = self.data_dir.join("bootstrap");
                 if let Ok(read) = tokio::task::spawn_blocking(move || read_registrations(&directory)).await {
@@ -107,12 +110,12 @@ impl Publisher {
             if let Some(inputs) = self.changed_inputs(&registrations) {
                 // It takes long in large clusters.
                 let compiled = tokio::task::spawn_blocking(move || {
-                    self.compile(inputs);
+                    and_free_memory(|| self.compile(inputs));
                     self
                 });
                 let Ok(publisher) = compiled.await else { return };
                 self = publisher;
-                tokio::time::sleep(DEBOUNCE).await;
+                paused_until = tokio::time::Instant::now() + DEBOUNCE;
             }
             rescan = tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -128,7 +131,7 @@ impl Publisher {
     /// Compiles if an input changed, and publishes if the result did. Blocking.
     pub(crate) fn publish(&mut self, registrations: &BTreeMap<String, WorkloadRegistration>) {
         if let Some(inputs) = self.changed_inputs(registrations) {
-            self.compile(inputs);
+            and_free_memory(|| self.compile(inputs));
         }
     }
 

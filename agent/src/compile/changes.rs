@@ -16,6 +16,8 @@ pub(super) struct Changes {
     pub(super) services: BTreeSet<ServiceName>,
     /// Changed workloads, as `<namespace>/<name>`, including deleted workloads.
     pub(super) workloads: BTreeSet<String>,
+    /// The workloads that have another configuration.
+    pub(super) reconfigured: BTreeSet<String>,
 }
 
 impl Changes {

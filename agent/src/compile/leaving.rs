@@ -85,8 +85,9 @@ impl LeavingPod {
         now: Instant,
     ) -> Option<Self> {
         let decode = |bytes: &[u8]| wire::Workload::decode(bytes).ok();
+        let (old, new) = (before.outline(), after.outline());
         // One policy can change every workload of a cluster, and parsing all their configurations would take long.
-        if left.is_empty() && decode(before.outline())?.ports == decode(after.outline())?.ports {
+        if left.is_empty() && (old == new || decode(old)?.ports == decode(new)?.ports) {
             return None;
         }
         let (before, workload) = (decode(&before.bytes)?, decode(after.whole())?);

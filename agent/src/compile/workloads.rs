@@ -12,6 +12,7 @@ use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{MtlsMode, SYSTEM_NAMESPACE, ServiceName, SpiffeId, UnmeshedWorkload, Workload, WorkloadPort};
 
+use super::changes::Changes;
 use super::services::export_policy;
 use super::sources::{Inputs, Sources, WorkloadRegistration};
 
@@ -19,9 +20,11 @@ use super::sources::{Inputs, Sources, WorkloadRegistration};
 /// like all others.
 pub(super) fn update(all: &mut OrdMap<String, Workload>, sources: &Sources, keys: &BTreeSet<String>) {
     let local = &sources.content.local;
-    if sources.registrations.is_empty() && local.unmeshed_workloads.is_empty() {
-        // This saves the memory of a copy.
-        return all.clone_from(&local.workloads);
+    let mut keys = Vec::from_iter(keys);
+    if keys.len() >= sources.registrations.len() + local.unmeshed_workloads.len() {
+        // That takes no longer, and saves the memory of a copy.
+        all.clone_from(&local.workloads);
+        keys = sources.registrations.keys().chain(local.unmeshed_workloads.keys()).collect();
     }
     for key in keys {
         match meshed(sources, key).or_else(|| Some(local.unmeshed_workloads.get(key)?.workload.clone())) {
@@ -37,15 +40,19 @@ pub(super) fn put(
     Inputs { sources, configured, .. }: &Inputs<'_>,
     all: &OrdMap<String, Workload>,
     losses: &Losses<'_>,
-    keys: &BTreeSet<String>,
+    changes: &Changes,
 ) {
     let local = &sources.content.local;
     let deny_revoked = super::trust::deny_policy(sources);
     let unconfigured = Arc::default();
-    for key in keys {
+    for key in changes.workloads.union(&changes.reconfigured) {
         let mut config = Arc::clone(configured.workloads.get(key).unwrap_or(&unconfigured));
         for policy in super::lost::guard(key, losses).into_iter().chain(deny_revoked.clone()) {
             Arc::make_mut(&mut config).inbound.authorization.push(policy);
+        }
+        if !changes.workloads.contains(key) && snapshot.reconfigure_workload(key, &config) {
+            snapshot.shared_limits.set(Enforcer::Own(key.clone()), Some(&config));
+            continue;
         }
         let mut workload = all.get(key).map(|it| with_exported_ports(Workload { config, ..it.clone() }, local));
         // A registered pod is meshed.

@@ -8,11 +8,12 @@ use std::time::{Duration, SystemTime};
 
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 use super::in_force::InForce;
 use super::plan::Analysis;
 use crate::kubernetes::certificate_checks::CertificateChecks;
+use crate::work::{and_free_memory, pause_until};
 
 /// The pause after an analysis, as a multiple of its duration. Analysis thus gets a tenth of one core at most.
 const PAUSE_FACTOR: u32 = 9;
@@ -27,16 +28,18 @@ pub(super) async fn run(mut in_force: watch::Receiver<Option<Arc<InForce>>>, res
     loop {
         let began = Instant::now();
         let newest = in_force.borrow_and_update().clone().unwrap_or_default();
-        let work = spawn_blocking(move || (analyze(&newest, &mut checks, SystemTime::now()), checks));
+        let work =
+            spawn_blocking(move || (and_free_memory(|| analyze(&newest, &mut checks, SystemTime::now())), checks));
         let analysis;
         (analysis, checks) = work.await.unwrap_or_default();
         if **results.borrow() != analysis {
             results.send_replace(Arc::new(analysis));
         }
-        sleep((began.elapsed() * PAUSE_FACTOR).max(MIN_PAUSE)).await;
+        let paused_until = Instant::now() + (began.elapsed() * PAUSE_FACTOR).max(MIN_PAUSE);
         if let Ok(Err(_)) = timeout(INTERVAL, in_force.changed()).await {
             return;
         }
+        pause_until(paused_until).await;
     }
 }
 

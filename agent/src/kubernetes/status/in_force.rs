@@ -34,7 +34,7 @@ pub(crate) struct InForce {
 impl InForce {
     /// The options of proxies, with the defaults that MeshConfig has for them.
     pub(crate) fn proxy_options(&self, installed: &injection::Options) -> injection::Options {
-        let config = config::mesh_config::MeshConfig::read(self.inventory.manifests.mesh_config(), &mut Vec::new());
+        let config = self.inventory.manifests.settings();
         injection::Options { merge_metrics: config.merge_metrics, drain: config.drain, ..installed.clone() }
     }
 

@@ -121,7 +121,7 @@ pub(super) fn pods<'a>(observed: &'a Observed, prefix: &'a str) -> impl Iterator
 pub(super) fn objects(observed: &Observed, previous: &[GatewayConfig]) -> Objects {
     let system = format!("{}/", mesh::model::SYSTEM_NAMESPACE);
     let gateway_pods =
-        pods(observed, &system).filter_map(|(key, pod)| Some((key.rsplit('/').next()?, pod.gateway.as_ref()?)));
+        pods(observed, &system).filter_map(|(key, pod)| Some((key.rsplit('/').next()?, pod.gateway.as_deref()?)));
     let services =
         observed.contents_below(&Watch::Manifests(Kind::Service), &system).filter_map(|(_, content)| match content {
             Content::Manifest(Manifest::Service(service)) => Some(service.as_ref()),

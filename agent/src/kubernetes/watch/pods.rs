@@ -16,9 +16,9 @@ const TOPOLOGY: [&str; 3] =
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct PodRecord {
     /// Without its locality.
-    pod: config::Pod,
+    pod: Box<config::Pod>,
     /// Set if it is an east-west gateway.
-    pub(super) gateway: Option<GatewayPod>,
+    pub(super) gateway: Option<Box<GatewayPod>>,
 }
 
 impl PodRecord {
@@ -32,16 +32,16 @@ impl PodRecord {
             return None;
         }
         let is_gateway = pod.namespace().as_deref() == Some(SYSTEM_NAMESPACE) && gateways::is_gateway(pod.labels());
-        let gateway = is_gateway.then(|| GatewayPod::read(&pod));
+        let gateway = is_gateway.then(|| Box::new(GatewayPod::read(&pod)));
         let described = config::Pod::of_kubernetes(&pod, injection::has_sidecar(&pod));
-        Some(Self { pod: described, gateway })
+        Some(Self { pod: Box::new(described), gateway })
     }
 
     /// The pod for the compiler; `locality_of` knows the nodes.
     pub(super) fn describe(&self, locality_of: impl Fn(&str) -> Option<String>) -> config::Pod {
         let own = self.pod.labels.get(LOCALITY_LABEL).map(|label| label.replace('.', "/"));
         let locality = own.or_else(|| self.pod.node.as_deref().and_then(locality_of)).unwrap_or_default();
-        config::Pod { locality, ..self.pod.clone() }
+        config::Pod { locality, ..*self.pod.clone() }
     }
 }
 

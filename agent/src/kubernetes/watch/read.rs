@@ -36,6 +36,8 @@ pub(super) fn service(mut service: Service) -> Read {
 
 pub(super) fn endpoint_slice(mut slice: EndpointSlice) -> Read {
     slice.metadata = metadata(slice.metadata);
+    slice.endpoints.iter_mut().for_each(Vec::shrink_to_fit);
+    slice.ports.iter_mut().for_each(Vec::shrink_to_fit);
     // Kubernetes copies the labels of the Service, ours too, and on a slice they mean nothing.
     slice.metadata.labels.iter_mut().for_each(|labels| labels.retain(|key, _| !key.starts_with(OWN_PREFIX)));
     checked(Manifest::EndpointSlice(slice.into()))

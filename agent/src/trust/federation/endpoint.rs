@@ -53,7 +53,7 @@ struct Settings {
 impl Settings {
     fn of(content: &Content) -> Option<Self> {
         let manifests = &content.inventory.manifests;
-        let config = MeshConfig::read(manifests.mesh_config(), &mut Vec::new());
+        let config = MeshConfig::clone(manifests.settings());
         let own = config.federation.endpoint?;
         let key = own.credential_name.as_ref().map(|name| format!("{}/{name}", config.root_namespace));
         Some(Self { own, credential: key.and_then(|key| config::read_secret(manifests, &key)) })

@@ -81,7 +81,7 @@ impl Refresher {
     }
 
     fn configure(&mut self) {
-        let config = MeshConfig::read(self.context.content.borrow().inventory.manifests.mesh_config(), &mut Vec::new());
+        let config = MeshConfig::clone(self.context.content.borrow().inventory.manifests.settings());
         let facts = Arc::clone(&self.context.facts.borrow());
         let members = facts.accepted.members.values().map(|member| member.trust.trust_domain().as_str());
         let aliases = config.trust_domain_aliases.iter().map(String::as_str);

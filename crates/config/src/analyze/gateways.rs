@@ -10,7 +10,7 @@ use mesh::model::{GatewayConfig, MESH_GATEWAY};
 
 use super::excerpt::Gaps;
 use super::findings::Findings;
-use crate::compile::workload::WORKLOADS;
+use crate::compile::workload::shared_by;
 use crate::finding::codes;
 use crate::object::has_labels;
 use crate::resolve::Resolved;
@@ -62,9 +62,7 @@ pub(super) fn unverified_claims(
     (pod, gateway): (&str, &GatewayConfig),
     findings: &mut Findings,
 ) {
-    if WORKLOADS.get(&resolved.graph, pod).is_some_and(|it| !it.inbound.tokens.is_empty())
-        || may_verify(resolved, gaps, pod)
-    {
+    if shared_by(resolved, pod).is_some_and(|it| !it.inbound.tokens.is_empty()) || may_verify(resolved, gaps, pod) {
         return;
     }
     for server in gateway.listeners.iter().flat_map(|listener| &listener.servers) {

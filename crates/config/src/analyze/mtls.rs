@@ -9,7 +9,7 @@ use mesh::model::{
 
 use super::findings::Findings;
 use crate::compile::compiled::Entries;
-use crate::compile::workload::{WITHOUT_MTLS, WORKLOADS};
+use crate::compile::workload::{WITHOUT_MTLS, shared_by};
 use crate::finding::codes;
 use crate::resolve::Resolved;
 use crate::resolve::addresses::workload_key;
@@ -115,7 +115,7 @@ impl ServiceRules<'_> {
                 .then(|| format!("mTLS is required for {}, but its pods have no sidecar", self.name));
         }
         let pod = workload_key(self.name.namespace(), endpoint);
-        let inbound = &WORKLOADS.get(&self.resolved.graph, &pod)?.inbound;
+        let inbound = &shared_by(self.resolved, &pod)?.inbound;
         let rule = inbound.port_mtls.get(&port).or(inbound.mtls.as_ref())?;
         let accepts = match (tls, rule.mode) {
             (ClientTls::Disable | ClientTls::Originate(_), MtlsMode::Strict) => "accepts mTLS only",
@@ -151,7 +151,7 @@ fn verification(rules: &DestinationRules, policy: &TlsPolicy<'_>, findings: &mut
 pub(super) fn identities(resolved: &Resolved<'_>, findings: &mut Findings) {
     let mut seen = BTreeSet::new();
     for pod in WITHOUT_MTLS.all(&resolved.graph, &()) {
-        let Some(config) = WORKLOADS.get(&resolved.graph, &pod) else { continue };
+        let Some(config) = shared_by(resolved, &pod) else { continue };
         for rules in config.inbound.authorization.iter().filter(|rules| asks_for_identity(rules)) {
             if !seen.insert(rules.origin.clone()) {
                 continue;

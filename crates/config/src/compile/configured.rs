@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use imbl::OrdMap;
+use federation_crds::ManifestKey;
+use imbl::{OrdMap, OrdSet};
 use incremental::Change;
 use mesh::CollectTree as _;
-use mesh::model::{PlainPorts, ServiceConfig, ServiceName, WorkloadConfig};
+use mesh::model::{Namespace, PlainPorts, ServiceConfig, ServiceName, WorkloadConfig};
 
 use super::compiled::{Compiled, Entries, SharedSecret};
 use crate::finding::Finding;
@@ -31,6 +32,18 @@ pub struct Configured {
     pub findings: FindingSet,
     /// Several computations can each give a Secret to some readers.
     secrets: OrdMap<String, Vec<SharedSecret>>,
+    shared: OrdMap<Arc<Profile>, Arc<WorkloadConfig>>,
+    /// The workloads that have nothing but a shared configuration.
+    members: OrdSet<(Arc<Profile>, String)>,
+}
+
+/// All that a shared configuration knows of a workload.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Profile {
+    pub(super) namespace: Namespace,
+    pub(super) is_gateway: bool,
+    /// The policies that select it by its labels or by a target.
+    pub(super) selected_by: BTreeSet<ManifestKey>,
 }
 
 /// The keys at which a [`Configured`] may have changed.
@@ -50,6 +63,8 @@ pub(crate) enum Output {
     Service(ServiceName, Arc<ServiceConfig>),
     Entries(Arc<Entries>),
     Workload(String, Arc<WorkloadConfig>),
+    Shared(Arc<Profile>, Arc<WorkloadConfig>),
+    Member(String, Arc<Profile>),
     PlainPorts(String, PlainPorts),
     GatewayApi(Arc<Status>),
     Secret(String, SharedSecret),
@@ -100,6 +115,21 @@ impl Configured {
             Some(Output::Workload(key, config)) => {
                 changed.workloads.insert(key.clone());
                 set(&mut self.workloads, key, is_added.then_some(config));
+            }
+            Some(Output::Shared(profile, config)) => {
+                let config = is_added.then_some(config);
+                for (_, key) in
+                    self.members.range((Arc::clone(&profile), String::new())..).take_while(|it| it.0 == profile)
+                {
+                    changed.workloads.insert(key.clone());
+                    set(&mut self.workloads, key.clone(), config.clone());
+                }
+                set(&mut self.shared, profile, config);
+            }
+            Some(Output::Member(key, profile)) => {
+                changed.workloads.insert(key.clone());
+                set(&mut self.workloads, key.clone(), self.shared.get(&profile).filter(|_| is_added).cloned());
+                _ = if is_added { self.members.insert((profile, key)) } else { self.members.remove(&(profile, key)) };
             }
             Some(Output::Secret(name, share)) => {
                 changed.secrets.insert(name.clone());

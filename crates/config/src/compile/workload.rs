@@ -1,13 +1,11 @@
 //! The configuration of one workload. Workloads with the same policies share all of it but their listeners.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use federation_crds::ManifestKey;
 use incremental::Table;
-use mesh::model::{GatewayConfig, Namespace, WorkloadConfig};
+use mesh::model::{GatewayConfig, ObjectRef, PlainPorts, WorkloadConfig};
 
-use super::configured::Output;
+use super::configured::{Output, Profile};
 use super::istio::traffic::{self, sidecar};
 use super::istio::{security, telemetry};
 use super::responses;
@@ -18,18 +16,23 @@ use crate::resolve::stage::Stage;
 
 /// The listeners of each workload that runs a Gateway.
 pub(crate) const LISTENERS: Table<str, GatewayConfig> = Table::declare();
-/// The configuration of each workload without its listeners, for analysis.
-pub(crate) const WORKLOADS: Table<str, Arc<WorkloadConfig>> = Table::declare();
+const PROFILES: Table<str, Arc<Profile>> = Table::declare();
+const SHARED: Table<Profile, Arc<WorkloadConfig>> = Table::declare();
 /// The workloads that accept mTLS on no port.
 pub(crate) const WITHOUT_MTLS: Table<(), String> = Table::declare();
 
-/// All that the shared configuration knows of a workload.
-#[derive(Clone, Hash)]
-struct Profile {
-    namespace: Namespace,
-    is_gateway: bool,
-    /// The policies that select it by its labels or by a target.
-    selected_by: BTreeSet<ManifestKey>,
+/// What each workload needs of the shared configuration. Most edits of a policy leave it as it is.
+#[derive(PartialEq)]
+struct Summary {
+    profile: Arc<Profile>,
+    plain_ports: PlainPorts,
+    /// The Sidecar that applies, and whether it has ingress listeners.
+    sidecar: Option<(ObjectRef, bool)>,
+}
+
+/// The configuration of a workload without its listeners.
+pub(crate) fn shared_by(resolved: &Resolved<'_>, key: &str) -> Option<Arc<WorkloadConfig>> {
+    SHARED.get(&resolved.graph, &*PROFILES.get(&resolved.graph, key)?).map(Arc::unwrap_or_clone)
 }
 
 pub(super) fn compile(resolved: &Resolved<'_>, key: &str, findings: &mut Vec<Finding>) {
@@ -40,28 +43,37 @@ pub(super) fn compile(resolved: &Resolved<'_>, key: &str, findings: &mut Vec<Fin
         is_gateway,
         selected_by: resolved.index_workload(key, workload),
     };
-    let mut config = resolved.memo(Stage::Parts, &profile, shared);
-    WORKLOADS.write(&resolved.graph, key, Arc::clone(&config));
-    if !is_gateway {
-        sidecar::note_workload(resolved, (workload, &config), &profile.selected_by, findings);
+    let Summary { profile, plain_ports, sidecar } = &*resolved.memo(Stage::Parts, &profile, share);
+    PROFILES.write(&resolved.graph, key, Arc::clone(profile));
+    if let Some(applied) = sidecar {
+        sidecar::note_workload(resolved, workload, applied, &profile.selected_by, findings);
     }
-    if let Some(gateway) = LISTENERS.get(&resolved.graph, key) {
-        let own = Arc::make_mut(&mut config);
-        if is_gateway {
-            security::translate_ports(&mut own.inbound, &gateway, workload);
-        }
-        own.gateway = Some(Arc::unwrap_or_clone(gateway));
-    }
-    let plain_ports = security::plain_ports(config.inbound.mtls.as_ref(), &config.inbound.port_mtls);
     if plain_ports.by_default && plain_ports.exceptions.is_empty() {
         WITHOUT_MTLS.write(&resolved.graph, &(), key.to_owned());
     }
     if !plain_ports.is_empty() {
-        resolved.graph.output(Output::PlainPorts(key.to_owned(), plain_ports));
+        resolved.graph.output(Output::PlainPorts(key.to_owned(), plain_ports.clone()));
     }
+    let Some(gateway) = LISTENERS.get(&resolved.graph, key) else {
+        return resolved.graph.output(Output::Member(key.to_owned(), Arc::clone(profile)));
+    };
+    let mut own = WorkloadConfig::clone(&SHARED.get(&resolved.graph, profile).unwrap_or_default());
+    if is_gateway {
+        security::translate_ports(&mut own.inbound, &gateway, workload);
+    }
+    own.gateway = Some(Arc::unwrap_or_clone(gateway));
+    resolved.graph.output(Output::Workload(key.to_owned(), Arc::new(own)));
+}
+
+fn share(resolved: &Resolved<'_>, profile: &Profile, findings: &mut Vec<Finding>) -> Summary {
+    let (config, profile) = (Arc::new(shared(resolved, profile, findings)), Arc::new(profile.clone()));
+    SHARED.write(&resolved.graph, &profile, Arc::clone(&config));
     if *config != WorkloadConfig::default() {
-        resolved.graph.output(Output::Workload(key.to_owned(), config));
+        resolved.graph.output(Output::Shared(Arc::clone(&profile), Arc::clone(&config)));
     }
+    let plain_ports = security::plain_ports(config.inbound.mtls.as_ref(), &config.inbound.port_mtls);
+    let sidecar = config.outbound.origin.clone().map(|it| (it, !config.inbound.listeners.is_empty()));
+    Summary { profile, plain_ports, sidecar }
 }
 
 fn shared(resolved: &Resolved<'_>, profile: &Profile, findings: &mut Vec<Finding>) -> WorkloadConfig {

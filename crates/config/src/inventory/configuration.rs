@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest, ManifestKey};
 use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::changed_shared_keys;
 
-use crate::mesh_config::ROOT_NAMESPACE;
+use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object::key;
 
 /// Whether objects of a kind are routes.
@@ -23,6 +24,7 @@ pub fn is_route(kind: Kind) -> bool {
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Configuration {
     objects: OrdMap<ManifestKey, Manifest>,
+    settings: Arc<MeshConfig>,
     /// The WorkloadEntries that have each address.
     entry_addresses: OrdMap<IpAddr, BTreeSet<ManifestKey>>,
 }
@@ -52,6 +54,9 @@ impl Configuration {
             Some(manifest) => self.objects.insert(key.clone(), manifest.clone()),
             None => self.objects.remove(key),
         };
+        if *key == self::key(Kind::ConfigMap, ROOT_NAMESPACE, "istio") {
+            self.settings = Arc::new(MeshConfig::read(self.mesh_config(), &mut Vec::new()));
+        }
         if let Some(address) = replaced.as_ref().and_then(entry_address) {
             let mut others = self.entry_addresses.remove(&address).unwrap_or_default();
             others.remove(key);
@@ -91,6 +96,11 @@ impl Configuration {
         self.get(&key(Kind::ConfigMap, ROOT_NAMESPACE, "istio")).map_or(&[], std::slice::from_ref)
     }
 
+    /// What that ConfigMap says.
+    pub fn settings(&self) -> &Arc<MeshConfig> {
+        &self.settings
+    }
+
     /// Whether a WorkloadEntry has an address.
     pub(crate) fn has_entry_at(&self, address: IpAddr) -> bool {
         self.entry_addresses.contains_key(&address)
@@ -106,7 +116,7 @@ impl Configuration {
         services: &BTreeSet<(&'a str, &'a str)>,
         namespaces: impl Iterator<Item = &'a str>,
     ) -> Vec<&Manifest> {
-        let mut needed = Vec::from_iter(self.mesh_config());
+        let mut needed = Vec::new();
         for (namespace, name) in services {
             needed.extend(
                 [Kind::Service, Kind::ServiceExport].iter().filter_map(|kind| self.get(&key(*kind, namespace, name))),

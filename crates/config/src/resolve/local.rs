@@ -43,16 +43,17 @@ const AFFINITY_SECONDS: u32 = 10_800;
 /// Compiles an inventory. Unusable objects (a slice without a service, an invalid name) are left out and reported.
 pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster {
     let pod_addresses = PodAddresses::of(&inventory.pods);
-    let local = build_part(inventory, &Pods::new(&inventory.pods, &pod_addresses, trust_domain));
+    let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
+    let local = build_part(inventory, &config, &Pods::new(&inventory.pods, &pod_addresses, trust_domain));
     LocalCluster { pods: inventory.pods.clone(), pod_addresses, unread: inventory.unread.clone(), ..local }
 }
 
 /// Compiles some objects and pods of a cluster. Their endpoints may refer to any of `pods`.
-fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
+fn build_part(inventory: &Inventory, config: &MeshConfig, pods: &Pods<'_>) -> LocalCluster {
     let mut local = LocalCluster { problems: inventory.problems.clone(), ..LocalCluster::default() };
     let manifests = || inventory.manifests.iter().filter(|manifest| !is_derived(manifest.metadata()));
-    let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
-    let scoping = Scoping::new(&inventory.manifests, &config);
+
+    let scoping = Scoping::new(&inventory.manifests, config);
     let domain = config.cluster_domain.as_ref().or(inventory.cluster_domain.as_ref());
     local.cluster_domain = domain.filter(|domain| *domain != CLUSTER_ZONE).cloned();
     local.gateways_grant_as_istio = inventory.gateways_grant_as_istio;
@@ -64,8 +65,7 @@ fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
         }
     }
     pods.add_workloads(&mut local, &inventory.pods);
-    let MeshConfig { unmeshed_servers, network, .. } = config;
-    local.network = network;
+    local.network.clone_from(&config.network);
     let mut slices = Vec::new();
     for manifest in manifests() {
         match manifest {
@@ -74,7 +74,7 @@ fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
                 let name = service_name(&export.metadata.namespace, &export.metadata.name);
                 local.invalid_exports.extend(name.map(|name| (name, InvalidExport::NotDiscovered)));
             }
-            Manifest::ServiceExport(export) => add_export(&mut local, export, unmeshed_servers),
+            Manifest::ServiceExport(export) => add_export(&mut local, export, config.unmeshed_servers),
             Manifest::WorkloadEntry(entry) => workload_entries::add(&mut local, &services, entry, pods),
             // Exports of remote clusters come from the hub; Services were read above.
             _ => {}
@@ -87,6 +87,7 @@ fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
     let sorted = |(name, mut service): (ServiceName, LocalService)| {
         service.endpoints.sort_by(|a, b| a.name.cmp(&b.name));
         service.endpoints.iter_mut().for_each(|endpoint| endpoint.other_addresses.sort());
+        service.endpoints.shrink_to_fit();
         (name, service)
     };
     local.services = local.services.into_iter().map(sorted).collect();
@@ -106,7 +107,11 @@ pub fn update(
     let versions = [(before, &previous.pod_addresses), (inventory, &addresses)];
     let updated = Touched::between(versions).and_then(|touched| {
         let parts = versions.map(|(whole, addresses)| {
-            build_part(&touched.part_of(whole), &Pods::new(&whole.pods, addresses, trust_domain))
+            build_part(
+                &touched.part_of(whole),
+                whole.manifests.settings(),
+                &Pods::new(&whole.pods, addresses, trust_domain),
+            )
         });
         let whole = LocalCluster {
             pods: inventory.pods.clone(),

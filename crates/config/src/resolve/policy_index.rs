@@ -36,6 +36,8 @@ impl Place<'_> {
 
 /// The workloads of each policy of [`Level::Workload`].
 const SELECTED: Table<ManifestKey, String> = Table::declare();
+/// The names of the labels under which the policies of a namespace, or (`None`) of the mesh, are entered.
+const LABEL_NAMES: Table<Option<String>, String> = Table::declare();
 /// The namespaces that have workloads.
 const NAMESPACES: Table<(), Namespace> = Table::declare();
 
@@ -58,7 +60,13 @@ impl Store {
         match selection {
             Selection::Pods(pods) => pods.iter().for_each(|pod| enter(Place::Pod(pod), &Labels::new())),
             Selection::Labels { namespace, labels } => match labels.first_key_value() {
-                Some((name, value)) => enter(Place::Label(namespace.as_deref(), (name, value)), labels),
+                Some((name, value)) => {
+                    // Through a memo, so that all policies share one row.
+                    self.memo(Stage::Objects, &(namespace.clone(), name.clone()), |store, (namespace, name)| {
+                        LABEL_NAMES.write(&store.graph, namespace, name.clone())
+                    });
+                    enter(Place::Label(namespace.as_deref(), (name, value)), labels);
+                }
                 None => enter(Place::General(namespace.as_deref()), labels),
             },
         }
@@ -66,10 +74,15 @@ impl Store {
 
     /// Enters a workload into the index. Returns the policies that select it by its labels or by a target.
     pub(crate) fn index_workload(&self, key: &str, workload: &Workload) -> BTreeSet<ManifestKey> {
-        self.memo(Stage::Parts, &workload.namespace, |store, name| NAMESPACES.write(&store.graph, &(), name.clone()));
+        let names = self.memo(Stage::Parts, &workload.namespace, |store, namespace| {
+            NAMESPACES.write(&store.graph, &(), namespace.clone());
+            [None, Some(namespace.to_string())].map(|scope| (LABEL_NAMES.all(&store.graph, &scope), scope))
+        });
         let labels = workload.labels.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain([IMPLIED_LABEL]);
-        let places =
-            labels.flat_map(|label| [None, Some(workload.namespace.as_str())].map(|it| Place::Label(it, label)));
+        let places = labels.flat_map(|label| {
+            let used = names.iter().filter(move |(names, _)| names.binary_search_by_key(&label.0, |it| it).is_ok());
+            used.map(move |(_, scope)| Place::Label(scope.as_deref(), label))
+        });
         let candidates =
             places.chain([Place::Pod(key)]).flat_map(|place| Place::POLICIES.unsorted(&self.graph, &place));
         let matching = candidates.filter(|it| it.1.iter().all(|(name, value)| has_label(workload, name, value)));

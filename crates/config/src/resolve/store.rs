@@ -53,14 +53,14 @@ enum Read<'a> {
 impl Store {
     /// A store that has computed nothing yet.
     pub(crate) fn new(input: &SharedInput) -> Self {
-        let mesh_config = MeshConfig::read(input.manifests.mesh_config(), &mut Vec::new());
+        let mesh_config = Arc::clone(input.manifests.settings());
         Self {
             graph: Graph::default(),
             mesh: input.mesh.clone(),
             scoping: Arc::new(scoping_of(input, &mesh_config)),
             cluster_domain: input.local.cluster_domain.clone(),
             gateways_grant_as_istio: mesh_config.gateways_grant_as_istio.unwrap_or(input.local.gateways_grant_as_istio),
-            mesh_config: Arc::new(mesh_config),
+            mesh_config,
             manifests: input.manifests.clone(),
             local: Arc::clone(&input.local),
             outlines: input

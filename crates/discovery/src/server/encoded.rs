@@ -28,7 +28,7 @@ enum Content {
     /// connected to other agents.
     Workload {
         /// The message without its configuration.
-        outline: Vec<u8>,
+        outline: Arc<[u8]>,
         config: Arc<WorkloadConfig>,
         encoding: OnceLock<Box<Encoding>>,
     },
@@ -45,8 +45,18 @@ impl EncodedResource {
             return Self(Content::Encoded(Encoding::of_gateway(split)));
         }
         let config = std::mem::take(&mut workload.config);
-        let outline = wire::Workload::from(&workload).encode_to_vec();
+        let outline = wire::Workload::from(&workload).encode_to_vec().into();
         Self(Content::Workload { outline, config, encoding: OnceLock::new() })
+    }
+
+    /// The same workload with another configuration; `None` if routes of a gateway are involved.
+    pub(super) fn with_config(&self, config: &Arc<WorkloadConfig>) -> Option<Self> {
+        let (Content::Workload { outline, .. }, None) = (&self.0, &config.gateway) else { return None };
+        Some(Self(Content::Workload {
+            outline: Arc::clone(outline),
+            config: Arc::clone(config),
+            encoding: OnceLock::new(),
+        }))
     }
 
     /// The encoded message, which for a workload may lack the configuration.
@@ -70,7 +80,7 @@ impl Deref for EncodedResource {
         match &self.0 {
             Content::Encoded(encoding) => encoding,
             Content::Workload { outline, config, encoding } => encoding.get_or_init(|| {
-                let rest = wire::Workload::decode(outline.as_slice()).unwrap_or_default();
+                let rest = wire::Workload::decode(&**outline).unwrap_or_default();
                 let whole = wire::Workload { config: to_document(&**config), ..rest };
                 Box::new(Encoding::new(Kind::Workload, whole.encode_to_vec()))
             }),

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use mesh::model::{SpiffeId, View, Workload};
+use mesh::model::{SpiffeId, View, Workload, WorkloadConfig};
 use prost::Message;
 
 use super::encoded::EncodedResource;
@@ -82,6 +82,15 @@ impl Snapshot {
         if known.is_none_or(|known| **known != resource) {
             self.resources.entry(Kind::Workload).or_default().insert(name, Arc::new(resource));
         }
+    }
+
+    /// Gives a sidecar's workload another configuration. Returns `false` if that takes [`Self::insert_workload`].
+    pub fn reconfigure_workload(&mut self, name: &str, config: &Arc<WorkloadConfig>) -> bool {
+        let Some(next) = self.get(Kind::Workload, name).and_then(|known| known.with_config(config)) else {
+            return false;
+        };
+        self.resources.entry(Kind::Workload).or_default().insert(name.to_owned(), Arc::new(next));
+        true
     }
 
     /// Removes a resource, if it is there.

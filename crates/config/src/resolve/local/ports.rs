@@ -69,5 +69,6 @@ pub(super) fn add_ports(workload: &mut Workload, name: &ServiceName, service: &[
             }),
         }
     }
+    workload.ports.shrink_to_fit();
     workload.ports.sort_by_key(|port| (port.number, port.protocol.is_udp()));
 }

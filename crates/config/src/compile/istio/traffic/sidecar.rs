@@ -53,12 +53,12 @@ pub(crate) fn apply(
 /// Reports the Sidecars that select a workload in vain, and notes its ports for the one that applies.
 pub(crate) fn note_workload(
     resolved: &Resolved<'_>,
-    (workload, config): (&Workload, &WorkloadConfig),
+    workload: &Workload,
+    (applied, has_listeners): &(ObjectRef, bool),
     selected_by: &BTreeSet<ManifestKey>,
     findings: &mut Vec<Finding>,
 ) {
-    let Some(applied) = &config.outbound.origin else { return };
-    if !config.inbound.listeners.is_empty() {
+    if *has_listeners {
         PORTS.write(&resolved.graph, applied, workload.ports.iter().map(|port| port.number).collect_tree());
     }
     let sidecars = selected_by.iter().filter(|key| key.kind == Kind::Sidecar).cloned().map(reference_of);
