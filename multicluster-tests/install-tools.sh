@@ -26,7 +26,7 @@ declare -A groups=(
   [portable]="aarch64-apple-darwin wine x86_64-pc-windows-gnu x86_64-w64-mingw32-gcc"
   [arm64]="aarch64-linux-gnu-gcc aarch64-unknown-linux-gnu dpkg-shlibdeps helm kind qemu-aarch64"
   [training]="curl h2load ip nft nginx openssl wrk"
-  [benchmarks]="training dig dnsperf etcd go haproxy iperf3 kube-apiserver perf python-packages unbound valgrind"
+  [benchmarks]="training dig dnsperf etcd go haproxy iperf3 kube-apiserver perf python-packages tcpdump unbound valgrind"
 )
 
 # Programs, and the Debian packages that have them.

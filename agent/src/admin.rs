@@ -113,7 +113,9 @@ impl DebugState {
         let own = self.own.borrow().clone();
         let cluster = self.signed_exports.borrow().cluster().clone();
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&cluster)).unwrap_or_default();
+        let listed = record.fenced.iter().find(|it| it.instance.as_ref().is_some_and(|it| it.id == own.instance.id));
         Membership {
+            witness: listed.and_then(|it| it.witness.clone()),
             instance: own.instance.id,
             standing: own.standing,
             holder: record.holder.as_ref().map(ToString::to_string),
@@ -144,6 +146,7 @@ impl DebugState {
             problems: local.problems.clone(),
             in_force: BTreeMap::clone(&self.in_force.borrow()),
             generations: self.generations(),
+            gateways_grant_as_istio: Some(local.gateways_grant_as_istio),
             findings: self.findings.borrow().iter().map(finding).collect(),
             services: services.collect(),
             workloads: local.workloads.keys().cloned().collect(),

@@ -1,5 +1,6 @@
 //! The connection to the hub: find it, watch it, renew the lease. The agent works without it for any length of time.
 
+mod cadence;
 mod lease;
 mod membership;
 mod retry;
@@ -17,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 use crate::facts::HubMirror;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
+pub(crate) use cadence::Cadence;
 pub(crate) use lease::LeaseKeeper;
 use membership::Membership;
 use retry::reset_backoff_if_unreachable;
@@ -81,6 +83,7 @@ impl HubConnector {
             path: MemberFile::path(&self.data_dir),
             stored_addresses: member.hub_addresses,
             client: client.map_err(|error| error.to_string())?.with_instance(&self.lease.own.borrow().instance.id),
+            cadence: self.lease.cadence,
             bundles,
             svid: self.svid.clone(),
             leadership: self.leadership.clone(),

@@ -64,6 +64,7 @@ impl OwnInstance {
             held_since_ms,
             shortfall,
             is_late,
+            ..InstanceClaim::default()
         }
     }
 

@@ -89,7 +89,8 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let federation = trust_tasks::start_peer_trust(&wiring, senders.trust, &owned.credentials)?;
     let credentials = revocations::enforcing(&owned.credentials, wiring.receivers.trust.clone());
     config_tasks::start_publisher(&wiring, senders.publisher, owned.allocators);
-    let hub_answers = hub_tasks::start(&wiring, senders.hub);
+    let traffic = RecentTraffic::new(config.cluster.clone());
+    let hub_answers = hub_tasks::start(&wiring, senders.hub, traffic.reach());
     cluster.iter().for_each(|cluster| cluster.start_serving(hub_answers.clone()));
     telemetry::spawn(wiring.stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
 
@@ -100,7 +101,6 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let holder = cluster.as_ref().map_or_else(|| watch::channel(BucketHolder::This).1, Cluster::bucket_holder);
     let rate_limits = RateLimitServer::new(wiring.receivers.snapshots.clone(), holder, shutdown.draining(), &registry);
     let admin = admin(registry, Readiness::new(), debug_state, wiring.receivers.trust.clone(), federation);
-    let traffic = RecentTraffic::new(config.cluster.clone());
     let admin = Control::start(config.listen.admin, None, &shutdown).announce_on(traffic.serve_on(admin));
     // From here on, only the tasks and the servers hold receivers.
     drop(wiring);

@@ -1,12 +1,13 @@
 //! Receives the traffic reports of proxies, and serves their sums on the admin listener (ADR 22).
 
 mod pace;
+mod reach;
 mod rows;
 mod store;
 mod tenant;
 
 use std::sync::Arc;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use admin_api::live::{EdgeCounts, GetHistory, GetTraffic, Observer};
 use api::traffic::traffic_server::{Traffic, TrafficServer};
@@ -16,9 +17,10 @@ use grpc_listener::ClientIdentity;
 use mesh::model::{ClusterName, SpiffeId};
 use serde::Serialize;
 use telemetry::Admin;
-use tokio::sync::{Mutex, Semaphore};
+use tokio::sync::{Mutex, Semaphore, watch};
 use tonic::{Request, Response, Status};
 
+pub(crate) use reach::GatewayReach;
 use store::Store;
 
 /// The recent traffic of this agent's proxies; clones share it.
@@ -26,6 +28,7 @@ use store::Store;
 pub(crate) struct RecentTraffic {
     cluster: ClusterName,
     store: Arc<Mutex<Store>>,
+    reach: watch::Sender<GatewayReach>,
     /// Anyone may query, so queries take turns: they use one core at most, and a report waits for one query at most.
     queries: Arc<Semaphore>,
     /// The time at the start, by the monotonic clock and in Unix seconds. The store's time must never go back.
@@ -36,7 +39,17 @@ impl RecentTraffic {
     pub(crate) fn new(cluster: ClusterName) -> Self {
         let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let store = Arc::new(Mutex::new(Store::new(unix.as_secs(), store::BUDGET)));
-        Self { cluster, store, queries: Arc::new(Semaphore::new(1)), started: (Instant::now(), unix.as_secs_f64()) }
+        Self {
+            cluster,
+            store,
+            reach: watch::Sender::new(GatewayReach::default()),
+            queries: Arc::new(Semaphore::new(1)),
+            started: (Instant::now(), unix.as_secs_f64()),
+        }
+    }
+
+    pub(crate) fn reach(&self) -> watch::Receiver<GatewayReach> {
+        self.reach.subscribe()
     }
 
     /// The tonic service. It needs connections with a TLS identity.
@@ -78,13 +91,17 @@ impl Traffic for RecentTraffic {
     async fn report(&self, request: Request<ReportRequest>) -> Result<Response<ReportResponse>, Status> {
         let client = request.extensions().get::<ClientIdentity>().and_then(|client| client.0.clone());
         let client = client.ok_or_else(|| Status::unauthenticated("a client certificate is required"))?;
-        let edges = request.into_inner().edges;
+        let ReportRequest { edges, reach } = request.into_inner();
         if edges.len() > EDGES_PER_REPORT {
             return Err(Status::invalid_argument(format!("a report may have at most {EDGES_PER_REPORT} edges")));
         }
         let edges = edges.into_iter().filter_map(from_wire).filter_map(|edge| vouch(edge, &client.id, &self.cluster));
         let mut store = self.store.lock().await;
         store.record(client.id.namespace().as_str(), edges, self.now());
+        if let Some(reach) = reach.filter(|_| client.id.is_system("gateway")) {
+            let interval = Duration::from_secs(store.report_seconds());
+            self.reach.send_modify(|known| known.handle_report(reach, interval, Instant::now()));
+        }
         Ok(Response::new(ReportResponse { interval_seconds: store.report_seconds().try_into().unwrap_or_default() }))
     }
 }

@@ -18,6 +18,7 @@ mod peer;
 mod peers;
 mod pod_in_use;
 mod probe;
+mod reach;
 pub(crate) mod redial;
 mod relay;
 mod reports;

@@ -88,7 +88,11 @@ impl Hub for HubService {
         let request = request.into_inner();
         let version = negotiate(request.min_version, request.max_version)?;
         let renewal = match request.claim.filter(|_| self.node.tracks_instances()) {
-            Some(claim) => NodeRequest::Claim { cluster: cluster.clone(), claim: wire::members::claim(claim)? },
+            Some(claim) => NodeRequest::Claim {
+                cluster: cluster.clone(),
+                reach: wire::members::reach(&claim),
+                claim: wire::members::claim(claim)?,
+            },
             None => NodeRequest::RenewLease { cluster: cluster.clone() },
         };
         let (standing, held_since_ms) = match self.node.consensus().execute(renewal).await? {

@@ -209,7 +209,8 @@ impl Drop for Scenario {
     }
 }
 
-fn texts(output: &Output) -> (String, String) {
+/// The standard output and standard error of a program.
+pub fn texts(output: &Output) -> (String, String) {
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     (text(&output.stdout), text(&output.stderr))
 }

@@ -5,18 +5,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::agent::Standing;
-use api::hub::RenewLeaseResponse;
+use api::hub::{InstanceClaim, RenewLeaseResponse};
 use hub_client::HubClient;
 use mesh::model::ClusterName;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
+use super::Cadence;
 use super::retry::{BACKOFF, reset_backoff_if_unreachable, wait_for_retry};
 use crate::facts::HubMirror;
 use crate::instance::OwnInstance;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state;
+use crate::traffic::GatewayReach;
 
 /// Without an answer yet, the hub's default lease is assumed.
 const DEFAULT_TTL: Duration = Duration::from_secs(10);
@@ -31,6 +33,7 @@ pub(crate) type Shortfall = Box<dyn Fn(&HubMirror) -> String + Send + Sync>;
 /// Every agent of a cluster has one: the cluster serves also while none of them leads.
 pub(crate) struct LeaseKeeper {
     pub(crate) cluster: ClusterName,
+    pub(crate) cadence: Cadence,
     pub(crate) verdict_path: PathBuf,
     pub(crate) own: watch::Sender<OwnInstance>,
     /// The client of the tasks that publish. It is absent unless this instance has the name.
@@ -39,6 +42,7 @@ pub(crate) struct LeaseKeeper {
     pub(crate) answers: watch::Sender<bool>,
     pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     pub(crate) shortfall: Shortfall,
+    pub(crate) reach: watch::Receiver<GatewayReach>,
     pub(crate) leadership: Leadership,
     pub(crate) metrics: Metrics,
 }
@@ -52,6 +56,7 @@ impl LeaseKeeper {
     async fn renew(&self, client: &HubClient) {
         let mut backoff = BACKOFF;
         let mut is_late = false;
+        let agent = rand::random();
         loop {
             let mirror = self.mirror.borrow().clone();
             let own = self.own.borrow().clone();
@@ -62,7 +67,9 @@ impl LeaseKeeper {
             };
             let is_prompt = !is_late && matches!(own.standing, Standing::Unknown | Standing::Waiting);
             let caller = if is_prompt { client.clone().with_deadline(PROMPT_DEADLINE) } else { client.clone() };
-            let renewed = caller.claim_lease(Some(own.claim(shortfall, is_late))).await;
+            let reached_tenures = self.reach.borrow().tenures(Instant::now().into_std());
+            let claim = InstanceClaim { reached_tenures, agent, ..own.claim(shortfall, is_late) };
+            let renewed = caller.claim_lease(Some(claim)).await;
             self.answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
             match renewed {
                 Ok(response) => {
@@ -106,7 +113,7 @@ impl LeaseKeeper {
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));
         self.metrics.renewed(record.map_or(0, |it| it.copies().count()));
         let ttl = if response.ttl_ms > 0 { Duration::from_millis(response.ttl_ms) } else { DEFAULT_TTL };
-        if standing == Standing::Waiting { SHORT_INTERVAL.min(ttl / 3) } else { ttl / 3 }
+        if standing == Standing::Waiting { SHORT_INTERVAL.min(ttl / 3) } else { self.cadence.renewal(ttl) }
     }
 
     async fn store_verdicts(&self) {

@@ -13,14 +13,13 @@ use identity::{Svid, TrustBundles, root_hash};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::Cadence;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state::{self, StateError};
 
 /// How often the file is compared with what is known, and how often the hub is asked while there are two roots.
 const SHORT_INTERVAL: Duration = Duration::from_secs(1);
-/// How often the hub is asked otherwise.
-const SYNC_INTERVAL: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
 enum UpdateError {
@@ -46,6 +45,7 @@ pub(super) struct Membership {
     /// The addresses that the file had at startup.
     pub(super) stored_addresses: Vec<String>,
     pub(super) client: HubClient,
+    pub(super) cadence: Cadence,
     /// The trust bundles that the hub client uses.
     pub(super) bundles: watch::Sender<Arc<TrustBundles>>,
     pub(super) svid: watch::Receiver<Option<Arc<Svid>>>,
@@ -65,10 +65,13 @@ impl Membership {
     async fn sync_roots(&self, announce: watch::Sender<Option<HubRoots>>, mut in_file: watch::Receiver<Vec<String>>) {
         loop {
             let stored_roots = in_file.borrow_and_update().clone();
-            let interval = if stored_roots.len() > 1 { SHORT_INTERVAL } else { SYNC_INTERVAL };
+            let is_rotating = stored_roots.len() > 1;
             let expires_at_ms = self.svid.borrow().as_ref().map_or(0, |svid| unix_ms(svid.not_after()));
             self.metrics.certificate_ends(expires_at_ms / 1000);
-            match self.client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms }).await {
+            let answer = self.client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms }).await;
+            let cadence = if answer.is_ok() { self.cadence } else { Cadence::Normal };
+            let interval = if is_rotating { SHORT_INTERVAL } else { cadence.root_sync() };
+            match answer {
                 Ok(roots) => drop(announce.send_replace(Some(roots))),
                 // The lease warns of a hub that is unavailable, and one of the first release has no such call.
                 Err(error) => tracing::debug!(%error, "failed to fetch the hub's roots"),

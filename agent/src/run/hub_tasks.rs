@@ -10,11 +10,16 @@ use super::wiring::Wiring;
 use crate::exports::reconcile::Exporter;
 use crate::exports::shortfall::shortfall;
 use crate::facts::Importer;
-use crate::hub::{HubConnector, LeaseKeeper};
+use crate::hub::{Cadence, HubConnector, LeaseKeeper};
 use crate::instance::Verdict;
+use crate::traffic::GatewayReach;
 
 /// Starts the importer, the exporter and the connector. The returned channel says whether the hub responds.
-pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver<bool> {
+pub(super) fn start(
+    wiring: &Wiring<'_>,
+    senders: HubSenders,
+    reach: watch::Receiver<GatewayReach>,
+) -> watch::Receiver<bool> {
     let Wiring { config, receivers, authority, metrics, leadership, stop, .. } = wiring;
     let (answers_tx, answers) = watch::channel(false);
     let (client, mirror) = (senders.client.subscribe(), senders.mirror.subscribe());
@@ -51,11 +56,13 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
     let signed_exports = receivers.signed_exports.clone();
     let lease = LeaseKeeper {
         cluster: config.cluster.clone(),
+        cadence: if config.connectivity.outbound_only { Cadence::Sparing } else { Cadence::Normal },
         verdict_path: Verdict::path(&config.data_dir),
         own: senders.own,
         writer: senders.client,
         answers: answers_tx,
         mirror: receivers.mirror.clone(),
+        reach,
         shortfall: Box::new(move |hub| {
             let own = Arc::clone(&signed_exports.borrow());
             shortfall(&own, hub)

@@ -84,6 +84,9 @@ pub struct FencedInstance {
     /// What callers would lose if it got the name; empty = nothing.
     #[prost(string, tag = "4")]
     pub shortfall: ::prost::alloc::string::String,
+    /// If set, the instance only waits, because this member still reaches the holder's gateways.
+    #[prost(string, optional, tag = "5")]
+    pub witness: ::core::option::Option<::prost::alloc::string::String>,
 }
 /// The stable clusterset address of a service, allocated at its first export and released a day after its last.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -223,7 +226,7 @@ pub struct WatchResponse {
     #[prost(bool, tag = "7")]
     pub more: bool,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RenewLeaseRequest {
     /// Versions of the agent protocol that the caller supports.
     #[prost(uint32, tag = "1")]
@@ -234,7 +237,7 @@ pub struct RenewLeaseRequest {
     #[prost(message, optional, tag = "3")]
     pub claim: ::core::option::Option<InstanceClaim>,
 }
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct InstanceClaim {
     #[prost(message, optional, tag = "1")]
     pub instance: ::core::option::Option<Instance>,
@@ -251,6 +254,15 @@ pub struct InstanceClaim {
     /// The agent did not reach the hub at once, so the holder may have been cut off too.
     #[prost(bool, tag = "6")]
     pub is_late: bool,
+    /// The tenure of each other member whose gateways answer the gateways that report to this agent.
+    #[prost(btree_map = "string, uint64", tag = "7")]
+    pub reached_tenures: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        u64,
+    >,
+    /// A random number that tells the agents of one instance apart.
+    #[prost(fixed64, tag = "8")]
+    pub agent: u64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewLeaseResponse {

@@ -3,6 +3,21 @@
 pub struct ReportRequest {
     #[prost(message, repeated, tag = "1")]
     pub edges: ::prost::alloc::vec::Vec<Edge>,
+    /// Only from east-west gateways. It replaces the gateway's previous one.
+    #[prost(message, optional, tag = "2")]
+    pub reach: ::core::option::Option<Reach>,
+}
+/// The instances of other clusters that answer a gateway (ADR 42).
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Reach {
+    #[prost(string, tag = "1")]
+    pub gateway: ::prost::alloc::string::String,
+    /// By cluster.
+    #[prost(btree_map = "string, uint64", tag = "2")]
+    pub tenures: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        u64,
+    >,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReportResponse {

@@ -25,6 +25,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use admin_api::live::EdgeCounts;
+use api::traffic::Reach;
 use dial::Dialer;
 use identity::Credentials;
 use identity::bootstrap::Credential;
@@ -204,7 +205,16 @@ impl Client {
 
     /// Starts to send the agent what `take` returns: the traffic since its previous call.
     pub fn report_traffic(&self, take: impl Fn() -> Vec<EdgeCounts> + Send + Sync + 'static) -> TrafficReporter {
-        TrafficReporter::start(self.channel.clone(), take)
+        TrafficReporter::start(self.channel.clone(), move || (take(), None))
+    }
+
+    /// Like [`Self::report_traffic`], for an east-west gateway.
+    pub fn report_traffic_and_reach(
+        &self,
+        take: impl Fn() -> Vec<EdgeCounts> + Send + Sync + 'static,
+        reach: impl Fn() -> Reach + Send + Sync + 'static,
+    ) -> TrafficReporter {
+        TrafficReporter::start(self.channel.clone(), move || (take(), Some(reach())))
     }
 
     /// Waits until there is an SVID and a view, be it a cached one.

@@ -16,8 +16,12 @@ pub const PROBE_IN_USE: Duration = Duration::from_millis(500);
 pub const PROBE_BUSY: Duration = Duration::from_secs(2);
 /// Interval between the probes of a gateway that only dials. A NAT that has forgotten its connection lets nothing in meanwhile.
 pub const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(2);
-/// Interval between probes of a path without streams.
+/// Interval between packets on an idle tunnel of a gateway that only dials. They cost a quarter of the probes that they replace.
+pub const SITE_KEEP_ALIVE: Duration = Duration::from_millis(4500);
+/// A path without streams is probed when nothing has arrived for this long.
 pub const PROBE_IDLE: Duration = Duration::from_secs(5);
+/// Interval between probes of a path without streams on which heartbeats or acknowledgements keep arriving.
+pub const PROBE_IDLE_HEARD: Duration = Duration::from_secs(120);
 /// Interval between packets on an idle tunnel or lane. NATs may forget a silent flow after 30 s.
 pub const NAT_KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// The shortest silence after which a tunnel is suspect, and TCP is dialled.
@@ -134,6 +138,7 @@ mod tests {
             ("a gateway that runs keeps its place", &[HEARTBEAT_INTERVAL, VACANT_SILENCE, HOLDER_WAIT]),
             ("a replaced instance ends its flows itself", &[HANDOVER_GRACE, HANDOVER_DEADLINE]),
             ("probes keep a NAT open", &[HEARTBEAT_INTERVAL, PROBE_IDLE, NAT_KEEP_ALIVE]),
+            ("an idle site needs few probes", &[SITE_KEEP_ALIVE + IDLE_SITE_TICK, PROBE_IDLE, PROBE_IDLE_HEARD]),
             ("the first flow waits for TCP", &[TCP_DELAY + TICK, FIRST_WAIT]),
             ("a flow waits for an ejection", &[PROBE_IN_USE + EJECT_MIN + TCP_DELAY, FLOW_WAIT, RECOVERY_WAIT]),
             (

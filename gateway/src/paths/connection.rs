@@ -18,7 +18,7 @@ use crate::tunnel::quic::congestion_window;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
 
-/// How long opening a stream may take: longer means that the connection is at its limit of streams.
+/// How long opening a stream may take, besides two round trips in which the peer may raise its limit of streams.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Whether new streams may use a connection.
@@ -45,6 +45,7 @@ pub(super) enum Origin {
 #[derive(Debug)]
 pub(super) struct RemoteDialler {
     pub(super) is_proxied: bool,
+    pub(super) tenure: Option<u64>,
     pub(super) instance: u64,
     /// It gets no answers from this gateway, so its heartbeats are no sign of health.
     pub(super) is_unheard: AtomicBool,
@@ -112,7 +113,10 @@ impl Connection {
     ) -> Self {
         static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
         let EstablishedConnection { wire, flows, origin, .. } = established;
-        let instance = if let Origin::Reverse(dialler) = &origin { dialler.instance } else { 0 };
+        let report = match &origin {
+            Origin::Reverse(it) => PeerReport { instance: it.instance, tenure: it.tenure, ..PeerReport::default() },
+            Origin::Dialled | Origin::Relayed(_) => PeerReport::default(),
+        };
         Self {
             id,
             number: NEXT_NUMBER.fetch_add(1, Ordering::Relaxed),
@@ -123,7 +127,7 @@ impl Connection {
             received: AtomicU64::new(0),
             health: Mutex::new(PathHealth::new(Instant::now())),
             nearness: Mutex::new(Nearness::new(Instant::now())),
-            report: Mutex::new(PeerReport { instance, ..PeerReport::default() }),
+            report: Mutex::new(report),
             state: watch::Sender::new(ConnectionState::Usable),
             streams: AtomicUsize::new(0),
             flows,
@@ -282,7 +286,7 @@ impl Connection {
     /// Opens a stream; it is not counted as a flow.
     pub(crate) async fn open(&self) -> Result<TunnelIo, String> {
         let opening = self.wire.open(&self.flows);
-        timeout(OPEN_TIMEOUT, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
+        timeout(OPEN_TIMEOUT + self.rtt() * 2, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
     }
 
     /// Counts one flow until the guard is dropped.

@@ -290,10 +290,12 @@ impl RunningGateway {
         let context = Arc::clone(&self.context);
         let live = Arc::clone(&self.live);
         let paths = Mutex::new(PathTraffic::default());
-        client.report_traffic(move || {
+        let take = move || {
             let mut paths = paths.lock().unwrap_or_else(PoisonError::into_inner);
             [paths.take(&context.name, &context.paths.rows()), live.take()].concat()
-        })
+        };
+        let paths = Arc::clone(&self.context.paths);
+        client.report_traffic_and_reach(take, move || paths.reach())
     }
 
     /// Adds the gateway's debug pages.

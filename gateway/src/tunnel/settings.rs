@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use mesh::model::ClusterName;
-use mesh::timers::NAT_KEEP_ALIVE;
+use mesh::timers::{NAT_KEEP_ALIVE, SITE_KEEP_ALIVE};
 use settings::gateway::{Congestion, Tunnel};
 
 /// How tunnels are run; see docs/concepts/tunnels.md.
@@ -41,7 +41,8 @@ pub struct TunnelSettings {
 impl TunnelSettings {
     /// The time between packets on an idle connection.
     pub(super) fn keep_alive(&self) -> Duration {
-        NAT_KEEP_ALIVE.min(self.idle_timeout / 4)
+        let longest = if self.outbound_only { SITE_KEEP_ALIVE } else { NAT_KEEP_ALIVE };
+        longest.min(self.idle_timeout / 4)
     }
 }
 

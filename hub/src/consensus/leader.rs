@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, Standing};
+use hub_state::{Action, Claim, Reach, Standing};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -19,7 +19,7 @@ impl Consensus {
             NodeRequest::Propose { actor, action } => self.handle_propose(actor, *action).await,
             NodeRequest::ReadIndex => self.handle_read_index().await,
             NodeRequest::RenewLease { cluster } => self.handle_renew_lease(cluster).await,
-            NodeRequest::Claim { cluster, claim } => self.handle_claim(cluster, claim).await,
+            NodeRequest::Claim { cluster, claim, reach } => self.handle_claim(cluster, claim, reach).await,
             NodeRequest::AddMember { id, node } => self.handle_change(id, MemberChange::AddVoter(node)).await,
             NodeRequest::AddLearner { id, node } => self.handle_change(id, MemberChange::AddLearner(node)).await,
             NodeRequest::RemoveMember { id } => self.handle_change(id, MemberChange::Remove).await,
@@ -52,13 +52,14 @@ impl Consensus {
     }
 
     /// Tries the claim on a copy of the instances, so that only a change goes through the log.
-    async fn handle_claim(&self, cluster: ClusterName, claim: Claim) -> Option<NodeResponse> {
+    async fn handle_claim(&self, cluster: ClusterName, claim: Claim, reach: Reach) -> Option<NodeResponse> {
+        self.leases.note_reach(self.confirmed_leadership(), &cluster, reach, &self.replica);
         loop {
             let (before, is_live) = self.replica.read(|state| (state.instances(&cluster), state.is_live(&cluster)));
             let leadership = self.confirmed_leadership();
             let sign = self.leases.claim(leadership, &cluster, &claim, &before)?;
             let mut after = before.clone();
-            let standing = after.claim(&claim, is_live, sign, self.environment.now_ms());
+            let standing = after.claim(&claim, is_live, sign.clone(), self.environment.now_ms());
             if standing == Standing::Serving {
                 self.leases.renew(leadership, &cluster);
             }
@@ -71,7 +72,7 @@ impl Consensus {
             };
             match self.propose_own(action).await? {
                 // Two agents of a copy may report different shortfalls, and must not overwrite each other for ever.
-                NodeResponse::Done if standing == Standing::Fenced => {
+                NodeResponse::Done if standing != Standing::Serving => {
                     return Some(NodeResponse::Claimed { standing, held_since_ms: after.held_since_ms });
                 }
                 NodeResponse::Done => {}

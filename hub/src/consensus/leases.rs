@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use hub_state::{Claim, HolderSign, Instances, LeaseClock};
+use hub_state::{Claim, HolderSign, Instances, LeaseClock, Reach};
 use mesh::model::ClusterName;
 use tokio::time::Instant;
 
@@ -55,6 +55,13 @@ impl Leases {
         instances: &Instances,
     ) -> Option<HolderSign> {
         self.with_clock(leadership, |clock, now| clock.handle_claim(cluster, claim, instances, now))
+    }
+
+    /// Records what the gateways of a member reach.
+    pub(super) fn note_reach(&self, leadership: Option<Vote>, witness: &ClusterName, reach: Reach, replica: &Replica) {
+        self.with_clock(leadership, |clock, now| {
+            replica.read(|state| clock.handle_reach(witness, reach, state.resources(), now));
+        });
     }
 
     /// The fenced instances that have stopped calling.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hub_state::{Action, Claim, FeatureLevel, HistoryId, Outcome, Refusal, Standing};
+use hub_state::{Action, Claim, FeatureLevel, HistoryId, Outcome, Reach, Refusal, Standing};
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
@@ -54,6 +54,8 @@ pub(crate) enum NodeRequest {
         cluster: ClusterName,
         /// What its agent says.
         claim: Claim,
+        /// What its gateways reach.
+        reach: Reach,
     },
 }
 

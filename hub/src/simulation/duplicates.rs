@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, FactContent, Instance, Operation, Role, SignedFact, Standing, Statement};
+use hub_state::{Action, Claim, FactContent, Instance, Operation, Reach, Role, SignedFact, Standing, Statement};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -16,7 +16,11 @@ const INSTANCES: [&str; 3] = ["blue", "green", "drill"];
 /// One attempt to claim a name, at any node.
 pub(super) async fn claim(world: &World, cluster: &ClusterName, id: &str) -> Option<Standing> {
     let instance = Instance { id: id.to_owned(), ..Instance::default() };
-    let request = NodeRequest::Claim { cluster: cluster.clone(), claim: Claim { instance, ..Claim::default() } };
+    let request = NodeRequest::Claim {
+        cluster: cluster.clone(),
+        claim: Claim { instance, ..Claim::default() },
+        reach: Reach::default(),
+    };
     let listener = world.network.connect(world.dice.pick(&world.ids())).ok()?;
     match listener.serve(listener.node.execute(request)).await {
         Ok(NodeResponse::Claimed { standing, .. }) => Some(standing),

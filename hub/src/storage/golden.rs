@@ -89,7 +89,11 @@ fn requests(level: FeatureLevel) -> Samples {
     ];
     samples.extend(forwarded.map(|request| ("Forward", envelope.wrap(&request))));
     if level >= FeatureLevel::MEMBER_CONTROLS {
-        let claim = NodeRequest::Claim { cluster: "east".parse().unwrap(), claim: hub_state::Claim::default() };
+        let claim = NodeRequest::Claim {
+            cluster: "east".parse().unwrap(),
+            claim: hub_state::Claim::default(),
+            reach: hub_state::Reach::default(),
+        };
         samples.push(("Forward", envelope.wrap(&claim)));
     }
     samples

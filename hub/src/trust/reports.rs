@@ -7,7 +7,7 @@ use api::hub as pb;
 use mesh::model::ClusterName;
 use tokio::time::Instant;
 
-/// Agents report every few seconds. One that has stopped may have been replaced by an older one, with older files.
+/// Agents report at least every 30 s. One that stops may have been replaced by an older one, with older files.
 const REPORT_LIFETIME: Duration = Duration::from_secs(60);
 
 struct Report {

@@ -1,7 +1,8 @@
 //! The scopes and instances of members.
 
 use api::hub as pb;
-use hub_state::{Claim, FencedInstance, Instance, MemberDetails, Standing};
+use hub_state::{Claim, FencedInstance, Instance, MemberDetails, Reach, Standing};
+use mesh::CollectTree as _;
 use mesh::model::Scope;
 use tonic::Status;
 
@@ -30,6 +31,12 @@ pub(crate) fn claim(claim: pb::InstanceClaim) -> Result<Claim, Status> {
     })
 }
 
+/// An invalid name is skipped, so that it costs no lease.
+pub(crate) fn reach(claim: &pb::InstanceClaim) -> Reach {
+    let tenures = claim.reached_tenures.iter().filter_map(|(name, tenure)| Some((name.parse().ok()?, *tenure)));
+    Reach { agent: claim.agent, tenures: tenures.collect_tree() }
+}
+
 /// A member's text is stored, and shown on operators' terminals.
 fn printable(text: &str) -> String {
     text.chars().take(TEXT_MAX).map(|it| if it == ' ' || it.is_ascii_graphic() { it } else { '?' }).collect()
@@ -50,6 +57,7 @@ pub(super) fn to_details(MemberDetails { scope, instances }: &MemberDetails) -> 
         is_running: it.is_running,
         was_replaced: it.was_replaced,
         shortfall: it.shortfall.clone(),
+        witness: it.witness.as_ref().map(ToString::to_string),
     };
     pb::Cluster {
         scope: scope.as_ref().map(|record| (&record.scope).into()),

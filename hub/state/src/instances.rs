@@ -1,5 +1,6 @@
 //! Which of the installations that have a member's keys holds its name (ADR 42).
 
+use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
 /// The most fenced instances that are listed. The others remember by themselves that they are fenced.
@@ -14,7 +15,7 @@ pub struct Instance {
     pub description: String,
 }
 
-/// An instance that gets the name only by a handover.
+/// An instance that gets the name only by a handover, unless it has a witness.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FencedInstance {
     /// Which one it is.
@@ -25,6 +26,8 @@ pub struct FencedInstance {
     pub was_replaced: bool,
     /// What callers would lose if it got the name.
     pub shortfall: String,
+    /// A member that still reaches the holder's gateways. The instance then waits only until no member does.
+    pub witness: Option<ClusterName>,
 }
 
 /// The instances of one member.
@@ -56,7 +59,7 @@ pub struct Claim {
 }
 
 /// What the leader has heard of the holder since an instance first claimed the name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HolderSign {
     /// Both run at once.
     Heard,
@@ -64,6 +67,8 @@ pub enum HolderSign {
     Awaited,
     /// Nothing. It is gone once its lease has ended.
     Unheard,
+    /// Its agents are silent, but this member reaches its gateways.
+    ReachedBy(ClusterName),
 }
 
 /// The hub's answer to a claim.
@@ -102,20 +107,29 @@ impl Instances {
             self.hand_over(claim.instance.clone(), claim.held_since_ms);
             return Standing::Serving;
         }
-        let listed = self.find_fenced(id).or_else(|| self.find_fenced(&claim.previous_id));
+        let listed =
+            [id, &claim.previous_id].into_iter().filter_map(|id| self.find_fenced(id)).find(|it| it.witness.is_none());
+        let was_replaced = listed.is_some_and(|it| it.was_replaced);
+        let entry = |witness| FencedInstance {
+            instance: claim.instance.clone(),
+            is_running: true,
+            was_replaced,
+            shortfall: claim.shortfall.clone(),
+            witness,
+        };
         // Another instance has served since this one did, so their data has diverged.
         let is_superseded = claim.previous_id == *id && claim.held_since_ms < self.held_since_ms;
         if listed.is_some() || claim.was_fenced || is_superseded || (sign == HolderSign::Heard && self.holder.is_some())
         {
-            self.fence(FencedInstance {
-                instance: claim.instance.clone(),
-                is_running: true,
-                was_replaced: listed.is_some_and(|it| it.was_replaced),
-                shortfall: claim.shortfall.clone(),
-            });
+            self.fence(entry(None));
             return Standing::Fenced;
         }
         if self.holder.is_some() && (is_lease_live || sign == HolderSign::Awaited) {
+            return Standing::Waiting;
+        }
+        if let (Some(_), HolderSign::ReachedBy(witness)) = (&self.holder, sign) {
+            // The report may be older than a crash of the holder, so it is no reason for a lasting fence.
+            self.fence(entry(Some(witness)));
             return Standing::Waiting;
         }
         // The previous holder is not fenced, so that its backups can still replace a successor that is lost.
@@ -129,7 +143,13 @@ impl Instances {
         self.fenced.retain(|it| it.instance.id != to.id);
         self.held_since_ms = now_ms.max(self.held_since_ms.saturating_add(1));
         if let Some(instance) = self.holder.replace(to) {
-            self.fence(FencedInstance { instance, is_running: false, was_replaced: true, shortfall: String::new() });
+            self.fence(FencedInstance {
+                instance,
+                is_running: false,
+                was_replaced: true,
+                shortfall: String::new(),
+                witness: None,
+            });
         }
     }
 

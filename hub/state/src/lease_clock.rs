@@ -5,7 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use mesh::model::ClusterName;
+use mesh::model::{ClusterName, Scope};
+use serde::{Deserialize, Serialize};
 
 use crate::instances::{Claim, HolderSign, Instances};
 use crate::key::{Key, Kind};
@@ -20,6 +21,17 @@ pub struct LeaseClock {
     renewed: BTreeMap<ClusterName, u64>,
     /// By cluster and instance.
     claims: BTreeMap<(ClusterName, String), Claimed>,
+    /// The last report of each agent and its time, by cluster and [`Reach::agent`].
+    reaches: BTreeMap<(ClusterName, u64), (Reach, u64)>,
+}
+
+/// The instances of other members that answer the gateways of one agent.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reach {
+    /// Tells the agents of a cluster apart, because each hears from different gateways.
+    pub agent: u64,
+    /// [`Instances::held_since_ms`], as the gateways of each member present it.
+    pub tenures: BTreeMap<ClusterName, u64>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -31,12 +43,31 @@ struct Claimed {
 impl LeaseClock {
     /// Starts without any renewal, at the moment when this node became leader.
     pub fn new(ttl_ms: u64, now_ms: u64) -> Self {
-        Self { ttl_ms, leading_since_ms: now_ms, renewed: BTreeMap::new(), claims: BTreeMap::new() }
+        Self {
+            ttl_ms,
+            leading_since_ms: now_ms,
+            renewed: BTreeMap::new(),
+            claims: BTreeMap::new(),
+            reaches: BTreeMap::new(),
+        }
     }
 
     /// Records a renewal.
     pub fn handle_renewal(&mut self, cluster: &ClusterName, now_ms: u64) {
         self.renewed.insert(cluster.clone(), now_ms);
+    }
+
+    /// Records what a member reaches. A restricted member is ignored, because it could keep another from rejoining.
+    pub fn handle_reach(&mut self, witness: &ClusterName, mut reach: Reach, resources: &Resources, now_ms: u64) {
+        let member = |name: &ClusterName| resources.get(&Key::Cluster(name.clone()));
+        let is_trusted = member(witness).is_some_and(|it| !it.value.scope().is_some_and(Scope::restricts));
+        reach.tenures.retain(|name, _| is_trusted && name != witness && member(name).is_some());
+        let key = (witness.clone(), reach.agent);
+        if reach.tenures.is_empty() {
+            self.reaches.remove(&key);
+        } else {
+            self.reaches.insert(key, (reach, now_ms));
+        }
     }
 
     /// Records that an instance runs.
@@ -51,20 +82,37 @@ impl LeaseClock {
         let own = own.or_insert(Claimed { first_ms: now_ms, last_ms: now_ms });
         own.last_ms = now_ms;
         let first_ms = own.first_ms;
+        if instances.is_held_by(&claim.instance.id) {
+            return HolderSign::Heard;
+        }
+        // A new leader has yet to hear from the witnesses.
+        let awaited_since_ms = if claim.is_late { first_ms } else { self.leading_since_ms };
         let holder = instances.holder.as_ref().and_then(|it| self.claims.get(&(cluster.clone(), it.id.clone())));
         // The last call before a crash may arrive after the first one of the restart.
         if holder.is_some_and(|it| it.last_ms > first_ms + self.ttl_ms / 3) {
             HolderSign::Heard
-        } else if claim.is_late && now_ms < first_ms + self.ttl_ms {
+        } else if let Some(witness) = self.witness(cluster, instances, now_ms) {
+            HolderSign::ReachedBy(witness.clone())
+        } else if now_ms < awaited_since_ms + self.ttl_ms {
             HolderSign::Awaited
         } else {
             HolderSign::Unheard
         }
     }
 
+    /// A member that reaches the gateways of the holder.
+    fn witness(&self, cluster: &ClusterName, instances: &Instances, now_ms: u64) -> Option<&ClusterName> {
+        self.reaches.iter().find_map(|((witness, _), (reach, at_ms))| {
+            // The tenure is newer than the hub knows if the hub was restored from a backup.
+            let is_holder = reach.tenures.get(cluster) >= Some(&instances.held_since_ms);
+            (is_holder && now_ms <= at_ms + self.ttl_ms).then_some(witness)
+        })
+    }
+
     /// The fenced instances that are listed as running, but have not called for a time-to-live.
     pub fn stopped(&mut self, resources: &Resources, now_ms: u64) -> Vec<(ClusterName, String)> {
         self.claims.retain(|_, claimed| now_ms <= claimed.last_ms + self.ttl_ms);
+        self.reaches.retain(|_, (_, at_ms)| now_ms <= *at_ms + self.ttl_ms);
         if now_ms <= self.leading_since_ms + self.ttl_ms {
             return Vec::new();
         }

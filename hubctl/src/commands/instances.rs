@@ -22,6 +22,8 @@ struct Row<'a> {
     running: bool,
     description: &'a str,
     shortfall: &'a str,
+    /// The member that still reaches the gateways of the serving instance, if this one waits.
+    witness: Option<&'a str>,
 }
 
 pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
@@ -31,18 +33,35 @@ pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
     let is_live = super::mesh::lease_is_live(Ok(hub), name.as_str()).await.map_err(anyhow::Error::msg)?;
     let mut rows = Vec::new();
     if let Some(Instance { id, description }) = &record.holder {
-        rows.push(Row { instance: id, state: "serving", running: is_live, description, shortfall: "" });
+        rows.push(Row { instance: id, state: "serving", running: is_live, description, shortfall: "", witness: None });
     }
-    for FencedInstance { instance, is_running, was_replaced, shortfall } in &record.fenced {
+    for FencedInstance { instance, is_running, was_replaced, shortfall, witness } in &record.fenced {
         let Some(Instance { id, description }) = instance else { continue };
-        let state = if *was_replaced { "replaced" } else { "copy" };
-        rows.push(Row { instance: id, state, running: *is_running, description, shortfall });
+        let state = match witness {
+            Some(_) => "waiting",
+            None if *was_replaced => "replaced",
+            None => "copy",
+        };
+        rows.push(Row {
+            instance: id,
+            state,
+            running: *is_running,
+            description,
+            shortfall,
+            witness: witness.as_deref(),
+        });
     }
     let mut table = Table::new(&["INSTANCE", "STATE", "RUNNING", "WHERE", "NOT READY"]);
-    for Row { instance, state, running, description, shortfall } in &rows {
+    for Row { instance, state, running, description, shortfall, .. } in &rows {
         table.row([*instance, state, if *running { "yes" } else { "no" }, description, shortfall].map(str::to_owned));
     }
     output::print(context.output, &table, &rows)?;
+    for (id, witness) in rows.iter().filter(|it| it.running).filter_map(|it| Some((it.instance, it.witness?))) {
+        note(&format!(
+            "{id} waits, because {witness} still reaches the gateways of the serving instance\nhint: stop one of the two \
+             instances, or run `hubctl cluster handover {name} --to {id}`"
+        ));
+    }
     if rows.is_empty() {
         note(&format!(
             "warning: nothing protects {name} from a copy\nhint: that needs a running agent of 0.5.0, and feature level 4"

@@ -25,7 +25,7 @@ pub(crate) async fn measure_zones(setup: &EnvoySetup<'_>, arguments: &Arguments)
     let ours = [("east/web-1", setup.address("east/web")), ("east/gateway-1", gateway)];
     let envoys = [("east/eweb-1", setup.address("east/eweb")), ("west/egateway-1", setup.address("west/egateway"))];
     let _links = (delay_between(setup, ours).await, delay_between(setup, envoys).await);
-    let mut downloads = Table::new(DOWNLOAD);
+    let mut downloads = Table::detail(DOWNLOAD);
     measure(setup, arguments, &[("1 ms to the gateway", "{}")], arguments.seconds, &mut downloads).await;
     report(downloads)
 }
@@ -35,7 +35,7 @@ pub(crate) async fn measure_long_link(setup: &EnvoySetup<'_>, arguments: &Argume
     let conditions = ["delay=125ms", "rate=1000mbit", "queue=30517kb"];
     setup.scenario.fleet.set_wan("east", "west", conditions).expect("valid conditions");
     let variants = [("250 ms and 1 Gbit/s", "{}"), ("250 ms with small sockets", fast_link::SMALL_SOCKETS)];
-    let mut downloads = Table::new(DOWNLOAD);
+    let mut downloads = Table::detail(DOWNLOAD);
     let seconds = LONG_RUN * arguments.seconds;
     measure(setup, arguments, &variants, seconds, &mut downloads).await;
     for pod in [ENVOY_CLIENT, "west/egateway"] {

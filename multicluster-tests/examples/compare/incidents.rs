@@ -64,7 +64,7 @@ pub(crate) async fn measure(arguments: &Arguments) -> Report {
         load_aware_envoy(&scenario).await,
     ];
     let mut failed = Table::new("% failed, if the local pods are");
-    let mut remote = Table::new("% that leave the cluster, if the local pods are");
+    let mut remote = Table::detail("% that leave the cluster, if the local pods are");
     for round in 1..=arguments.rounds {
         for (clients, suffix) in [(1, "1 client"), (usize::from(CLIENTS), "10 clients")] {
             for (name, rate, conditions) in INCIDENTS {

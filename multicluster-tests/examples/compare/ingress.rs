@@ -116,7 +116,7 @@ async fn run(ingress: &Ingress, traffic: &Traffic, round: u32, arguments: &Argum
 /// One row for each kind of traffic, and one column for each proxy.
 fn summarize(results: &Table) -> [Table; 2] {
     let mut ratios = Table::new("requests per CPU second, Isthmus ÷");
-    let mut costs = Table::new(CPU);
+    let mut costs = Table::detail(CPU);
     for Traffic { name, .. } in TRAFFIC {
         let cpu = |proxy: &str| results.rounds(&format!("{name}: {proxy}"), CPU);
         for proxy in ["Isthmus"].into_iter().chain(PEERS) {

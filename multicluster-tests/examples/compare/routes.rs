@@ -53,7 +53,7 @@ pub(crate) async fn measure(arguments: &Arguments) -> Report {
     let mut tables = Tables {
         new: Table::new("a new route, with 3,000 present"),
         changing: Table::new("a route changes under load, with 5,000 present"),
-        hosts: Table::new("CPU per request with 5,000 hosts ÷ with one host"),
+        hosts: Table::detail("CPU per request with 5,000 hosts ÷ with one host"),
         memory: Table::new("resident memory of the gateway, MiB"),
     };
     for api in [Api::Kubernetes, Api::Istio].into_iter().filter(|api| arguments.wants(api.kind())) {

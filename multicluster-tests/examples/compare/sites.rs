@@ -1,5 +1,8 @@
 //! What outbound-only clusters cost: a reverse path, a machine member, and many idle sites at one gateway.
 
+mod idle_caller;
+mod idle_traffic;
+
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
@@ -35,6 +38,13 @@ pub(crate) fn measure(arguments: &Arguments) -> Report {
     tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
         if arguments.wants("machine") {
             tables.push(machine(&Scenario::up(CENTRAL).await, arguments).await);
+        }
+        if arguments.wants(idle_traffic::CASE) {
+            let scenario = &Scenario::up(CENTRAL).await;
+            tables.push(idle_traffic::measure(scenario, &used_machine(scenario, "vm").await, arguments.rounds).await);
+        }
+        if arguments.wants(idle_caller::CASE) {
+            tables.push(idle_caller::measure(arguments.rounds).await);
         }
         if arguments.wants("idle sites") {
             tables.push(idle_sites(&Scenario::up(CENTRAL).await, arguments).await);
@@ -73,15 +83,7 @@ async fn machine(scenario: &Scenario, arguments: &Arguments) -> Table {
     let central: Vec<_> =
         scenario.fleet.plan().processes().into_iter().filter(|it| is_shared(it.kind)).map(|it| it.name).collect();
     for round in 0..arguments.rounds {
-        let machine = Machine::join(scenario, &format!("vm-{round}"), &[]).await;
-        let local = scenario.unused_address(1, 9080).to_string();
-        machine.hubctl(&["import", "api.default:9080", "--local", &local]).await.expect("imported");
-        machine.hubctl(&["export", "again.default:80", "--local", &local, "--protocol=http"]).await.expect("exported");
-        eventually("a request passes both", PATIENCE, async || {
-            let outcome = scenario.get_from("central/api", "http://again.default.svc.clusterset.local/", &[]).await;
-            (outcome.status == 200).then_some(()).ok_or(outcome.body)
-        })
-        .await;
+        let machine = used_machine(scenario, &format!("vm-{round}")).await;
         let processes: Vec<_> = machine.pids().into_iter().map(|pid| ("machine".to_owned(), pid)).collect();
         let ((), used) = usage::during(&processes, sleep(IDLE_TIME)).await;
         // They run the same programs, and would be charged a part of their pages.
@@ -94,6 +96,20 @@ async fn machine(scenario: &Scenario, arguments: &Arguments) -> Table {
         scenario.fleet.start_again(&central).await.expect("they start");
     }
     table
+}
+
+/// A machine with one export and one import, through which a request has passed.
+async fn used_machine(scenario: &Scenario, name: &str) -> Machine {
+    let machine = Machine::join(scenario, name, &[]).await;
+    let local = scenario.unused_address(1, 9080).to_string();
+    machine.hubctl(&["import", "api.default:9080", "--local", &local]).await.expect("imported");
+    machine.hubctl(&["export", "again.default:80", "--local", &local, "--protocol=http"]).await.expect("exported");
+    eventually("a request passes both", PATIENCE, async || {
+        let outcome = scenario.get_from("central/api", "http://again.default.svc.clusterset.local/", &[]).await;
+        (outcome.status == 200).then_some(()).ok_or(outcome.body)
+    })
+    .await;
+    machine
 }
 
 async fn idle_sites(scenario: &Scenario, arguments: &Arguments) -> Table {

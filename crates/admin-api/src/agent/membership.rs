@@ -13,7 +13,10 @@ pub struct Membership {
     pub standing: Standing,
     /// The instance that has the name, with its description.
     pub holder: Option<String>,
-    /// The fenced instances that are running.
+    /// While this instance waits, a member that still reaches the holder's gateways.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub witness: Option<String>,
+    /// The fenced or waiting instances that are running.
     pub copies: Vec<String>,
     /// The cluster's scope, if it has one.
     pub scope: Option<Scope>,
@@ -44,6 +47,12 @@ impl Membership {
     pub fn problem(&self, cluster: &str) -> Option<String> {
         let id = &self.instance;
         let holder = self.holder.as_deref().unwrap_or("another instance");
+        if let (Standing::Waiting, Some(witness)) = (self.standing, &self.witness) {
+            return Some(format!(
+                "instance {id} waits for the name {cluster}, because {witness} still reaches the gateways of {holder}; \
+                 hint: stop one of the two instances, or run `hubctl cluster handover {cluster} --to {id}`"
+            ));
+        }
         match self.standing {
             Standing::Waiting => Some(format!(
                 "instance {id} waits for the name {cluster}, which {holder} has; hint: if that has stopped, this takes a \

@@ -53,7 +53,7 @@ impl hub::Cluster {
         Some(self.scope.as_ref()?.rights()).filter(Scope::restricts)
     }
 
-    /// The fenced instances that are running.
+    /// The fenced or waiting instances that are running.
     pub fn copies(&self) -> impl Iterator<Item = &hub::Instance> {
         self.fenced.iter().filter(|it| it.is_running).flat_map(|it| &it.instance)
     }

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::live::{EdgeCounts, REPORT_SECONDS};
-use api::traffic::ReportRequest;
 use api::traffic::traffic_client::TrafficClient;
+use api::traffic::{Reach, ReportRequest};
 use tokio::sync::watch;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tonic::Code;
@@ -24,15 +24,18 @@ const LAST_REPORT_TIMEOUT: Duration = Duration::from_millis(250);
 /// The connection of the current discovery stream.
 pub(super) type CurrentChannel = watch::Receiver<Option<Channel>>;
 
+/// The traffic since the previous report, and what an east-west gateway reaches now.
+type Report = (Vec<EdgeCounts>, Option<Reach>);
+
 /// Reports every few seconds until the client is shut down.
 #[derive(Clone)]
 pub struct TrafficReporter {
     channel: CurrentChannel,
-    take: Arc<dyn Fn() -> Vec<EdgeCounts> + Send + Sync>,
+    take: Arc<dyn Fn() -> Report + Send + Sync>,
 }
 
 impl TrafficReporter {
-    pub(super) fn start(channel: CurrentChannel, take: impl Fn() -> Vec<EdgeCounts> + Send + Sync + 'static) -> Self {
+    pub(super) fn start(channel: CurrentChannel, take: impl Fn() -> Report + Send + Sync + 'static) -> Self {
         let reporter = Self { channel, take: Arc::new(take) };
         telemetry::spawn(reporter.clone().run());
         reporter
@@ -50,11 +53,11 @@ impl TrafficReporter {
         loop {
             let due = ticks.tick().await;
             let Ok(has_reconnected) = self.channel.has_changed() else { return };
-            let edges = (self.take)();
+            let report = (self.take)();
             if is_unsupported && !has_reconnected {
                 continue;
             }
-            let sent = tokio::time::timeout(INTERVAL, self.send(edges)).await.unwrap_or(Err(Code::DeadlineExceeded));
+            let sent = tokio::time::timeout(INTERVAL, self.send(report)).await.unwrap_or(Err(Code::DeadlineExceeded));
             is_unsupported = sent == Err(Code::Unimplemented);
             match sent {
                 Ok(Some(interval)) if interval != ticks.period() => ticks = ticks_from(due + interval, interval),
@@ -65,12 +68,12 @@ impl TrafficReporter {
     }
 
     /// Returns the interval that the agent asks for; `None` if there was nothing to send.
-    async fn send(&mut self, edges: Vec<EdgeCounts>) -> Result<Option<Duration>, Code> {
+    async fn send(&mut self, (edges, mut reach): Report) -> Result<Option<Duration>, Code> {
         let (mut edges, mut interval) = (edges.into_iter().map(to_wire).peekable(), None);
-        while edges.peek().is_some() {
+        while edges.peek().is_some() || reach.is_some() {
             // The stream is replaced briefly whenever the certificate is renewed.
             let channel = self.channel.wait_for(Option::is_some).await.ok().and_then(|channel| channel.clone());
-            let report = ReportRequest { edges: edges.by_ref().take(EDGES_PER_REPORT).collect() };
+            let report = ReportRequest { edges: edges.by_ref().take(EDGES_PER_REPORT).collect(), reach: reach.take() };
             let response = TrafficClient::new(channel.ok_or(Code::Unavailable)?).report(report).await;
             let seconds = response.map_err(|status| status.code())?.into_inner().interval_seconds;
             interval = Some(Duration::from_secs(seconds.into()).clamp(INTERVAL, INTERVAL_MAX));
@@ -115,7 +118,7 @@ mod tests {
         let channel = Endpoint::from_static("http://agent").connect_with_connector(connect).await.unwrap();
         let (connection, current) = watch::channel(Some(channel));
 
-        TrafficReporter::start(current, || vec![EdgeCounts::default()]);
+        TrafficReporter::start(current, || (vec![EdgeCounts::default()], None));
         (connection, calls)
     }
 

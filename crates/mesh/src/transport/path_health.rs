@@ -11,7 +11,9 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 
 use super::Silence;
-use crate::timers::{EJECT_MIN, HEARTBEAT_INTERVAL, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, SLOW_START, TICK};
+use crate::timers::{
+    EJECT_MIN, HEARTBEAT_INTERVAL, PROBE_BUSY, PROBE_IDLE, PROBE_IDLE_HEARD, PROBE_IN_USE, SLOW_START, TICK,
+};
 
 /// What the transport reports about a path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,7 +42,7 @@ pub enum PathAction {
 #[derive(Debug, Clone)]
 pub struct PathHealth {
     silence: Silence,
-    /// Time between probes while no stream is open.
+    /// The longest time between probes while no stream is open.
     idle_interval: Duration,
     /// When the path was last alive.
     alive_at: Instant,
@@ -57,7 +59,7 @@ impl PathHealth {
     pub fn new(now: Instant) -> Self {
         Self {
             silence: Silence::new(now, 0, TICK),
-            idle_interval: PROBE_IDLE,
+            idle_interval: PROBE_IDLE_HEARD,
             alive_at: now,
             probed_at: now,
             ejected: false,
@@ -85,16 +87,23 @@ impl PathHealth {
             self.ejected = true;
             actions.push(PathAction::Eject);
         }
-        let pause = if observation.streams > 0 || self.ejected { PROBE_IN_USE } else { self.idle_interval };
-        // While a probe is unanswered, no new one is sent before the usual interval is over.
-        let since_probe = now.duration_since(self.probed_at);
-        let quiet = now.duration_since(self.alive_at) >= pause.min(PROBE_IN_USE / 2);
-        if since_probe >= pause && (quiet || since_probe >= PROBE_BUSY) {
+        if self.is_probe_due(now, observation.streams) {
             self.probed_at = now;
             self.silence.expect_answer(now);
             actions.push(PathAction::Probe);
         }
         actions
+    }
+
+    fn is_probe_due(&self, now: Instant, streams: usize) -> bool {
+        // While a probe is unanswered, no new one is sent before the usual interval is over.
+        let since_probe = now.duration_since(self.probed_at);
+        let unheard = now.duration_since(self.alive_at);
+        if streams > 0 || self.ejected {
+            since_probe >= PROBE_BUSY || (since_probe >= PROBE_IN_USE && unheard >= PROBE_IN_USE / 2)
+        } else {
+            since_probe >= self.idle_interval || since_probe.min(unheard) >= PROBE_IDLE
+        }
     }
 
     /// A stream was opened: its header must be acknowledged, so the timeout starts now.
@@ -108,7 +117,7 @@ impl PathHealth {
             now.duration_since(self.probed_at) < PROBE_IN_USE || now.duration_since(self.alive_at) < PROBE_IN_USE / 2;
         if self.silence.length(now).is_none() && !recent {
             // The next observation finds the probe overdue.
-            self.probed_at = now.checked_sub(PROBE_IDLE).unwrap_or(self.probed_at);
+            self.probed_at = now.checked_sub(self.idle_interval).unwrap_or(self.probed_at);
         }
     }
 
@@ -188,6 +197,35 @@ mod tests {
         let log = run(0, 1, 12_000, |ms| ms < 1_000);
         let ejected = first(&log, PathAction::Eject).expect("ejected");
         assert!(ejected <= 7_000, "ejected at {ejected} ms");
+    }
+
+    /// A path on which a heartbeat arrives every two seconds, and which answers probes, until it dies.
+    fn run_with_heartbeats(dies_ms: u64, first_stream_ms: u64, end_ms: u64) -> Vec<(u64, PathAction)> {
+        let start = Instant::now();
+        let mut health = PathHealth::new(start);
+        let (mut received, mut log) = (0, Vec::new());
+        for ms in (100..=end_ms).step_by(100) {
+            let is_answer = log.last() == Some(&(ms - 100, PathAction::Probe));
+            received += u64::from(ms <= dies_ms && (ms % 2_000 == 0 || is_answer));
+            let observation = Observation { received, rtt: TICK, streams: (ms >= first_stream_ms).into() };
+            let actions = health.observe(start + Duration::from_millis(ms), observation);
+            log.extend(actions.into_iter().map(|action| (ms, action)));
+        }
+        log
+    }
+
+    #[test]
+    fn heartbeats_replace_most_probes_of_an_idle_path() {
+        let log = run_with_heartbeats(u64::MAX, u64::MAX, 300_000);
+        assert_eq!(log, [(120_000, PathAction::Probe), (240_000, PathAction::Probe)]);
+    }
+
+    #[test]
+    fn a_path_whose_heartbeats_end_is_ejected_after_six_seconds_or_a_second_after_its_first_stream() {
+        for (first_stream_ms, ejected_ms) in [(u64::MAX, 36_000), (30_500, 31_500)] {
+            let log = run_with_heartbeats(30_000, first_stream_ms, 40_000);
+            assert_eq!(first(&log, PathAction::Eject), Some(ejected_ms), "{log:?}");
+        }
     }
 
     #[test]

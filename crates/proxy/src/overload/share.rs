@@ -22,7 +22,7 @@ pub const SHED: &str = "the proxy is overloaded, and the client is over its shar
 /// What may wait for a blocked reader besides the flow-control window: a chunk, a send buffer and a socket's buffer.
 const BLOCKED_BYTES: u64 = 512 << 10;
 
-/// What an idle flow takes, or what a capacity has. `docs/benchmarks.md` has the measurements.
+/// What an idle flow takes, or what a capacity has. `docs/development/benchmarks.md` has the measurements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cost {
     /// Memory.

@@ -74,7 +74,9 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
         Action::SetScope { cluster, scope, replaces_set_at_ms } => {
             scopes::set(context, cluster, scope, *replaces_set_at_ms, command.now_ms)
         }
-        Action::ClaimName { cluster, claim, sign } => instances::claim(context, cluster, claim, *sign, command.now_ms),
+        Action::ClaimName { cluster, claim, sign } => {
+            instances::claim(context, cluster, claim, sign.clone(), command.now_ms)
+        }
         Action::NoteStoppedInstance { cluster, instance } => instances::note_stopped(context, cluster, instance),
         Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
         Action::OfInstance { cluster, instance, action } => {

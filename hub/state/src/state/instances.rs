@@ -25,7 +25,11 @@ pub(super) fn claim(
         // A second claimant must not find the lease ended too.
         leases::revive(context, cluster, now_ms)?;
     }
-    let result = if standing == Standing::Serving { "has the name" } else { "is fenced" };
+    let result = match standing {
+        Standing::Serving => "has the name",
+        Standing::Waiting => "waits for the name",
+        Standing::Fenced => "is fenced",
+    };
     let Instance { id, description } = &claim.instance;
     Ok(CommandEffect::Changed(format!("instance {id} ({description}) of cluster {cluster} {result}")))
 }

@@ -13,8 +13,8 @@ use crate::kubernetes::manifests::NAME_LABEL;
 use crate::kubernetes::pod_admin;
 use crate::output::note;
 
-/// The hub decides within the time of one lease.
-const DECISION_TIMEOUT: Duration = Duration::from_secs(15);
+/// The hub decides once the holder's lease has expired, and the other members have reported that its gateways are gone.
+const DECISION_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Records the context, and returns whether its cluster has the name. Later commands keep using the instance that serves.

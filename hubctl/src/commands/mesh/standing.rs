@@ -22,7 +22,7 @@ pub(in crate::commands) fn joined(clusters: &[Cluster], mesh_id: &str) -> Vec<St
 /// Names the running copies of a member, if it has any.
 pub(in crate::commands) fn copies_problem(name: &str, copies: &[String]) -> Option<String> {
     let hint = format!("stop it, or give it the name with `hubctl cluster handover {name} --to <instance>`");
-    (!copies.is_empty()).then(|| format!("a fenced copy of {name} is running: {}; hint: {hint}", copies.join(", ")))
+    (!copies.is_empty()).then(|| format!("a copy of {name} is running: {}; hint: {hint}", copies.join(", ")))
 }
 
 impl Standing {

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use fleet::load::summarize;
-use multicluster_tests::{Machine, SMALL, Scenario, eventually, step};
-use rustix::process::Signal;
+use multicluster_tests::{Machine, SMALL, Scenario, eventually, step, texts};
+use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::Instant;
 
 use crate::security::support::{PATIENCE, restart, status, until};
@@ -84,6 +84,60 @@ async fn a_copy_gets_no_call_until_a_handover_which_fences_the_original() {
     original.start(&["run"]);
     assert!(!original.until_status_shows("is fenced").await);
     assert_only_served_by(scenario, COPY).await;
+}
+
+/// A machine's agent, paused until this is dropped. The supervisor would restart one that was killed.
+struct PausedAgent(Pid);
+
+impl PausedAgent {
+    fn of(machine: &Machine) -> Self {
+        let is_agent = |pid: &i32| std::fs::read_to_string(format!("/proc/{pid}/comm")).unwrap().contains("agent");
+        let pid = machine.pids().into_iter().find(is_agent).and_then(Pid::from_raw).unwrap();
+        kill_process(pid, Signal::STOP).unwrap();
+        Self(pid)
+    }
+}
+
+impl Drop for PausedAgent {
+    fn drop(&mut self) {
+        let _gone = kill_process(self.0, Signal::CONT);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_original_without_its_agent_keeps_the_name_while_its_gateway_serves() {
+    let scenario = &Scenario::up(SMALL).await;
+    let original = exporting_machine(scenario).await;
+    let [old, new] = [ORIGINAL, COPY].map(|pod| scenario.application(&format!("west/{pod}")).to_string());
+    let mut copy = original.copy("copy", |settings| settings.replace(&old, &new));
+    let paused = PausedAgent::of(&original);
+    until("its lease ends", async || scenario.cluster_row("vm").await["state"] != "live").await;
+
+    step("the copy waits, and the tools say why");
+    copy.start(&["run"]);
+    assert!(!copy.until_status_shows("east still reaches").await);
+    let (table, notes) = texts(&scenario.hubctl(&["cluster", "instances", "vm"]).await);
+    assert!(table.contains("waiting") && notes.contains("east still reaches"), "{table}{notes}");
+
+    step("the hub restarts, and forgets all reports");
+    restart(scenario, "hub-1").await;
+    for _longer_than_a_lease in 0..3 {
+        assert_only_served_by(scenario, ORIGINAL).await;
+    }
+
+    step("the handover");
+    scenario.ok(&["cluster", "handover", "vm"]).await;
+    until_served_by(scenario, COPY).await;
+    drop(paused);
+    assert!(!original.until_status_shows("is fenced").await);
+
+    step("an instance that replaces a dead one needs no handover");
+    copy.kill();
+    until("it is gone", async || status(scenario, "east/web", HOST).await != 200).await;
+    let mut rebooted = copy.copy("rebooted", |settings| settings);
+    rebooted.start(&["run"]);
+    eventually("it has the name", 2 * PATIENCE, async || rebooted.hubctl(&["status"]).await).await;
+    until_served_by(scenario, COPY).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

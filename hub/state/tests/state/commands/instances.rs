@@ -1,8 +1,8 @@
 //! One live instance for each name.
 
-use hub_state::HolderSign::{Awaited, Heard, Unheard};
+use hub_state::HolderSign::{Awaited, Heard, ReachedBy, Unheard};
 use hub_state::Standing::{Fenced, Serving, Waiting};
-use hub_state::{Action, ApplyResult, Claim, Instances, State};
+use hub_state::{Action, ApplyResult, Claim, Instances, LeaseClock, Reach, State};
 
 use super::support::*;
 
@@ -17,8 +17,48 @@ fn a_newcomer_gets_the_name_only_if_its_holder_is_gone() {
     for (is_live, sign, expected) in
         [(true, Heard, Fenced), (true, Unheard, Waiting), (false, Awaited, Waiting), (false, Unheard, Serving)]
     {
-        assert_eq!(held_by_blue().claim(&claim("green"), is_live, sign, 20), expected, "{is_live}, {sign:?}");
+        assert_eq!(held_by_blue().claim(&claim("green"), is_live, sign.clone(), 20), expected, "{is_live}, {sign:?}");
     }
+}
+
+#[test]
+fn a_newcomer_waits_while_the_holders_gateways_are_reached() {
+    let mut instances = held_by_blue();
+    let reached = || ReachedBy(cluster("west2"));
+    assert_eq!(instances.claim(&claim("green"), false, reached(), 20), Waiting);
+    assert_eq!(instances.fenced[0].witness, Some(cluster("west2")));
+    assert_eq!(instances.clone().claim(&claim("green"), false, Unheard, 30), Serving);
+
+    // The holder's agents return, and later the holder is lost.
+    for sign in [Heard, reached(), Unheard] {
+        assert_eq!(instances.claim(&claim("green"), false, sign, 30), Fenced);
+    }
+}
+
+#[test]
+fn only_a_current_report_of_an_unrestricted_member_speaks_for_the_holder() {
+    // Each report has an agent and the tenure that it reaches. The holder's tenure is 10.
+    let sign = |state: &State, witness, reports: &[(u64, Option<u64>)], now_ms| {
+        let mut clock = LeaseClock::new(100, 0);
+        for &(agent, tenure) in reports {
+            let tenures = tenure.map(|it| [(cluster("east"), it)].into()).unwrap_or_default();
+            clock.handle_reach(&cluster(witness), Reach { agent, tenures }, state.resources(), 100);
+        }
+        clock.handle_claim(&cluster("east"), &claim("green"), &held_by_blue(), now_ms)
+    };
+    let mut state = latest();
+    let reached = (1, Some(10));
+    assert_eq!(sign(&state, "west2", &[reached, (2, None)], 200), ReachedBy(cluster("west2")));
+    assert_eq!(sign(&state, "west2", &[reached, (1, None)], 200), Unheard, "withdrawn");
+    assert_eq!(sign(&state, "west2", &[reached], 201), Unheard, "expired");
+    assert_eq!(sign(&state, "west2", &[(1, Some(9))], 200), Unheard, "an earlier holder");
+    assert_eq!(sign(&state, "east", &[reached], 200), Unheard, "the member itself");
+    assert_eq!(sign(&state, "west2", &[], 99), Awaited, "a new leader");
+    revision(apply(
+        &mut state,
+        Action::SetScope { cluster: cluster("west2"), scope: scope(["a", "*", "*", "*"]), replaces_set_at_ms: 0 },
+    ));
+    assert_eq!(sign(&state, "west2", &[reached], 200), Unheard, "a restricted member");
 }
 
 #[test]

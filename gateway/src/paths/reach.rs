@@ -1,0 +1,30 @@
+//! Which instances of other clusters answer this gateway. The hub gives their names to no newcomer (ADR 42).
+
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+use api::traffic::Reach;
+
+use super::Paths;
+
+impl Paths {
+    pub(crate) fn reach(&self) -> Reach {
+        let view = self.context.view.borrow().clone();
+        let mut tenures = BTreeMap::<String, u64>::new();
+        for peer in self.peers.matching(|_| true) {
+            let cluster = &peer.target.cluster;
+            let is_stale = view.clusters.get(cluster).is_some_and(|it| it.stale_since_ms.is_some());
+            for connection in peer.slots().filter_map(|slot| slot.current()).filter(|it| it.is_usable()) {
+                if is_stale {
+                    // A newcomer may be waiting, and the last probe of an idle connection can be minutes old.
+                    connection.request_probe(Instant::now());
+                }
+                if let Some(tenure @ 1..) = connection.report().tenure {
+                    let newest = tenures.entry(cluster.to_string()).or_default();
+                    *newest = tenure.max(*newest);
+                }
+            }
+        }
+        Reach { gateway: self.context.name.clone(), tenures }
+    }
+}
