@@ -11,7 +11,7 @@ pub(crate) const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Dur
 /// A call that reached no node has backed off between its attempts: the next follows soon, so that a hub that is back
 /// is found at once.
 pub(super) fn reset_backoff_if_unreachable(error: &HubError, backoff: &mut Backoff) {
-    if matches!(error, HubError::Unreachable { .. } | HubError::NotAccepted { .. }) {
+    if matches!(error, HubError::Unreachable { .. } | HubError::NotAccepted { .. } | HubError::ClocksDiffer { .. }) {
         backoff.reset();
     }
 }

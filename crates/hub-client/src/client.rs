@@ -24,7 +24,7 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 use crate::connection;
-use crate::error::{HubError, is_certificate_rejected, is_retriable};
+use crate::error::{HubError, certificate_rejection, is_retriable};
 use crate::instance::INSTANCE_HEADER;
 use crate::nodes::{Node, Nodes};
 
@@ -289,7 +289,7 @@ impl HubClient {
         let end = Instant::now() + self.deadline;
         let mut backoff = BACKOFF;
         // A rejection is retried too: a node that is behind does not know a cluster that has just joined.
-        let mut rejected_by = None;
+        let mut rejection = None;
         loop {
             let round = self.with_nodes(|nodes| (0..nodes.count()).filter_map(|i| nodes.at(i)).collect::<Vec<_>>());
             let mut last = None;
@@ -307,8 +307,8 @@ impl HubClient {
                         if started.elapsed() >= ATTEMPT_TIMEOUT && node.connected_since.connected_before(started) {
                             self.reconnect(&node);
                         }
-                        if is_certificate_rejected(&status) && self.is_of_cluster() {
-                            rejected_by = Some(node.address.clone());
+                        if self.is_of_cluster() {
+                            rejection = certificate_rejection(&status, &node.address).or(rejection);
                         }
                         last = Some((node.address, status));
                     }
@@ -321,8 +321,8 @@ impl HubClient {
             let (address, status) = last.ok_or(HubError::NoAddress)?;
             let delay = backoff.next_delay(&mut rand::rng());
             if Instant::now() + delay >= end {
-                return Err(match rejected_by {
-                    Some(address) => HubError::NotAccepted { address },
+                return Err(match rejection {
+                    Some(error) => error,
                     None => HubError::Unreachable { address, within: self.deadline, source: Box::new(status) },
                 });
             }

@@ -36,11 +36,20 @@ pub enum HubError {
     },
     /// No node answered before the deadline, and at least one rejected the certificate of the calling cluster.
     #[error(
-        "hub node {address} rejects this cluster's certificate: the cluster is not a member of the mesh, the hub does \
-         not know its CA, or their clocks differ\nhint: if the cluster was removed, or the hub was restored from an older \
-         backup, join it again with a token from `hubctl token create`; otherwise compare the clocks"
+        "hub node {address} rejects this cluster's certificate: the cluster is not a member of the mesh, or the hub does \
+         not know its CA\nhint: if the cluster was removed, or the hub was restored from an older backup, join it again \
+         with a token from `hubctl token create`"
     )]
     NotAccepted {
+        /// The node that rejected the certificate.
+        address: String,
+    },
+    /// Like [`Self::NotAccepted`], but because of the certificate's dates.
+    #[error(
+        "this cluster's certificate is not valid yet, or has expired, by the clock of hub node {address}\nhint: compare \
+         this clock with the hub's, and correct the one that is wrong"
+    )]
+    ClocksDiffer {
         /// The node that rejected the certificate.
         address: String,
     },
@@ -111,10 +120,18 @@ pub(crate) fn is_retriable(status: &Status) -> bool {
     matches!(status.code(), Code::Unavailable | Code::DeadlineExceeded) || status.source().is_some()
 }
 
-/// Whether the node ended the TLS connection because of the client's certificate.
-pub(crate) fn is_certificate_rejected(status: &Status) -> bool {
-    use AlertDescription::{BadCertificate, CertificateUnknown, UnknownCA};
+/// The error for a node that ended the TLS connection because of the client's certificate.
+pub(crate) fn certificate_rejection(status: &Status, address: &str) -> Option<HubError> {
+    use AlertDescription::{BadCertificate, CertificateExpired, CertificateUnknown, UnknownCA};
     let causes = std::iter::successors(std::error::Error::source(status), |cause| cause.source());
     let mut of_tls = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>()?.get_ref()?.downcast_ref());
-    of_tls.any(|error| matches!(error, &rustls::Error::AlertReceived(BadCertificate | CertificateUnknown | UnknownCA)))
+    of_tls.find_map(|error: &rustls::Error| match error {
+        rustls::Error::AlertReceived(CertificateExpired) => {
+            Some(HubError::ClocksDiffer { address: address.to_owned() })
+        }
+        rustls::Error::AlertReceived(BadCertificate | CertificateUnknown | UnknownCA) => {
+            Some(HubError::NotAccepted { address: address.to_owned() })
+        }
+        _ => None,
+    })
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use quinn::crypto::rustls::{NoInitialCipherSuite, QuicClientConfig, QuicServerConfig};
 use rustls::client::Resumption;
 use rustls::server::NoServerSessionStorage;
+use rustls::server::danger::ClientCertVerifier;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, ServerConfig};
 use tokio::sync::watch;
@@ -14,7 +15,7 @@ use crate::crypto::provider;
 use crate::policy::PeerPolicy;
 use crate::resolver::LiveCertificate;
 use crate::svid::Svid;
-use crate::verifier::LiveVerifier;
+use crate::verifier::{LiveVerifier, WithClockAlert};
 
 /// Two watches: the process's SVID (absent until the first one is issued) and the trust bundles. Every configuration
 /// made from them reads both at each handshake, so neither a rotation nor a new bundle needs a new configuration.
@@ -81,10 +82,26 @@ impl Credentials {
 
     /// For a listener that requires a client certificate: TLS 1.3 only, no tickets, no early data.
     pub fn server_config(&self, peers: PeerPolicy, alpn: &[&[u8]]) -> Result<Arc<ServerConfig>, TlsConfigError> {
+        self.server_config_with(Arc::new(LiveVerifier { bundles: self.bundles.clone(), peers }), alpn)
+    }
+
+    /// As [`Credentials::server_config`], but a rejected client can tell a wrong clock from a lack of trust.
+    pub fn server_config_with_clock_alert(
+        &self,
+        peers: PeerPolicy,
+        alpn: &[&[u8]],
+    ) -> Result<Arc<ServerConfig>, TlsConfigError> {
+        self.server_config_with(Arc::new(WithClockAlert(LiveVerifier { bundles: self.bundles.clone(), peers })), alpn)
+    }
+
+    fn server_config_with(
+        &self,
+        verifier: Arc<dyn ClientCertVerifier>,
+        alpn: &[&[u8]],
+    ) -> Result<Arc<ServerConfig>, TlsConfigError> {
         let builder = ServerConfig::builder_with_provider(provider()).with_protocol_versions(&[&TLS13])?;
-        let verifier = LiveVerifier { bundles: self.bundles.clone(), peers };
         let certificate = LiveCertificate { svid: self.svid.clone(), with_roots: None };
-        let config = builder.with_client_cert_verifier(Arc::new(verifier)).with_cert_resolver(Arc::new(certificate));
+        let config = builder.with_client_cert_verifier(verifier).with_cert_resolver(Arc::new(certificate));
         Ok(Arc::new(harden_server(config, alpn)))
     }
 

@@ -12,6 +12,7 @@ use tokio::sync::watch;
 use crate::bundle::TrustBundles;
 use crate::chain::{PeerUsage, validate_chain};
 use crate::crypto::verify_signatures;
+use crate::leaf;
 use crate::peer_error::PeerError;
 use crate::policy::PeerPolicy;
 
@@ -94,6 +95,35 @@ impl ClientCertVerifier for LiveVerifier {
     ) -> Result<ClientCertVerified, rustls::Error> {
         self.verify_peer(end_entity, intermediates, PeerUsage::Client, now)?;
         Ok(ClientCertVerified::assertion())
+    }
+
+    verify_signatures!();
+}
+
+/// Accepts the same clients, but sends the alert `certificate_expired` for a certificate outside its validity period.
+/// The alert depends only on the certificate's dates, so it does not reveal which trust domains are known.
+#[derive(Debug)]
+pub(crate) struct WithClockAlert(pub(crate) LiveVerifier);
+
+impl ClientCertVerifier for WithClockAlert {
+    fn root_hint_subjects(&self) -> &[DistinguishedName] {
+        ClientCertVerifier::root_hint_subjects(&self.0)
+    }
+
+    fn verify_client_cert(
+        &self,
+        end_entity: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        now: UnixTime,
+    ) -> Result<ClientCertVerified, rustls::Error> {
+        self.0.verify_client_cert(end_entity, intermediates, now).map_err(|error| {
+            let now = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(now.as_secs());
+            match leaf::parse(end_entity).map(|it| leaf::validity(&it)) {
+                Ok((not_before, _)) if now < not_before => CertificateError::NotValidYet.into(),
+                Ok((_, not_after)) if now > not_after => CertificateError::Expired.into(),
+                _ => error,
+            }
+        })
     }
 
     verify_signatures!();

@@ -35,7 +35,7 @@ pub(super) fn accept_api(
     let credentials = node.inner.credentials.clone();
     let config = ListenerConfig {
         name: "api",
-        tls: credentials.server_config(PeerPolicy::AnyKnown, ALPN)?,
+        tls: credentials.server_config_with_clock_alert(PeerPolicy::AnyKnown, ALPN)?,
         client_auth: ClientAuth::Certificate {
             credentials,
             untrusted_grace_period: UNTRUSTED_GRACE_PERIOD,

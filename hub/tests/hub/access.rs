@@ -215,3 +215,21 @@ async fn writes_of_operators_are_audited() {
     assert!(words[0].0.starts_with("token:") && words[0].1 == "join");
     assert_eq!(words[1], ("spiffe://hub.demo/ns/isthmus-system/sa/operator", "create"));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_wrong_clock_is_told_apart_from_a_removal_without_revealing_who_is_a_member() {
+    let hub = one_node().await;
+    let east = hub.join("east").await;
+    let now = SystemTime::now();
+    for (trust_domain, clock, expected) in [
+        ("east.demo", now + 3 * HOUR, "compare this clock"),
+        ("gone.demo", now + 3 * HOUR, "compare this clock"),
+        ("gone.demo", now, "not a member"),
+    ] {
+        let svid = east.ca.issue_with_validity(&id(trust_domain, "agent"), clock, clock + HOUR).unwrap();
+        let credentials = Credentials::fixed(svid, hub.hub_bundles());
+        let client = hub_client::HubClient::new(vec![hub.api(1)], credentials, hub.hub_domain()).unwrap();
+        let client = client.with_deadline(Duration::from_secs(1));
+        eventually(expected, async || client.renew_lease().await.unwrap_err().to_string().find(expected)).await;
+    }
+}
