@@ -92,7 +92,9 @@ async fn warn(
         note(&format!("warning: --peers: {peer} is not a member\nhint: `hubctl clusters` lists the members"));
     }
     let gaps = enforcement::gaps(enforcement::peers(name.as_str(), scope, records), &installation.clusters).await;
-    gaps.problem().or_else(|| gaps.doubt()).inspect(|it| note(&format!("warning: {it}")));
+    for gap in gaps.problem().into_iter().chain(gaps.doubts()) {
+        note(&format!("warning: {gap}"));
+    }
     gaps
 }
 

@@ -36,9 +36,12 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Chec
     let peers: BTreeMap<_, _> = peers.flatten().map(|it| (&it.name, it)).collect_tree();
     if !peers.is_empty() {
         let gaps = enforcement::gaps(peers.into_values().collect(), clusters).await;
-        let found = gaps.problem().map(|it| (Verdict::Fail, it)).or(gaps.doubt().map(|it| (Verdict::Warn, it)));
-        let (verdict, seen) = found.unwrap_or((Verdict::Ok, "enforced by all connected proxies".to_owned()));
-        checks.push(row("clusters: scopes".to_owned(), verdict, seen));
+        let mut found = Vec::from_iter(gaps.problem().map(|it| (Verdict::Fail, it)));
+        found.extend(gaps.doubts().into_iter().map(|it| (Verdict::Warn, it)));
+        if found.is_empty() {
+            found.push((Verdict::Ok, "enforced by all connected proxies".to_owned()));
+        }
+        checks.extend(found.into_iter().map(|(verdict, seen)| row("clusters: scopes".to_owned(), verdict, seen)));
     }
     checks
 }

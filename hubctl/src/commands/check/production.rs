@@ -1,5 +1,6 @@
 //! `hubctl check --production`: the items of docs/install/production.md that can be seen from here.
 
+use admin_api::agent::GetSource;
 use anyhow::{Context as _, Result};
 use config::mesh_config::MeshConfig;
 use federation_crds::Manifest;
@@ -27,13 +28,14 @@ pub(super) async fn findings(context: &Context, installation: &Installation) -> 
     of_hub.into_iter().chain(of_clusters.into_iter().flatten()).collect()
 }
 
-async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding; 4] {
+async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding; 5] {
     let count = cluster.gateways.len();
     let items = [
         ("gateways", Ok(require(count >= 2, count.to_string(), "run at least two"))),
         ("memory limits", memory_limits(installation, cluster).await),
         ("socket buffers", socket_buffers(cluster).await),
         ("mutual TLS", installation.manifests_of(cluster).await.map(|it| mutual_tls(&it.manifests))),
+        ("gateway policies", gateway_policies(installation, cluster).await),
     ];
     items.map(|(item, judged)| row(&format!("{item} of {}", cluster.name), judged))
 }
@@ -103,6 +105,19 @@ async fn socket_buffers(cluster: &Cluster) -> Result<Judged> {
     let seen = format!("granted to {granted} of {} gateways", cluster.gateways.len());
     let hint = "raise net.core.rmem_max and net.core.wmem_max on their nodes, and restart them";
     Ok(require(granted == cluster.gateways.len(), seen, hint))
+}
+
+/// An upgraded cluster may rely on the wider reading, so this is a warning at most.
+async fn gateway_policies(installation: &Installation, cluster: &Cluster) -> Result<Judged> {
+    let Some(default) = cluster.agent.get_document(&GetSource, PROBE_TIMEOUT).await?.gateways_grant_as_istio else {
+        return Ok((Verdict::Warn, "the agent does not know gatewayPolicies; hint: upgrade it to 0.5.0".to_owned()));
+    };
+    let manifests = installation.manifests_of(cluster).await?.manifests;
+    if MeshConfig::read(&manifests, &mut Vec::new()).gateways_grant_as_istio.unwrap_or(default) {
+        return Ok((Verdict::Ok, "istio".to_owned()));
+    }
+    let hint = "fix the findings ISM0026 of `hubctl analyze`, then set isthmus.gatewayPolicies: istio in MeshConfig";
+    Ok((Verdict::Warn, format!("isthmus, so gateways can admit requests that Istio denies; hint: {hint}")))
 }
 
 fn mutual_tls(manifests: &[Manifest]) -> Judged {

@@ -61,6 +61,10 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     note(
         "repeat any changes made since the backup: joins, leaves, evictions, drains, scopes, quotas and token revocations",
     );
+    note(
+        "warning: a scope that was set or narrowed after the backup is wider again, in the hub and in members that never \
+         saw the change\nhint: set it again with all four options of `hubctl cluster scope`",
+    );
     warn_about_credentials(&restored);
     Box::pin(warn_about_clusters(context, &restored)).await;
     members::print(context, &nodes)

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use admin_api::agent::{GetClients, GetMembership};
+use admin_api::agent::{GetClients, GetMembership, Membership};
 use api::hub::Cluster as Record;
 use futures_util::future::join_all;
+use hyper::StatusCode;
 use mesh::model::Scope;
+use probe::http::GetError;
 use serde::Serialize;
 
 use crate::installation::Cluster;
@@ -33,17 +35,19 @@ impl Gaps {
             .then(|| format!("scopes are not enforced by {names}; hint: upgrade them to 0.5.0, and restart old pods"))
     }
 
-    pub(in crate::commands) fn doubt(&self) -> Option<String> {
+    pub(in crate::commands) fn doubts(&self) -> Vec<String> {
         let [unchecked, disconnected] = [&self.unchecked, &self.disconnected].map(|names| some_of(names));
+        let mut doubts = Vec::new();
         if !disconnected.is_empty() {
             let why = "an agent does not answer, or does not reach the hub; hint: run `hubctl check`";
-            return Some(format!("changes of scopes may not be in effect in {disconnected}: {why}"));
+            doubts.push(format!("changes of scopes may not be in effect in {disconnected}: {why}"));
         }
-        (!unchecked.is_empty()).then(|| {
-            format!(
+        if !unchecked.is_empty() {
+            doubts.push(format!(
                 "cannot check that scopes are in effect in {unchecked}, which needs 0.5.0 and a connection to the hub"
-            )
-        })
+            ));
+        }
+        doubts
     }
 }
 
@@ -75,7 +79,7 @@ async fn outdated(cluster: &Cluster) -> Option<Vec<String>> {
     let mut names = Vec::new();
     for agent in &cluster.agents {
         let answer = agent.admin.get_document(&GetClients, AGENT_TIMEOUT).await.ok()?;
-        if agent.admin.get_document(&GetMembership, AGENT_TIMEOUT).await.is_ok_and(|it| it.hub_error.is_some()) {
+        if is_disconnected(agent.admin.get_document(&GetMembership, AGENT_TIMEOUT).await) {
             return None;
         }
         names.extend((answer.level < Some(ENFORCING_LEVEL)).then(|| agent.name.clone()));
@@ -85,7 +89,40 @@ async fn outdated(cluster: &Cluster) -> Option<Vec<String>> {
     Some(names)
 }
 
+/// An agent before 0.5.0 has no such page, and is reported for its version instead.
+fn is_disconnected(answer: anyhow::Result<Membership>) -> bool {
+    match answer {
+        Ok(membership) => membership.hub_error.is_some(),
+        Err(error) => !matches!(error.downcast_ref(), Some(GetError::NotJson { status: StatusCode::NOT_FOUND, .. })),
+    }
+}
+
 pub(super) fn some_of(names: &[String]) -> String {
     let (named, others) = names.split_at(names.len().min(NAMED_MAX));
     named.join(", ") + &if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_kind_of_gap_hides_another() {
+        let [ignored_by, unchecked, disconnected] = ["east", "west", "north"].map(|it| vec![it.to_owned()]);
+        let gaps = Gaps { ignored_by, unchecked, disconnected };
+        assert!(gaps.problem().unwrap().contains("east"));
+        assert!(matches!(&gaps.doubts()[..], [first, second] if first.contains("north") && second.contains("west")));
+    }
+
+    #[test]
+    fn an_agent_that_fails_to_answer_is_disconnected_unless_it_lacks_the_page() {
+        let failure = |status| {
+            let address = ([127, 0, 0, 1], 15020).into();
+            GetError::NotJson { address, path: String::new(), status, body: String::new() }.into()
+        };
+        assert!(!is_disconnected(Ok(Membership::default())));
+        assert!(!is_disconnected(Err(failure(StatusCode::NOT_FOUND))));
+        assert!(is_disconnected(Err(failure(StatusCode::SERVICE_UNAVAILABLE))));
+        assert!(is_disconnected(Err(anyhow::anyhow!("timed out"))));
+    }
 }

@@ -23,7 +23,9 @@ async fn a_restore_shows_who_was_revoked_and_who_joined_after_the_backup() {
     join(scenario, "late").await;
     scenario.ok(&["trust", "revoke", "west", "--evict"]).await;
     scenario.ok(&["fleet", "kill", "hub-1"]).await;
-    json(scenario, &format!("hub restore {file}")).await;
+    let restored = scenario.hubctl(&["hub", "restore", &file]).await;
+    let notes = String::from_utf8_lossy(&restored.stderr);
+    assert!(restored.status.success() && notes.contains("after the backup is wider again"), "{notes}");
 
     step("the revoked cluster is a member again");
     until_says(scenario, "clusters", true, "revoked by east").await;
