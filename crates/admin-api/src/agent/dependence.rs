@@ -47,9 +47,9 @@ pub struct Dependence {
 pub struct Restriction {
     /// `<namespace>/<name>`.
     pub policy: String,
-    /// Equal for policies that have the same action and rules, and for all ALLOW policies.
+    /// Equal for policies that have the same action, provider and rules, and for all ALLOW policies.
     pub digest: String,
-    /// Whether every pod of the service has such a policy.
+    /// Whether every pod of the service is known to have such a policy.
     pub is_on_all_pods: bool,
 }
 
