@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use agent::compile::{Compiler, Recompiled, Sources};
+use agent::compile::{Compiler, Sources};
 use agent::source::Content;
 use config::{Inventory, Pod, SharedInventory};
 use divan::Bencher;

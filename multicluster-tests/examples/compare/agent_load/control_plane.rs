@@ -105,7 +105,8 @@ impl ControlPlane {
             let before = self.cpu_ms();
             tokio::time::sleep(Duration::from_secs(2)).await;
             let used = self.cpu_ms() - before;
-            (used < 200.0).then_some(()).ok_or_else(|| format!("it used {used} ms: {}", self.server.log()))
+            // The first status of thousands of objects is written slowly, at the pace of the API server.
+            (used < 50.0).then_some(()).ok_or_else(|| format!("it used {used} ms: {}", self.server.log()))
         })
         .await;
     }

@@ -19,7 +19,7 @@ const LONG_RUN: &str = "memory over 10,000 changes";
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
 /// Longer than the agent defers analysis and status after a change of configuration, with up to 1,000 Services.
 const STATUS_DELAY: Duration = Duration::from_secs(11);
-/// Longer than the agent defers the analysis of changed endpoints.
+/// The same for a larger cluster.
 const ANALYSIS_DELAY: Duration = Duration::from_secs(31);
 const REVIEWS: usize = 150;
 const BULK_OBJECTS: usize = 300;
@@ -135,7 +135,7 @@ impl Measurement<'_> {
                 tokio::join!(self.change_for_all(change), sleep(CHANGE_INTERVAL));
             }
             // The agent's pauses grow with the duration of its work.
-            let is_late = change == Change::Endpoint || self.layout.cluster.services > 1000;
+            let is_late = self.layout.cluster.services > 1000;
             self.settle(if is_late { ANALYSIS_DELAY } else { STATUS_DELAY }).await;
             let after = self.read();
             self.note(&mut tables.cpu, change.name(), &after.cost_since(&before, &idle, count));
