@@ -128,7 +128,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 27] = [
+    let below: [(&str, &[&str]); 28] = [
         ("isthmus-mesh", &[]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh", "isthmus-quantity"]),
