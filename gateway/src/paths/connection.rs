@@ -18,7 +18,7 @@ use crate::tunnel::quic::congestion_window;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
 
-/// How long opening a stream may take, besides two round trips in which the peer may raise its limit of streams.
+/// How long opening a stream may take: longer means that the connection is at its limit of streams.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Whether new streams may use a connection.
@@ -286,7 +286,7 @@ impl Connection {
     /// Opens a stream; it is not counted as a flow.
     pub(crate) async fn open(&self) -> Result<TunnelIo, String> {
         let opening = self.wire.open(&self.flows);
-        timeout(OPEN_TIMEOUT + self.rtt() * 2, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
+        timeout(OPEN_TIMEOUT, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
     }
 
     /// Counts one flow until the guard is dropped.

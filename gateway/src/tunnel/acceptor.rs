@@ -2,13 +2,12 @@
 
 use http::{Method, StatusCode};
 use identity::Side;
-use mesh::transport::STREAMS_PER_CONNECTION;
 use proxy::hbone::{self, HandshakeError, Incoming};
 use proxy::transport::renewal::Renewing;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
-use super::quic::FIRST_STREAM_LIMIT;
+use super::quic::{FIRST_STREAM_LIMIT, allow_all_streams};
 use super::settings::TunnelSettings;
 use super::stream::{ConnectionFlows, TunnelIo};
 use super::tcp::http2_settings;
@@ -19,25 +18,18 @@ pub(crate) async fn over_quic(
     flows: &ConnectionFlows,
     on_stream: impl Fn(TunnelIo),
 ) -> quinn::ConnectionError {
-    let mut limit = FIRST_STREAM_LIMIT;
+    let mut is_limited = true;
     loop {
-        let wanted = stream_limit(flows.streams());
-        if wanted > limit {
-            limit = wanted;
-            connection.set_max_concurrent_bi_streams(limit.into());
+        // Early, so that the peer learns of it before it reaches the limit.
+        if is_limited && flows.streams() > FIRST_STREAM_LIMIT as usize / 16 {
+            allow_all_streams(connection);
+            is_limited = false;
         }
         match connection.accept_bi().await {
             Ok((send, recv)) => on_stream(TunnelIo::quic(send, recv, flows)),
             Err(error) => return error,
         }
     }
-}
-
-/// The limit stays far ahead of the open streams, so that the peer learns of it in time. It does not jump to the maximum, because
-/// quinn keeps the buffers of finished streams for as many as are allowed, and probes alone fill those.
-fn stream_limit(open: usize) -> u32 {
-    const HEADROOM: usize = 8;
-    u32::try_from((open * HEADROOM).next_power_of_two()).unwrap_or(u32::MAX).min(STREAMS_PER_CONNECTION)
 }
 
 /// Passes on each stream until the connection ends. After `drain`, it ends with its last stream.
