@@ -57,7 +57,8 @@ impl Changes {
     fn add_remote(&mut self, before: &Sources, after: &Sources) {
         let (old, new, own) = (&before.accepted.members, &after.accepted.members, &after.mesh.cluster);
         for cluster in old.keys().chain(new.keys().filter(|it| !old.contains_key(*it))) {
-            let (old, new) = (old.get(cluster), new.get(cluster));
+            let old = old.get(cluster);
+            let new = new.get(cluster);
             if old.zip(new).is_some_and(|(old, new)| Arc::ptr_eq(old, new)) {
                 continue;
             }
@@ -77,7 +78,8 @@ impl Changes {
 }
 
 fn concerns_everything(before: &Sources, after: &Sources) -> bool {
-    let (old, new) = (&before.content, &after.content);
+    let old = &before.content;
+    let new = &after.content;
     before.mesh != after.mesh
 || before.revocations != after.revocations
 || before.trust.revoked != after.trust.revoked

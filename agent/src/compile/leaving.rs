@@ -85,7 +85,8 @@ impl LeavingPod {
         now: Instant,
     ) -> Option<Self> {
         let decode = |bytes: &[u8]| wire::Workload::decode(bytes).ok();
-        let (old, new) = (before.outline(), after.outline());
+        let old = before.outline();
+        let new = after.outline();
         // One policy can change every workload of a cluster, and parsing all their configurations would take long.
         if left.is_empty() && (old == new || decode(old)?.ports == decode(new)?.ports) {
             return None;

@@ -35,7 +35,8 @@ mod tests {
 
     #[test]
     fn a_report_counts_until_its_gateway_replaces_it_or_falls_silent() {
-        let (now, interval) = (Instant::now(), Duration::from_secs(5));
+        let now = Instant::now();
+        let interval = Duration::from_secs(5);
         let mut reach = GatewayReach::default();
         for (gateway, tenure, expected) in [("a", Some(9), 9), ("b", Some(7), 9), ("a", None, 7)] {
             let tenures = tenure.map(|it| [("west".to_owned(), it)].into()).unwrap_or_default();

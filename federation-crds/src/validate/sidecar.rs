@@ -90,7 +90,8 @@ impl Syntax for Option<AppEndpoint> {
     fn from_text(text: &str) -> Result<Self, ValidationError> {
         let (host, port) = text.rsplit_once(':').unwrap_or((text, ""));
         let host = host.trim_start_matches('[').trim_end_matches(']');
-        let (address, port) = (host.parse::<IpAddr>().ok(), port.parse().ok().filter(|port| *port > 0));
+        let address = host.parse::<IpAddr>().ok();
+        let port = port.parse().ok().filter(|port| *port > 0);
         let is_loopback = address.is_some_and(|it| it.is_loopback());
         let is_own = host.is_empty() || is_loopback || address.is_some_and(|it| it.is_unspecified());
         if text.is_empty() || text.starts_with("unix:///") || text.starts_with("unix://@") || (is_own && port.is_some())

@@ -151,7 +151,8 @@ pub(crate) fn prepare(server: &ApiServer<'_>) {
 /// The fleet's agent, with the API server as its source.
 pub(crate) async fn restart_agent(scenario: &Scenario, server: &ApiServer<'_>) -> ExternalServer {
     scenario.ok(&["fleet", "kill", "east/agent"]).await;
-    let (agent, admin) = (start_agent(scenario, server).await, agent_admin(scenario));
+    let agent = start_agent(scenario, server).await;
+    let admin = agent_admin(scenario);
     eventually("the agent has read the cluster", Duration::from_secs(60), async || {
         let clients = fleet::http::get_json(admin, "/debug/clients", Duration::from_secs(5)).await;
         // The fleet's own proxies come back.

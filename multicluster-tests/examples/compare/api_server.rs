@@ -133,7 +133,8 @@ impl<'a> ApiServer<'a> {
     pub(crate) fn store(&self, objects: impl Iterator<Item = Value>) {
         let put = |mut object: Value| {
             let text = |pointer| object.pointer(pointer).and_then(Value::as_str).expect("a complete object");
-            let (namespace, name) = (text("/metadata/namespace"), text("/metadata/name"));
+            let namespace = text("/metadata/namespace");
+            let name = text("/metadata/name");
             let key = format!("/registry/{}/{namespace}/{name}", plural(text("/kind")));
             object["metadata"]["uid"] = format!("{:032x}", rand::random::<u128>()).into();
             object["metadata"]["creationTimestamp"] = "2025-01-01T00:00:00Z".into();

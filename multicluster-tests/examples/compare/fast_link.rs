@@ -55,7 +55,8 @@ pub(crate) fn downloads(setup: &EnvoySetup<'_>, name: &'static str) -> Vec<Case>
 }
 
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
-    let (mut requests, mut bulk) = (Requests::new(), Table::detail("one download"));
+    let mut requests = Requests::new();
+    let mut bulk = Table::detail("one download");
     for round in 1..=arguments.rounds {
         step(&format!("fast, round {round} of {}", arguments.rounds));
         let profile = arguments.profile && round == 1;

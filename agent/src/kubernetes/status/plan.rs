@@ -36,7 +36,8 @@ pub(crate) struct Analysis {
 
 impl Analysis {
     fn covers(&self, manifest: &Manifest) -> bool {
-        let (analyzed, metadata) = (self.manifests.get(&manifest.key()).map(Manifest::metadata), manifest.metadata());
+        let analyzed = self.manifests.get(&manifest.key()).map(Manifest::metadata);
+        let metadata = manifest.metadata();
         analyzed.is_some_and(|it| it.uid == metadata.uid && it.generation == metadata.generation)
     }
 }

@@ -49,10 +49,12 @@ pub(crate) async fn keep(
     let mut written: Option<Arc<Objects>> = None;
     let mut merge_at = None;
     loop {
-        let (leads, mut is_failing) = (leadership.leads(), false);
+        let leads = leadership.leads();
+        let mut is_failing = false;
         let [has_all, has_recent] = [&path, &recent_path(&path)].map(|file| leadership.take_news(file));
         if has_all || has_recent {
-            let (path, known) = (path.clone(), LastValid::clone(&record.borrow()));
+            let path = path.clone();
+            let known = LastValid::clone(&record.borrow());
             let loaded = spawn_blocking(move || if has_all { load(&path) } else { load_recent(&path, known) }).await;
             record.send_replace(Arc::new(loaded.unwrap_or_default()));
             written = None;

@@ -43,7 +43,8 @@ mod tests {
 
     #[test]
     fn quick_analyses_never_use_up_the_budget() {
-        let (mut budget, now) = (WaitBudget::default(), Instant::now());
+        let mut budget = WaitBudget::default();
+        let now = Instant::now();
         (0..10_000).for_each(|_| budget.charge("bulk".to_owned(), FREE_WAIT, now));
         assert!(budget.allows("bulk", now));
     }

@@ -82,7 +82,8 @@ impl ClusterManifests {
     /// The Gateways of both APIs that are meant for Isthmus, and their ListenerSets, each with its pods as `<namespace>/<name>`.
     pub fn gateways(&self) -> BTreeMap<ManifestKey, Vec<String>> {
         let store = self.store();
-        let (gateways, api) = (Gateways::of(&store), GatewayApi::of(&store));
+        let gateways = Gateways::of(&store);
+        let api = GatewayApi::of(&store);
         let pods_of = |name: &str| gateways.pods_of_api_gateway(name);
         let of_istio = gateways.iter().map(|it| (&it.manifest, Some(&it.pods)));
         let of_api = api.gateways.iter().map(|it| (&it.manifest, pods_of(&it.name)));

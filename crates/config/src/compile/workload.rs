@@ -66,7 +66,8 @@ pub(super) fn compile(resolved: &Resolved<'_>, key: &str, findings: &mut Vec<Fin
 }
 
 fn share(resolved: &Resolved<'_>, profile: &Profile, findings: &mut Vec<Finding>) -> Summary {
-    let (config, profile) = (Arc::new(shared(resolved, profile, findings)), Arc::new(profile.clone()));
+    let config = Arc::new(shared(resolved, profile, findings));
+    let profile = Arc::new(profile.clone());
     SHARED.write(&resolved.graph, &profile, Arc::clone(&config));
     if *config != WorkloadConfig::default() {
         resolved.graph.output(Output::Shared(Arc::clone(&profile), Arc::clone(&config)));

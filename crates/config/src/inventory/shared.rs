@@ -38,7 +38,8 @@ impl SharedInventory {
         let Inventory { manifests, pods, problems, lost, cluster_domain, gateways_grant_as_istio, unread } = inventory;
         let (slices, others): (Vec<_>, Vec<_>) =
             manifests.into_iter().partition(|manifest| matches!(manifest, Manifest::EndpointSlice(_)));
-        let (manifests, slices) = (self.manifests.followed_by(&others), self.slices.followed_by(slices));
+        let manifests = self.manifests.followed_by(&others);
+        let slices = self.slices.followed_by(slices);
         Self { manifests, slices, pods, problems, lost, cluster_domain, gateways_grant_as_istio, unread }
     }
 

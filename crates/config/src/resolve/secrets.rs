@@ -163,7 +163,8 @@ impl<'a> Secrets<'a> {
 
     /// The Secret of a DestinationRule: in the rule's namespace, else in the root namespace, where gateways run.
     pub(crate) fn of_rule(&self, namespace: &str, written: &str) -> ResolvedSecret<'a> {
-        let (own, of_root) = (self.get(namespace, written), self.get(&self.store.mesh_config.root_namespace, written));
+        let own = self.get(namespace, written);
+        let of_root = self.get(&self.store.mesh_config.root_namespace, written);
         if own.secret.is_none() && of_root.secret.is_some() { of_root } else { own }
     }
 }

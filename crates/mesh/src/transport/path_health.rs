@@ -203,7 +203,8 @@ mod tests {
     fn run_with_heartbeats(dies_ms: u64, first_stream_ms: u64, end_ms: u64) -> Vec<(u64, PathAction)> {
         let start = Instant::now();
         let mut health = PathHealth::new(start);
-        let (mut received, mut log) = (0, Vec::new());
+        let mut received = 0;
+        let mut log = Vec::new();
         for ms in (100..=end_ms).step_by(100) {
             let is_answer = log.last() == Some(&(ms - 100, PathAction::Probe));
             received += u64::from(ms <= dies_ms && (ms % 2_000 == 0 || is_answer));

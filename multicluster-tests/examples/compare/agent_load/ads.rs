@@ -134,6 +134,7 @@ impl Client {
 }
 
 fn subscription(node: &Node, type_url: &str, resource_names_subscribe: Vec<String>) -> DeltaDiscoveryRequest {
-    let (node, type_url) = (Some(node.clone()), type_url.to_owned());
+    let node = Some(node.clone());
+    let type_url = type_url.to_owned();
     DeltaDiscoveryRequest { node, type_url, resource_names_subscribe, ..Default::default() }
 }

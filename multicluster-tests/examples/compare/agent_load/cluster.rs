@@ -123,7 +123,8 @@ impl Cluster {
     }
 
     fn slice(self, service: usize) -> Value {
-        let (name, namespace) = (format!("s{service}"), self.namespace_of(service));
+        let name = format!("s{service}");
+        let namespace = self.namespace_of(service);
         let endpoint = |pod: Pod| {
             let target = json!({"kind": "Pod", "namespace": namespace, "name": pod.name()});
             json!({"addresses": [pod.address()], "conditions": {"ready": true}, "targetRef": target})

@@ -88,7 +88,8 @@ impl ControlPlane {
 
     /// Waits until this many proxies have seen a marker.
     pub(super) async fn until_arrived(&mut self, marker: &str, proxies: usize) {
-        let (mut line, mut arrived) = (String::new(), 0);
+        let mut line = String::new();
+        let mut arrived = 0;
         eventually(&format!("{} delivers {marker}", self.process.0), PATIENCE, async || {
             while self.arrivals.read_line(&mut line).expect("the arrivals") > 0 && line.ends_with('\n') {
                 arrived += usize::from(line.split(' ').next() == Some(marker));

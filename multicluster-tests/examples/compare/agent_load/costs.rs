@@ -130,7 +130,8 @@ impl Measurement<'_> {
                 continue;
             }
             let _profile = self.begin(change.name(), round);
-            let (before, count) = (self.read(), 2 * self.arguments.seconds as usize);
+            let before = self.read();
+            let count = 2 * self.arguments.seconds as usize;
             for _ in 0..count {
                 tokio::join!(self.change_for_all(change), sleep(CHANGE_INTERVAL));
             }
@@ -157,9 +158,11 @@ impl Measurement<'_> {
 
     /// Each object comes from a different user, so that no limit per user saves the agent an analysis.
     async fn webhook(&self, idle: &[f64], tables: &mut Tables) {
-        let (mut costs, mut skipped) = (Vec::new(), Vec::new());
+        let mut costs = Vec::new();
+        let mut skipped = Vec::new();
         for (index, plane) in self.planes.iter().enumerate() {
-            let (before, mut analysed) = (self.read(), 0);
+            let before = self.read();
+            let mut analysed = 0;
             for (number, object) in self.layout.cluster.objects_with_findings().take(REVIEWS).enumerate() {
                 analysed += usize::from(plane.review(&object, &format!("user-{number}")).await);
             }
@@ -175,7 +178,8 @@ impl Measurement<'_> {
     /// One user's objects are reviewed and stored one after the other, as by `kubectl apply`.
     async fn bulk_apply(&self, table: &mut Table) {
         let _profile = self.begin("bulk apply", 1);
-        let (began, mut skipped) = (Instant::now(), 0);
+        let began = Instant::now();
+        let mut skipped = 0;
         for object in self.layout.cluster.objects_with_findings().take(BULK_OBJECTS) {
             skipped += u32::from(!self.planes[0].review(&object, "bulk").await);
             self.api.send(object.create()).await;
@@ -229,7 +233,8 @@ impl Measurement<'_> {
 
     /// Announces a case, and profiles the agent if that is wanted.
     fn begin(&self, case: &str, round: u32) -> Option<Profile> {
-        let (case, agent) = (self.layout.case(case), std::slice::from_ref(&self.planes[0].process));
+        let case = self.layout.case(case);
+        let agent = std::slice::from_ref(&self.planes[0].process);
         step(&case);
         (self.arguments.profile && round == 1).then(|| Profile::start(agent, &self.arguments.output(), &case))?
     }

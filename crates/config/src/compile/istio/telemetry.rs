@@ -86,7 +86,8 @@ fn layers(resolved: &Resolved<'_>, namespace: &String, findings: &mut Vec<Findin
 fn applicable(policies: &[Arc<Policy>], findings: &mut Vec<Finding>) -> Vec<ManifestKey> {
     let mut by_level = BTreeMap::new();
     for policy in policies.iter().filter(|it| it.manifest.kind() == Kind::Telemetry) {
-        let (key, level) = (policy.manifest.key(), policy.selection.level());
+        let key = policy.manifest.key();
+        let level = policy.selection.level();
         let oldest = by_level.entry(level).or_insert_with(|| key.clone());
         if *oldest != key && level == Level::Workload {
             let message = format!("{} is older and selects some of the same workloads", oldest.name);

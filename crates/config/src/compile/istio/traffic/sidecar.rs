@@ -98,7 +98,8 @@ fn compile(
     let Manifest::Sidecar(sidecar) = resolved.object(key)? else { return None };
     let object = Object::of(key.kind, &sidecar.metadata)?;
     let notes = &mut Notes { object: Arc::clone(&object.reference), findings };
-    let (spec, hosts) = (&sidecar.spec, &resolved.hosts);
+    let spec = &sidecar.spec;
+    let hosts = &resolved.hosts;
     let listeners = listeners(&spec.ingress, notes);
     let egress = (!spec.egress.is_empty()).then(|| egress_hosts(&spec.egress, namespace, hosts, notes));
     let unknown = match &spec.outbound_traffic_policy {

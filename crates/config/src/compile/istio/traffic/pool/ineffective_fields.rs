@@ -21,7 +21,8 @@ pub(super) fn note(pool: &crd::ConnectionPool, path: &str, upstream: UpstreamKin
     if upstream != UpstreamKind::Application {
         return;
     }
-    let (tcp, http) = (pool.tcp.clone().unwrap_or_default(), pool.http.clone().unwrap_or_default());
+    let tcp = pool.tcp.clone().unwrap_or_default();
+    let http = pool.http.clone().unwrap_or_default();
     let ignored = [
         ("tcp.tcpKeepalive", tcp.tcp_keepalive.is_some()),
         ("http.idleTimeout", http.idle_timeout.is_some()),
