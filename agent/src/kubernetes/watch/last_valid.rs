@@ -15,8 +15,10 @@ use serde::{Deserialize, Serialize};
 pub(super) const BUDGET: usize = 12 << 20;
 /// Bytes of recent objects, beyond which all objects are stored again.
 const RECENT_MAX: usize = 32 << 10;
+/// Hides the objects that can get a recent version from 0.4.0. It reads no recent versions, and would restore an outdated policy.
+const ACCEPTED: &str = "accepted/";
 
-/// The JSON of objects, by `<plural>.<group>/<namespace>/<name>`. It is parsed only when it is needed.
+/// The JSON of objects, by `<plural>.<group>/<namespace>/<name>`, perhaps after [`ACCEPTED`]. It is parsed on demand.
 type Texts = BTreeMap<String, String>;
 
 /// The content of `state/last-valid.json`, with what has changed since.
@@ -43,7 +45,9 @@ impl LastValid {
     }
 
     fn text(&self, key: &ManifestKey) -> Option<&String> {
-        self.recent.objects.get(&name(key)).or_else(|| self.objects.get(&name(key)))
+        let name = name(key);
+        let stored = || self.objects.get(&name).or_else(|| self.objects.get(&format!("{ACCEPTED}{name}")));
+        self.recent.objects.get(&name).or_else(stored)
     }
 
     /// The same objects without recent ones, ready to get some.
@@ -60,11 +64,14 @@ impl LastValid {
         self
     }
 
-    /// Adds what has changed between two versions to the recent objects; `None` if those become too large. A deleted object
-    /// can stay, because no later one has its UID.
+    /// Adds what has changed between two versions to the recent objects; `None` if all objects must be stored again. A
+    /// deleted object can stay, because no later one has its UID.
     pub(super) fn with_changes(&self, before: &Configuration, after: &Configuration) -> Option<Self> {
         let mut next = self.clone();
         for key in after.changed_since(before).into_iter().filter(|key| key.kind.descriptor().is_configuration()) {
+            if self.objects.contains_key(&name(key)) {
+                return None;
+            }
             let json = after.get(key).and_then(|manifest| manifest.to_json().ok());
             next.recent.objects.extend(json.map(|json| (name(key), json.to_string())));
         }
@@ -93,7 +100,9 @@ impl LastValid {
         all.sort_by_cached_key(|(key, json)| (!refused.contains_key(key), json.len()));
         let mut used: BTreeMap<String, usize> = BTreeMap::new();
         let rank = |(key, json): (ManifestKey, String)| {
-            let (name, used) = (name(&key), used.entry(key.namespace).or_default());
+            let prefix = if refused.contains_key(&key) { "" } else { ACCEPTED };
+            let name = format!("{prefix}{}", name(&key));
+            let used = used.entry(key.namespace).or_default();
             *used += name.len() + json.len();
             (*used, name, json)
         };
@@ -137,8 +146,9 @@ mod tests {
     fn the_file_keeps_its_form() {
         let golden: LastValid = serde_json::from_str(include_str!("../../state/golden/last-valid.json")).unwrap();
         let inventory = inventory(&policy("shop", 0));
-        assert_eq!(LastValid::default().followed_by(&inventory, &BTreeMap::new(), BUDGET), golden);
         let manifest = inventory.manifests.iter().next().unwrap();
+        let refused = [(manifest.key(), String::new())].into();
+        assert_eq!(LastValid::default().followed_by(&inventory, &refused, BUDGET), golden);
         assert_eq!(golden.find(&manifest.key(), "u").as_ref(), Some(manifest));
         assert_eq!(golden.find(&manifest.key(), "another"), None);
 
@@ -158,6 +168,19 @@ mod tests {
         let many = inventory(&(0..500).map(|name| policy("shop", name)).collect::<String>());
         assert_eq!(store(&many).with_recent(recent).find(&key, "u").as_ref(), many.manifests.get(&key));
         assert_eq!(store(&before).with_changes(&before.manifests, &many.manifests), None);
+    }
+
+    #[test]
+    fn release_0_4_0_finds_no_outdated_version() {
+        let [before, after] = ["[{}]", "[]"].map(|rules| inventory(&policy("shop", 0).replace("[{}]", rules)));
+        let key = after.manifests.iter().next().unwrap().key();
+        let edit = |refused| {
+            let stored = LastValid::default().followed_by(&before, &refused, BUDGET).sealed();
+            stored.with_changes(&before.manifests, &after.manifests)
+        };
+        let names = Vec::from_iter(edit(BTreeMap::new()).unwrap().objects.keys().cloned());
+        assert_eq!(names, ["accepted/authorizationpolicies.security.istio.io/shop/p0"]);
+        assert_eq!(edit([(key, String::new())].into()), None);
     }
 
     #[test]

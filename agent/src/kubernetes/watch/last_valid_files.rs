@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::sleep;
 
 use super::last_valid::{BUDGET, LastValid};
 use super::objects::Objects;
@@ -16,8 +16,6 @@ use crate::state::{self, StateError};
 
 /// The least time between two writes.
 const WRITE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long an object stays among the recent ones, which an agent does not read after a downgrade to 0.4.0.
-const RECENT_FOR: Duration = Duration::from_secs(600);
 
 /// Reads the files. Without them rejected objects are lost, which is no reason not to start.
 pub(crate) fn load(path: &Path) -> LastValid {
@@ -47,7 +45,6 @@ pub(crate) async fn keep(
     record: watch::Sender<Arc<LastValid>>,
 ) {
     let mut written: Option<Arc<Objects>> = None;
-    let mut merge_at = None;
     loop {
         let leads = leadership.leads();
         let mut is_failing = false;
@@ -65,8 +62,6 @@ pub(crate) async fn keep(
             let previous = written.take();
             match spawn_blocking(move || store(&path, previous.as_deref(), &objects, &before)).await {
                 Ok(Ok(stored)) => {
-                    merge_at =
-                        merge_at.or(Some(Instant::now() + RECENT_FOR)).filter(|_| !stored.recent.objects.is_empty());
                     record.send_if_modified(|known| std::mem::replace(known, Arc::new(stored)) != *known);
                     written = Some(current);
                 }
@@ -83,9 +78,6 @@ pub(crate) async fn keep(
         sleep(WRITE_INTERVAL).await;
         tokio::select! {
             () = std::future::ready(()), if is_failing => {}
-            () = sleep_until(merge_at.unwrap_or_else(Instant::now)), if merge_at.is_some() => {
-                (written, merge_at) = (None, None);
-            }
             () = leadership.changed() => {}
             changed = objects.changed() => if changed.is_err() { return },
         }
