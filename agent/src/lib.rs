@@ -23,6 +23,7 @@ pub mod trust;
 mod work;
 
 mod admin;
+mod defaults;
 mod facts;
 mod hub;
 mod instance;

@@ -15,7 +15,9 @@ use serde::Deserialize;
 
 use super::replica::AgentReplica;
 use super::state::{SecretsError, StateSecrets};
+use crate::defaults::{self, Defaults};
 use crate::leadership::while_leading;
+use crate::state::StateError;
 
 /// Delays between attempts. The longest is short enough for somebody who waits for the join with a new token.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(15));
@@ -44,6 +46,8 @@ enum AttemptError {
     Join(#[from] JoinError),
     #[error("the cluster cannot join until its state is stored")]
     Secrets(#[from] SecretsError),
+    #[error("the cluster cannot join until its defaults are stored")]
+    Defaults(#[from] StateError),
     #[error("the Secret ca is missing\nhint: restore it from a backup, or `hubctl uninstall` and join with a new CA")]
     NoCa,
     #[error("cannot read the cluster's membership")]
@@ -78,6 +82,7 @@ impl Joiner {
             }
         }
         retry(|| self.fetch_ca()).await;
+        retry(|| async { Ok(self.secrets.fetch(defaults::FILE).await?) }).await;
     }
 
     /// A member never makes a new CA: nobody would trust it.
@@ -92,6 +97,7 @@ impl Joiner {
             let join = PreparedJoin::new(self.config()?).await?;
             let created = self.secrets.keep_ca().await?;
             self.secrets.keep("join-request").await?;
+            tokio::task::block_in_place(|| Defaults::store_if_new(&self.data_dir))?;
             let outcome = join.redeem().await;
             // Nobody trusts it, and it would be used in place of the operator's own CA.
             if created && outcome.as_ref().is_err_and(JoinError::has_changed_nothing) {

@@ -30,6 +30,7 @@ use super::trust::TrustObjects;
 use super::watch::{Objects, last_valid_files};
 use super::{accepted, properties, proxy_config, webhook};
 use crate::config::{Config, GatewayConfig};
+use crate::defaults::Defaults;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
 use crate::leadership::{Leadership, while_leading};
@@ -70,6 +71,7 @@ pub(crate) struct Cluster {
     /// Name of the agent's pod.
     name: String,
     instance: Instance,
+    defaults: Defaults,
     /// Ends with the agent, so that whatever is written before is stored.
     _state: Replicated,
     replica: AgentReplica,
@@ -118,10 +120,12 @@ impl Cluster {
         let joiner = Joiner { cluster, file: config.join.clone().unwrap_or_default(), data_dir, secrets };
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
         replica.health.send_modify(|health| health.phase = Phase::Starting(Instant::now()));
+        let defaults = Defaults::load(&config.data_dir).map_err(|error| ClusterError::State(error.into()))?;
         Ok(joined.map(|()| Self {
             client,
             name,
             instance,
+            defaults,
             _state: state,
             replica,
             revoked,
@@ -184,7 +188,7 @@ impl Cluster {
         let keep = last_valid_files::keep(path, self.objects(), self.leadership(), stored);
         telemetry::spawn(stop.clone().run_until_cancelled_owned(keep));
         let (client, objects) = (self.client.clone(), self.objects.clone());
-        telemetry::spawn(super::watch::run(client, objects, away_since, record, metrics, stop.clone()));
+        telemetry::spawn(super::watch::run(client, objects, away_since, record, self.defaults, metrics, stop.clone()));
         let data_dir = config.data_dir.clone();
         let (client, ended) = (self.client.clone(), stop.clone());
         telemetry::spawn(async move { accepted::follow(client, &data_dir, ended).await });

@@ -37,6 +37,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use crate::defaults::Defaults;
 use crate::metrics::Metrics;
 use last_valid::LastValid;
 use observed::{Change, Content, Observed};
@@ -60,6 +61,7 @@ pub(crate) async fn run(
     objects: watch::Sender<Arc<Objects>>,
     mut away_since: watch::Receiver<Option<SystemTime>>,
     mut last_valid: watch::Receiver<Arc<LastValid>>,
+    defaults: Defaults,
     metrics: Metrics,
     shutdown: CancellationToken,
 ) {
@@ -67,6 +69,7 @@ pub(crate) async fn run(
     let mut tasks = Tasks::new(client, changes_tx);
     let mut observed = Observed::default();
     let mut source = Source::default();
+    Arc::make_mut(&mut source.inventory).gateways_grant_as_istio = defaults.gateways_grant_as_istio;
     let mut pace = Pace::default();
     let mut age = tokio::time::interval(AGE_INTERVAL);
     tasks.reconcile(&source.wanted(&observed));

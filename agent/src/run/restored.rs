@@ -8,6 +8,7 @@ use mesh::model::{MeshId, TrustDomain};
 
 use super::error::RunError;
 use crate::config::{Config, Source};
+use crate::defaults::Defaults;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::{self, RemoteFacts};
 use crate::listeners::PortAllocator;
@@ -25,9 +26,13 @@ pub(super) struct RestoredState {
 impl RestoredState {
     pub(super) fn load(config: &Config, ca: &ClusterCa) -> Result<Self, RunError> {
         let path = manifests_path(config);
-        let restored = source::restore(&path)?;
+        let mut restored = source::restore(&path)?;
         let files = match &config.source {
-            Source::Directory(directory) => source::poll(directory, &path, &restored).unwrap_or(restored),
+            Source::Directory(directory) => {
+                Defaults::store_if_new(&config.data_dir)?;
+                restored.defaults = Defaults::load(&config.data_dir)?;
+                source::poll(directory, &path, &restored).unwrap_or(restored)
+            }
             Source::Kubernetes => restored,
         };
         Ok(Self {

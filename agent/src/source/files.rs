@@ -8,6 +8,8 @@ use federation_crds::{Manifest, ManifestError, Purpose, TlsTarget, decode, read_
 use mesh::CollectTree as _;
 use mesh::model::ObjectRef;
 
+use crate::defaults::Defaults;
+
 /// Stands for the content of a file that is too large to be read.
 pub(super) const TOO_LARGE: &[u8] = b"!file-too-large";
 
@@ -38,6 +40,8 @@ pub struct Files {
     directory_error: Option<String>,
     /// The record of the last good texts is damaged, and a file that cannot be read may have had one.
     pub(super) is_record_damaged: bool,
+    /// What applies where the files say nothing.
+    pub(crate) defaults: Defaults,
 }
 
 impl Files {
@@ -116,7 +120,11 @@ impl Files {
         let mut manifests = self.manifests();
         let unprotected = self.unprotected_backends();
         manifests.extend(unprotected.iter().enumerate().filter_map(|(number, it)| it.closing_policy(number)));
-        Inventory { lost: self.lost(), ..Inventory::from_manifests(manifests) }
+        Inventory {
+            lost: self.lost(),
+            gateways_grant_as_istio: self.defaults.gateways_grant_as_istio,
+            ..Inventory::from_manifests(manifests)
+        }
     }
 
     /// The backends for which only a rejected file demands TLS. They get no traffic, instead of plain text.

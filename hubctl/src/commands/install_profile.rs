@@ -301,11 +301,7 @@ async fn new_member(client: &Client, facts: &Facts, context: &str, request: &Req
         return Err(Hint::error("the cluster is not in a mesh, and a hub is running on another cluster", hint));
     }
     let gateways = join::gateways(facts, GatewayOptions::default())?;
-    Ok(Member {
-        gateways,
-        defaults: facts.platform.defaults().for_new_member(),
-        ..Member::new(cluster, IMAGE.to_owned())
-    })
+    Ok(Member { gateways, defaults: facts.platform.defaults(), ..Member::new(cluster, IMAGE.to_owned()) })
 }
 
 /// `install hub`, `token create` and `join-cluster`, all for one cluster.

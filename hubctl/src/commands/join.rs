@@ -87,7 +87,7 @@ pub(super) async fn on_kubernetes(
         trust_domain: options.trust_domain.map(TrustDomain::new).transpose()?,
     };
     let facts = Facts::gather(client).await?;
-    let defaults = if is_new { facts.platform.defaults().for_new_member() } else { PlatformDefaults::default() };
+    let defaults = if is_new { facts.platform.defaults() } else { PlatformDefaults::default() };
     let new = Member { defaults, ..Member::new(cluster.clone(), String::new()) };
     let recorded = recorded_member(client).await?.unwrap_or(new);
     let GatewayOptions { relays, relay_for, outbound_only, .. } = &mut options.gateways;

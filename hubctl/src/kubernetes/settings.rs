@@ -92,8 +92,8 @@ pub(crate) struct MemberSettings {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Vec<String>", inner(pattern(DNS_LABEL)))]
     pub(crate) managed_gateways_in: Vec<Namespace>,
-    /// The default of `isthmus.gatewayPolicies` in MeshConfig. If it is omitted, a new installation gets `istio`, and any
-    /// other stays as installed. `helm template` cannot tell them apart, and uses `isthmus`.
+    /// The default of `isthmus.gatewayPolicies` in MeshConfig. If it is omitted, clusters that joined before 0.5.0 use
+    /// `isthmus`, and all others use `istio`.
     #[schemars(pattern("^(istio|isthmus)$"))]
     pub(crate) gateway_policies: Option<String>,
     /// Keys for the configuration files of the components; see docs/install/settings.md.
@@ -148,16 +148,6 @@ pub(crate) struct PlatformDefaults {
     /// The class of those, if only public ones have it.
     pub(crate) public_mixed_class: Option<String>,
     pub(crate) separate_tcp_service: bool,
-    /// False for clusters that joined before 0.5.0, whose policies may rely on what else grants access at a gateway.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) gateways_grant_as_istio: bool,
-}
-
-impl PlatformDefaults {
-    /// With what every new member gets.
-    pub(crate) fn for_new_member(self) -> Self {
-        Self { gateways_grant_as_istio: true, ..self }
-    }
 }
 
 /// Whether an annotation decides if a load balancer is public.
@@ -262,9 +252,6 @@ impl MemberSettings {
     /// With the defaults of a platform. `annotations` are those of `--gateway-annotation`; `None` for node ports.
     pub(crate) fn with(mut self, defaults: &PlatformDefaults, annotations: Option<&BTreeMap<String, String>>) -> Self {
         self.workloads.openshift |= defaults.openshift;
-        if defaults.gateways_grant_as_istio {
-            self.gateway_policies.get_or_insert_with(|| "istio".to_owned());
-        }
         let Some(annotations) = annotations else { return self };
         let service = &mut self.gateway_service;
         let has_scheme = service.has_scheme() || annotations.keys().any(|key| chooses_scheme(key));

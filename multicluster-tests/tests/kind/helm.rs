@@ -24,8 +24,7 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     let production = "hubctl --context kind-east check --production | tr -s ' ' || true";
     let rows = scenario.until(production, "FAIL production: memory limits of east set for 0 of 2").await;
     assert!(rows.contains("ok production: hub nodes 3 voting"), "{rows}");
-    let policies = "west -n isthmus-system set env deployment/agent --list";
-    assert!(scenario.sh(policies).await.contains("ISTHMUS_GATEWAY_POLICIES=istio"));
+    assert!(rows.contains("ok production: gateway policies of east"), "{rows}");
     for command in ["install -y", "install hub", "uninstall"] {
         let refused = scenario.try_sh(&format!("hubctl {command} --context kind-east")).await.expect_err(command);
         assert!(refused.contains("belongs to the Helm release"), "{refused}");

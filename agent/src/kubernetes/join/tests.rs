@@ -72,6 +72,7 @@ impl Hub {
 
 /// The agent in a new pod.
 async fn joiner(server: &ApiServer, file: PathBuf, disk: &Path) -> Joiner {
+    files::create_private_dir(&disk.join("state")).expect("created");
     let secrets = StateSecrets::restore(server.client(), disk).await.expect("restored");
     Joiner { cluster: "east".parse().expect("valid"), file, data_dir: disk.to_owned(), secrets }
 }
@@ -79,6 +80,7 @@ async fn joiner(server: &ApiServer, file: PathBuf, disk: &Path) -> Joiner {
 /// The membership of the agent in a new pod.
 async fn joined(server: &ApiServer, pod: &str, file: PathBuf, disk: &Path) -> MemberFile {
     let joiner = joiner(server, file, disk).await;
+    let _state = crate::state::replicate(disk, Arc::<StateSecrets>::clone(&joiner.secrets));
     joiner
         .run(&AgentReplica::start(
             server.client(),
@@ -89,6 +91,7 @@ async fn joined(server: &ApiServer, pod: &str, file: PathBuf, disk: &Path) -> Me
             &telemetry::Shutdown::manual(),
         ))
         .await;
+    assert!(Defaults::load(disk).expect("stored").gateways_grant_as_istio);
     MemberFile::load(disk).expect("a member")
 }
 
@@ -135,7 +138,7 @@ async fn the_token_is_used_after_what_a_retry_needs_is_stored() {
     let [(lost, _), (retry, stored)] = joins.as_slice() else { panic!("{} joins", joins.len()) };
     assert_eq!((&lost.request_id, &lost.token), (&retry.request_id, &retry.token));
     assert_eq!(lost.bundle.as_ref().map(|it| &it.payload), retry.bundle.as_ref().map(|it| &it.payload));
-    assert_eq!(*stored, ["agent-state-data-join-request", "ca"]);
+    assert_eq!(*stored, ["agent-state-data-join-request", "agent-state-defaults", "ca"]);
 
     // A member needs neither token nor hub.
     let disk = tempfile::tempdir().expect("a disk");

@@ -55,11 +55,16 @@ impl StateSecrets {
 
     /// Reads the file again, because an event can be older than the local copy.
     async fn refresh(&self, index: &Index) -> Result<(), SecretsError> {
-        let mut known = self.known.lock().await;
-        if known.get(&index.file).is_some_and(|known| known.index == *index) {
+        if self.known.lock().await.get(&index.file).is_some_and(|known| known.index == *index) {
             return Ok(());
         }
-        self.find(&index.file).await?.map_or(Ok(()), |found| self.adopt(&mut known, found))
+        self.fetch(&index.file).await
+    }
+
+    /// Gets a file without waiting for the watch.
+    pub(crate) async fn fetch(&self, file: &str) -> Result<(), SecretsError> {
+        let mut known = self.known.lock().await;
+        self.find(file).await?.map_or(Ok(()), |found| self.adopt(&mut known, found))
     }
 }
 

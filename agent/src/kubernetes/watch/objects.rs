@@ -77,8 +77,7 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
         problems: Vec::new(),
         lost: lost(observed),
         cluster_domain,
-        gateways_grant_as_istio: std::env::var(config::mesh_config::GATEWAY_POLICIES_VARIABLE)
-            .is_ok_and(|it| it != "isthmus"),
+        gateways_grant_as_istio: previous.gateways_grant_as_istio,
         unread: previous.unread.clone(),
     }
 }

@@ -35,7 +35,15 @@ fn start_with(server: ApiServer, last_valid: watch::Receiver<Arc<LastValid>>) ->
     let shutdown = CancellationToken::new();
     let registry = Registry::new("agent");
     let metrics = Metrics::register(&registry);
-    telemetry::spawn(run(server.client(), objects_tx, watch::channel(None).1, last_valid, metrics, shutdown.clone()));
+    telemetry::spawn(run(
+        server.client(),
+        objects_tx,
+        watch::channel(None).1,
+        last_valid,
+        Defaults::default(),
+        metrics,
+        shutdown.clone(),
+    ));
     Running { server, objects, registry, _stop: shutdown.drop_guard() }
 }
 

@@ -71,16 +71,6 @@ from the annotation of its .pods, the overrides or MeshConfig, in this order.
 {{- $_ := set .container "env" (concat .container.env $proxy) }}
 {{- end }}
 
-{{/* The value gatewayPolicies. Without it, what is installed, or "istio" if the cluster is known to have no agent. */}}
-{{- define "isthmus.gatewayPolicies" }}
-{{- $agent := lookup "apps/v1" "Deployment" "isthmus-system" "agent" }}
-{{- if .Values.gatewayPolicies }}
-  {{- .Values.gatewayPolicies }}
-{{- else if $agent }}
-  {{- range (first $agent.spec.template.spec.containers).env }}{{ if eq .name "ISTHMUS_GATEWAY_POLICIES" }}{{ .value }}{{ end }}{{ end }}
-{{- else if lookup "v1" "Namespace" "" "kube-system" }}istio{{ end }}
-{{- end }}
-
 {{/* The value dnsClusterIP. Without it, the address that the Service has, or else the one to which the cluster's DNS forwards. */}}
 {{- define "isthmus.dnsAddress" }}
 {{- $address := .Values.dnsClusterIP | default (lookup "v1" "Service" "isthmus-system" "dns" | dig "spec" "clusterIP" "") }}

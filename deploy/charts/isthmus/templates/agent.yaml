@@ -91,7 +91,7 @@
       {{- with $.Values.agent.replicas }}{{ $_ := set $object.spec "replicas" . }}{{ end }}
       {{- $container := first $object.spec.template.spec.containers }}
       {{- include "isthmus.setHttpProxy" (dict "root" $ "container" $container) }}
-      {{- with include "isthmus.gatewayPolicies" $ }}
+      {{- with $.Values.gatewayPolicies }}
         {{- $_ := set $container "env" (append $container.env (dict "name" "ISTHMUS_GATEWAY_POLICIES" "value" .)) }}
       {{- end }}
       {{- range $container.ports }}{{ if eq .name "webhook" }}{{ $_ := set . "containerPort" $webhookPort }}{{ end }}{{ end }}
