@@ -26,8 +26,8 @@ pub use admit::{
 pub use batching::{Batching, MinRttFilter};
 pub use choice::{Transport, TransportChoice, TransportObservation};
 pub use connection::{
-    ConnectionLoad, STREAMS_PER_CONNECTION, flows_per_connection, max_queued_datagram_bytes, pick_connection,
-    window_share,
+    ConnectionLoad, STREAMS_PER_CONNECTION, flows_per_connection, max_queued_datagram_bytes, open_timeout,
+    pick_connection, stream_limit, window_share,
 };
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
 pub use handover::{Carrier, Handover, HandoverError, Mark, NextRead, Trailer};

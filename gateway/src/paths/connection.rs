@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use identity::PeerIdentity;
 use mesh::timers::SUSPECT_MIN;
-use mesh::transport::{Nearness, Observation, PacketCounts, PathAction, PathHealth, Transport};
+use mesh::transport::{Nearness, Observation, PacketCounts, PathAction, PathHealth, Transport, open_timeout};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -17,9 +17,6 @@ use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::congestion_window;
 use crate::tunnel::quic::renewal::QuicRenewals;
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
-
-/// How long opening a stream may take: longer means that the connection is at its limit of streams.
-const OPEN_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Whether new streams may use a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -286,7 +283,8 @@ impl Connection {
     /// Opens a stream; it is not counted as a flow.
     pub(crate) async fn open(&self) -> Result<TunnelIo, String> {
         let opening = self.wire.open(&self.flows);
-        timeout(OPEN_TIMEOUT, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
+        let patience = open_timeout(self.wire.transport(), self.flows.streams());
+        timeout(patience, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
     }
 
     /// Counts one flow until the guard is dropped.

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use futures_util::FutureExt;
 use identity::{PeerPolicy, connect_tls};
 use proxy::hbone::{H2Client, Settings};
 use proxy::transport::tunnel;
@@ -10,7 +11,7 @@ use tokio::net::{TcpStream, UdpSocket};
 
 use super::refusals::{ask_on, is_accepted, probe, reason};
 use super::world::*;
-use crate::tunnel::quic::Windows;
+use crate::tunnel::quic::{FIRST_STREAM_LIMIT, Windows};
 use crate::tunnel::settings::TunnelSettings;
 
 async fn west(streams: usize, connections: usize) -> (Gateway, Trust) {
@@ -30,11 +31,32 @@ async fn dial(gateway: &Gateway, trust: &Trust) -> quinn::Connection {
     endpoint.connect_with(config, gateway.quic(), identity::DUMMY_SERVER_NAME).unwrap().await.unwrap()
 }
 
+/// The gateway's memory grows with the limit, even if the peer only probes.
+#[tokio::test]
+async fn the_stream_limit_rises_with_open_streams_and_not_with_probes() {
+    let (west, trust) = west(5000, 10).await;
+    let connection = dial(&west, &trust).await;
+    for _ in 0..2 * FIRST_STREAM_LIMIT {
+        assert!(is_accepted(&ask_on(&connection, &probe()).await));
+    }
+    let mut open: Vec<_> = std::iter::from_fn(|| connection.open_bi().now_or_never()).map(Result::unwrap).collect();
+    assert!(open.len() <= FIRST_STREAM_LIMIT as usize, "{} streams are allowed", open.len());
+
+    let burst = async {
+        while open.len() < mesh::transport::STREAMS_PER_CONNECTION as usize {
+            // The gateway learns of a stream, and of all earlier ones, from its first byte.
+            open.last_mut().unwrap().0.write_all(&[0]).await.unwrap();
+            open.push(connection.open_bi().await.unwrap());
+            open.extend(std::iter::from_fn(|| connection.open_bi().now_or_never()).map(Result::unwrap));
+        }
+    };
+    // Later, streams without a header would time out and make room.
+    tokio::time::timeout(mesh::timers::HANDSHAKE_TIMEOUT, burst).await.expect("the limit rises");
+}
+
 /// On one thread and without an await, no acknowledgement frees any of the send window.
 #[tokio::test]
 async fn a_quiet_flow_writes_although_bulk_flows_have_filled_the_send_window() {
-    use futures_util::FutureExt;
-
     use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
 
     let (west, trust) = west(50, 10).await;

@@ -2,12 +2,13 @@
 
 use http::{Method, StatusCode};
 use identity::Side;
+use mesh::transport::stream_limit;
 use proxy::hbone::{self, HandshakeError, Incoming};
 use proxy::transport::renewal::Renewing;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
-use super::quic::{FIRST_STREAM_LIMIT, allow_all_streams};
+use super::quic::FIRST_STREAM_LIMIT;
 use super::settings::TunnelSettings;
 use super::stream::{ConnectionFlows, TunnelIo};
 use super::tcp::http2_settings;
@@ -18,12 +19,12 @@ pub(crate) async fn over_quic(
     flows: &ConnectionFlows,
     on_stream: impl Fn(TunnelIo),
 ) -> quinn::ConnectionError {
-    let mut is_limited = true;
+    let mut limit = FIRST_STREAM_LIMIT;
     loop {
-        // Early, so that the peer learns of it before it reaches the limit.
-        if is_limited && flows.streams() > FIRST_STREAM_LIMIT as usize / 16 {
-            allow_all_streams(connection);
-            is_limited = false;
+        let wanted = stream_limit(flows.streams());
+        if wanted > limit {
+            limit = wanted;
+            connection.set_max_concurrent_bi_streams(limit.into());
         }
         match connection.accept_bi().await {
             Ok((send, recv)) => on_stream(TunnelIo::quic(send, recv, flows)),

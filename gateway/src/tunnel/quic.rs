@@ -24,7 +24,6 @@ use identity::{Credentials, PeerPolicy, TlsConfigError};
 use joined_sends::JoiningRuntime;
 use loss_probing::LossProbing;
 use mesh::model::TrustDomain;
-use mesh::transport::STREAMS_PER_CONNECTION;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
 use quinn::congestion::{BbrConfig, ControllerFactory, CubicConfig, NewRenoConfig};
@@ -51,7 +50,7 @@ pub(crate) const DATAGRAMS_UNSENT: usize = 256 << 10;
 /// Bytes of received datagrams that were not read; the oldest are dropped.
 const DATAGRAMS_UNREAD: usize = 1 << 20;
 /// quinn allocates for every stream that the peer may open, also during handshakes and on connections that accept none.
-pub(crate) const FIRST_STREAM_LIMIT: u32 = 400;
+pub(crate) const FIRST_STREAM_LIMIT: u32 = 256;
 /// Handshakes that wait to be accepted.
 const MAX_INCOMING: usize = 1024;
 /// The file in the cache directory that holds the key of stateless resets.
@@ -241,11 +240,6 @@ fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt, exiting: &Exiting)
         transport.ack_frequency_config(Some(acks));
     }
     Arc::new(transport)
-}
-
-/// Raises the limit from [`FIRST_STREAM_LIMIT`].
-pub(crate) fn allow_all_streams(connection: &quinn::Connection) {
-    connection.set_max_concurrent_bi_streams(VarInt::from_u32(STREAMS_PER_CONNECTION));
 }
 
 fn socket(address: SocketAddr, buffer_bytes: usize) -> io::Result<(UdpSocket, SocketBuffers)> {

@@ -3,11 +3,26 @@
 use std::time::Duration;
 
 use super::{FlowClass, Transport};
+use crate::timers::ANSWER_TIMEOUT;
 
 /// Streams that a gateway lets its peer have open on one connection.
 pub const STREAMS_PER_CONNECTION: u32 = 4096;
 /// A connection with this many flows gets no more. The other streams are for probes and pod watches.
 const FLOWS_MAX: usize = STREAMS_PER_CONNECTION as usize - 16;
+
+/// How many streams to allow a QUIC peer that has some open. The limit stays far ahead, so that the peer learns of it in time. It does
+/// not jump to the maximum, because quinn keeps buffers for every allowed stream, and probes alone fill those.
+pub fn stream_limit(open: usize) -> u32 {
+    const HEADROOM: usize = 8;
+    u32::try_from((open * HEADROOM).next_power_of_two()).unwrap_or(u32::MAX).min(STREAMS_PER_CONNECTION)
+}
+
+/// How long a new stream waits for the peer to allow it. A peer that can still raise its [`stream_limit`] may take as long for that as
+/// for any answer. Otherwise the connection is full, and another one should be tried soon.
+pub fn open_timeout(transport: Transport, open: usize) -> Duration {
+    let may_rise = transport == Transport::Quic && open <= STREAMS_PER_CONNECTION as usize / 2;
+    if may_rise { ANSWER_TIMEOUT } else { Duration::from_millis(500) }
+}
 
 /// One connection to a gateway of the destination cluster.
 #[derive(Debug, Clone, PartialEq)]

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use identity::{PeerIdentity, Renewal};
-use mesh::model::Reach;
 use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::Transport;
 use proxy::io::when_woken::when_woken;
@@ -16,8 +15,8 @@ use crate::flows::context::Context;
 use crate::flows::quota::QUIC_HANDSHAKES;
 use crate::tunnel::acceptor;
 use crate::tunnel::opener::Opener;
+use crate::tunnel::quic::is_reverse;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::quic::{allow_all_streams, is_reverse};
 use crate::tunnel::stream::ConnectionFlows;
 
 /// Accepts connections until the process ends.
@@ -91,10 +90,6 @@ pub(super) async fn serve(
     };
     let peer = &admission.peer;
     tracing::info!(peer = %peer.id, address = %connection.remote_address(), "QUIC connection accepted");
-    // There may be hundreds of idle sites, whose limit rises when they use it.
-    if context.current_view().cluster_of(peer.id.trust_domain()).is_some_and(|it| it.peering.reach == Reach::Direct) {
-        allow_all_streams(&connection);
-    }
     let flows = ConnectionFlows::over_quic(&connection, context.paths.context().windows());
     let accept = acceptor::over_quic(&connection, &flows, on_stream(&context, peer, first));
     tokio::select! {

@@ -86,8 +86,13 @@ impl Attempt {
 
     /// Opens a stream on `connection`, sends header and first bytes at once, and waits for the answer.
     pub(crate) async fn open(&mut self, connection: &Arc<Connection>) -> Result<AcceptedFlow, AttemptError> {
-        let mut io = connection.open().await.map_err(AttemptError::Connection)?;
+        // A flow counts while it waits for its stream, so that a burst spreads over the connections.
         let flow_guard = connection.begin_flow();
+        let mut io = tokio::select! {
+            biased;
+            opened = connection.open() => opened.map_err(AttemptError::Connection)?,
+            why = connection.until_unusable() => return Err(AttemptError::Connection(why)),
+        };
         let answered = tokio::select! {
             answered = timeout(ANSWER_TIMEOUT, self.exchange(&mut io)) => answered,
             why = connection.until_unusable() => return Err(AttemptError::Connection(why)),
