@@ -1,4 +1,4 @@
-//! The plot of the README: the published results within a cluster, between clusters and at an ingress.
+//! The first plot of the benchmarks page: the published results within a cluster, between clusters and at an ingress.
 
 use super::arguments::Part;
 use super::plot;
