@@ -13,11 +13,16 @@ fail() {
 
 is_private() {
   case $(uname) in
-    # One entry, which is not inherited.
-    MINGW* | MSYS*) [[ $(icacls "$1" | grep -c ':(') = 1 && $(icacls "$1") != *'(I)'* ]] ;;
+    # Nothing is inherited, and only one account has access besides those that can take any file.
+    MINGW* | MSYS*)
+      [[ $(icacls "$1" | grep ':(' | grep -cvE '(AUTHORITY.SYSTEM|BUILTIN.Administrators):') = 1 && $(icacls "$1") != *'(I)'* ]]
+      ;;
     *) [ -n "$(find "$1" -perm 600)" ] ;;
   esac
 }
+
+# Files must be private even if these name nobody, as in an SSH session on Windows.
+export USERDOMAIN=WORKGROUP USERNAME=nobody
 
 for line in demo 'fleet list' 'machine status' '--fleet . clusters'; do
   read -ra words <<<"$line"
