@@ -54,7 +54,7 @@ async fn the_upstream_suite_passes_every_listed_test() {
 }
 
 /// The command for a script of the suite. It keeps Go's settings, which the scenario's `XDG_CONFIG_HOME` would hide.
-async fn script(name: &str) -> String {
+pub(crate) async fn script(name: &str) -> String {
     let settings = run(Command::new(require_tool("go")).args(["env", "GOENV"]), "").await.expect("Go runs");
     format!("GOENV='{}' {SUITE}/{name}", settings.trim())
 }

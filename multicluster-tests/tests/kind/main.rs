@@ -23,6 +23,7 @@ mod restricted;
 mod revocation;
 mod shared_limits;
 mod support;
+mod tasks;
 mod tenants;
 mod trust;
 mod two_nodes;
