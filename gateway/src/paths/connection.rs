@@ -220,7 +220,8 @@ impl Connection {
     }
 
     /// Records the RTT of one probe.
-    pub(crate) fn record_probe_rtt(&self, took: Duration) {
+    pub(crate) fn record_probe_answer(&self, took: Duration) {
+        self.health().record_answer();
         let took = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         let old = self.probe_rtt.load(Ordering::Relaxed);
         let smoothed = if old == 0 { took } else { old / 8 * 7 + took / 8 };

@@ -25,7 +25,7 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
         reply = tunnel::read_frame::<Reply, _>(&mut io) => reply.map_err(|error| error.to_string())?,
         reason = connection.wire.closed() => return Err(reason),
     };
-    connection.record_probe_rtt(begun.elapsed());
+    connection.record_probe_answer(begun.elapsed());
     match reply.reply {
         Some(reply::Reply::Accepted(accepted)) => {
             let packets = PacketCounts { sent: accepted.sent_packets, lost: accepted.lost_packets };

@@ -70,6 +70,7 @@ pub(crate) async fn send(
             echo = reader.read_u8() => {
                 learned.is_passed_over.store(echo? == 1, Ordering::Relaxed);
                 echoes += 1;
+                health.record_answer();
                 if echoes == beats {
                     rtt = (rtt + sent_at.elapsed()) / 2;
                 }

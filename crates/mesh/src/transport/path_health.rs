@@ -5,6 +5,7 @@
 //!
 //! A path is probed (every 5 s idle, every 500 ms in use, every 2 s when it is busy) and ejected after max(1 s, 4 × smoothed
 //! RTT) in which something was sent and nothing was received. It returns when packets arrive again, with a slow start.
+//! Packets also arrive from a peer that hears nothing, so a path returns only once without answering a probe.
 
 use std::time::{Duration, Instant};
 
@@ -52,6 +53,8 @@ pub struct PathHealth {
     ejected: bool,
     /// When it last returned.
     returned_at: Option<Instant>,
+    /// Whether it has answered a probe since then.
+    has_answered: bool,
 }
 
 impl PathHealth {
@@ -64,6 +67,7 @@ impl PathHealth {
             probed_at: now,
             ejected: false,
             returned_at: None,
+            has_answered: true,
         }
     }
 
@@ -77,8 +81,9 @@ impl PathHealth {
         let mut actions = Vec::new();
         if self.silence.observe(now, observation.received) {
             self.alive_at = now;
-            if self.ejected {
+            if self.ejected && self.has_answered {
                 self.ejected = false;
+                self.has_answered = false;
                 self.returned_at = Some(now);
                 actions.push(PathAction::Return);
             }
@@ -104,6 +109,11 @@ impl PathHealth {
         } else {
             since_probe >= self.idle_interval || since_probe.min(unheard) >= PROBE_IDLE
         }
+    }
+
+    /// The peer has answered a probe, so packets pass in both directions.
+    pub fn record_answer(&mut self) {
+        self.has_answered = true;
     }
 
     /// A stream was opened: its header must be acknowledged, so the timeout starts now.
@@ -177,6 +187,23 @@ mod tests {
         let ejected = first(&log, PathAction::Eject).expect("ejected");
         assert!((3_000..=4_000).contains(&ejected), "ejected at {ejected} ms");
         assert_eq!(first(&log, PathAction::Return), Some(6_000));
+    }
+
+    #[test]
+    fn the_packets_of_a_peer_that_hears_nothing_bring_a_path_back_only_once() {
+        let start = Instant::now();
+        let mut health = PathHealth::new(start);
+        let mut returns = Vec::new();
+        for ms in (0..62_000).step_by(100) {
+            if ms == 60_000 {
+                health.record_answer();
+            }
+            let observation = Observation { received: ms / 3_000, rtt: Duration::from_millis(1), streams: 1 };
+            if health.observe(start + Duration::from_millis(ms), observation).contains(&PathAction::Return) {
+                returns.push(ms);
+            }
+        }
+        assert_eq!(returns, [3_000, 60_000]);
     }
 
     #[test]

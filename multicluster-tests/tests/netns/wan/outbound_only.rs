@@ -111,9 +111,16 @@ fn an_idle_path_returns_with_the_network_although_the_nat_has_forgotten_it() {
 #[test]
 fn check_suggests_the_option_for_a_cluster_that_can_only_call_out() {
     on_wan(async |scenario| {
-        scenario.partition("west/fabric", &["iifname \"wan*\" ct direction original"]).await;
+        // By port, because conntrack takes an open connection for an outgoing one if it first sees a packet from `west`.
+        let to_gateways = format!("iifname \"wan*\" meta l4proto {{ tcp, udp }} th dport {}", port::QUIC);
+        scenario.partition("west/fabric", &[&to_gateways]).await;
         until_paths(scenario, None).await;
-        let checked = String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
-        assert!(checked.contains("if west can only call out") && checked.contains("--outbound-only"), "{checked}");
+        // The packets of `west` can bring each path back once.
+        eventually("the paths stay ejected", PATIENCE, async || {
+            let checked = String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
+            let hints = checked.matches("if west can only call out").count();
+            (hints == 2 && checked.contains("--outbound-only")).then_some(()).ok_or(checked)
+        })
+        .await;
     });
 }
