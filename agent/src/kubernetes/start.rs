@@ -188,7 +188,8 @@ impl Cluster {
         let keep = last_valid_files::keep(path, self.objects(), self.leadership(), stored);
         telemetry::spawn(stop.clone().run_until_cancelled_owned(keep));
         let (client, objects) = (self.client.clone(), self.objects.clone());
-        telemetry::spawn(super::watch::run(client, objects, away_since, record, self.defaults, metrics, stop.clone()));
+        let follow = super::watch::run(client, objects, away_since, record, self.defaults, metrics);
+        telemetry::spawn(stop.clone().run_until_cancelled_owned(follow));
         let data_dir = config.data_dir.clone();
         let (client, ended) = (self.client.clone(), stop.clone());
         telemetry::spawn(async move { accepted::follow(client, &data_dir, ended).await });

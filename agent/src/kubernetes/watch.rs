@@ -35,7 +35,6 @@ use kube::Client;
 use mesh::CollectTree as _;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
 
 use crate::defaults::Defaults;
 use crate::metrics::Metrics;
@@ -54,7 +53,7 @@ const PENDING_CHANGES: usize = 256;
 /// How often the metric of the age is renewed while the contact is lost.
 const AGE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Follows the API server until shutdown, and publishes what changed. `away_since` tells of a failure that watches
+/// Follows the API server for ever, and publishes what changed. `away_since` tells of a failure that watches
 /// do not notice.
 pub(crate) async fn run(
     client: Client,
@@ -63,7 +62,6 @@ pub(crate) async fn run(
     mut last_valid: watch::Receiver<Arc<LastValid>>,
     defaults: Defaults,
     metrics: Metrics,
-    shutdown: CancellationToken,
 ) {
     let (changes_tx, mut changes) = mpsc::channel(PENDING_CHANGES);
     let mut tasks = Tasks::new(client, changes_tx);
@@ -75,7 +73,6 @@ pub(crate) async fn run(
     tasks.reconcile(&source.wanted(&observed));
     loop {
         tokio::select! {
-            () = shutdown.cancelled() => return,
             Some((task, change)) = changes.recv() => {
                 // What an aborted task had reported is out of date.
                 let Some(watch) = tasks.watch_of(task) else { continue };

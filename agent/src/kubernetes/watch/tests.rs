@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use telemetry::Registry;
+use tokio_util::sync::CancellationToken;
 
 use super::*;
 use api_server::ApiServer;
@@ -35,15 +36,8 @@ fn start_with(server: ApiServer, last_valid: watch::Receiver<Arc<LastValid>>) ->
     let shutdown = CancellationToken::new();
     let registry = Registry::new("agent");
     let metrics = Metrics::register(&registry);
-    telemetry::spawn(run(
-        server.client(),
-        objects_tx,
-        watch::channel(None).1,
-        last_valid,
-        Defaults::default(),
-        metrics,
-        shutdown.clone(),
-    ));
+    let follow = run(server.client(), objects_tx, watch::channel(None).1, last_valid, Defaults::default(), metrics);
+    telemetry::spawn(shutdown.clone().run_until_cancelled_owned(follow));
     Running { server, objects, registry, _stop: shutdown.drop_guard() }
 }
 
