@@ -69,6 +69,7 @@ tests:
       - {alertname: IsthmusAgentWatchFailing, eval_time: 25m}
       - {alertname: IsthmusConfigurationFrozen, eval_time: 25m}
       - {alertname: IsthmusAgentCannotStore, eval_time: 25m}
+      - {alertname: IsthmusMemberHasCopy, eval_time: 25m}
       - {alertname: IsthmusExportRejected, eval_time: 25m}
       - {alertname: IsthmusClusterCaExpiring, eval_time: 25m}
       - {alertname: IsthmusHubNoQuorum, eval_time: 25m}
