@@ -9,10 +9,12 @@ here=$root/deploy/release
 usage() {
   cat <<'END'
 usage: deploy/release.sh [--programs DIR] [--cross-programs DIR] [--image NAME] [--repository NAME] [--output DIR] [--fast]
+                         [--builder IMAGE]
 
   --programs DIR  use the binaries in DIR; they must be built from this commit [default: deploy/build.sh]
   --cross-programs DIR
                   the same for the other of amd64 and arm64 [default: without --programs, build them if the tools are there]
+  --builder IMAGE compile in a container of this Debian image, such as debian:12 [default: on this machine]
   --image NAME    the image's name and tag [default: isthmus:<version>]
   --repository NAME
                   where deploy/publish.sh will push the image; hubctl and the charts then default to NAME:<version>
@@ -41,11 +43,13 @@ archive() {
 }
 
 built='' cross_built='' image='' repository='' output=$root/target/dist gzip_level=9 deb_compression=xz
+builder=()
 while [ $# -gt 0 ]; do
   case $1 in
-    --programs | --cross-programs | --image | --repository | --output)
+    --builder | --programs | --cross-programs | --image | --repository | --output)
       [[ -n ${2:-} && $2 != --* ]] || fail "$1 needs a value" "see deploy/release.sh --help"
       case $1 in
+        --builder) builder=("$here/in-container.sh" "$2") ;;
         --programs) built=$(realpath -m -- "$2") ;;
         --cross-programs) cross_built=$(realpath -m -- "$2") ;;
         --image) image=$2 ;;
@@ -150,13 +154,13 @@ done
 
 if [ -z "$built" ]; then
   step "building the programs"
-  deploy/build.sh "${packages[@]/#/--package=}"
+  "${builder[@]}" deploy/build.sh "${packages[@]/#/--package=}"
   built=$(<"$work/inventory/target-directory")/published
 fi
 
 if [ -n "$builds_cross" ]; then
   step "building the programs for $cross"
-  cargo build --profile bench --locked --bins "${packages[@]/#/--package=}" --target "$cross_target" \
+  "${builder[@]}" cargo build --profile bench --locked --bins "${packages[@]/#/--package=}" --target "$cross_target" \
     --config "target.$cross_target.linker='${cross_tools}gcc'"
   cross_built=$(<"$work/inventory/target-directory")/$cross_target/release
 fi

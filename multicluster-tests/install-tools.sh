@@ -26,6 +26,7 @@ declare -A groups=(
   [portable]="aarch64-apple-darwin wine x86_64-pc-windows-gnu x86_64-w64-mingw32-gcc"
   [arm64]="aarch64-linux-gnu-gcc aarch64-unknown-linux-gnu dpkg-shlibdeps helm kind qemu-aarch64"
   [training]="curl h2load ip nft nginx openssl wrk"
+  [builder]="training aarch64-linux-gnu-gcc cc python3"
   [benchmarks]="training dig dnsperf etcd go haproxy iperf3 kube-apiserver perf python-packages tcpdump unbound valgrind"
 )
 
@@ -33,6 +34,7 @@ declare -A groups=(
 declare -A debian=(
   [aarch64-linux-gnu-as]=binutils-aarch64-linux-gnu
   [aarch64-linux-gnu-gcc]=crossbuild-essential-arm64
+  [cc]=build-essential
   [chromium]=chromium
   [curl]=curl
   [dig]=bind9-dnsutils

@@ -23,8 +23,7 @@ jobs:
     uses: ./.github/workflows/hubctl.yaml
 
   build:
-    # The binaries need the builder's glibc or newer. A build on 24.04 would not run on Debian 12.
-    runs-on: ubuntu-22.04
+    runs-on: ubuntu-24.04
     timeout-minutes: 300
     steps:
       - uses: actions/checkout@v5
@@ -47,13 +46,11 @@ jobs:
           sudo rm -rf /usr/local/lib/android /usr/share/dotnet
           sudo apt-get update
           sudo apt-get install -y crossbuild-essential-arm64 qemu-user-static
-          # The training of deploy/build.sh runs as root.
-          sudo env "PATH=$PATH" multicluster-tests/install-tools.sh training
           rustup toolchain install
           rustup component add llvm-tools
           rustup target add aarch64-unknown-linux-gnu
-      # Image names must be lower-case.
-      - run: deploy/release.sh --repository "ghcr.io/${GITHUB_REPOSITORY,,}"
+      # The binaries need the builder's glibc or newer. Image names must be lower-case.
+      - run: deploy/release.sh --builder debian:12 --repository "ghcr.io/${GITHUB_REPOSITORY,,}"
       - run: deploy/release/start-image.sh target/dist
       - uses: actions/upload-artifact@v4
         with:
