@@ -219,7 +219,7 @@ impl Connection {
         self.wire.quic().map_or_else(of_probes, quinn::Connection::rtt)
     }
 
-    /// Records the RTT of one probe.
+    /// Records that a probe was answered, and its RTT.
     pub(crate) fn record_probe_answer(&self, took: Duration) {
         self.health().record_answer();
         let took = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
