@@ -105,7 +105,7 @@ fn follow_scopes(facts: &mut RemoteFacts, previous: &AcceptedFacts, policy: &Acc
     for (cluster, member) in &mut facts.accepted.members {
         let before = previous.members.get(cluster);
         let offered = mirror.member(cluster).map_or_else(|| before?.scope.clone(), |record| record.scope_record());
-        let known = before.and_then(|it| scope::last_known(it, offered.as_ref()));
+        let known = scope::last_known(before.map(|it| &**it), offered.as_ref());
         let (scope, reason) = scope::follow(policy, cluster, known.as_ref(), offered);
         if member.scope != scope {
             Arc::make_mut(member).scope = scope;
@@ -274,7 +274,7 @@ pub(crate) mod tests {
         let west = Signer::new("west");
         let scope =
             mesh::model::Scope { may_export: "shop".parse().expect("valid"), ..mesh::model::Scope::unrestricted() };
-        let record = api::hub::Cluster { scope: Some((&scope).into()), scope_set_at_ms: 1, ..Default::default() };
+        let record = api::hub::Cluster { scope: Some((&scope).into()), scope_set_at_ms: 9, ..Default::default() };
         let hub = mirror(1, vec![resource(Kind::Cluster, "west", "", &record), west.bundle(1), west.export(1)]);
         let facts = import(&RemoteFacts::default(), &policy(), &hub, 0);
         let without_record = import(&facts, &policy(), &mirror(2, vec![west.bundle(1), west.export(2)]), 0);

@@ -2,6 +2,7 @@
 
 mod cadence;
 mod lease;
+mod lineage;
 mod membership;
 mod retry;
 
@@ -82,7 +83,8 @@ impl HubConnector {
         Ok(Membership {
             path: MemberFile::path(&self.data_dir),
             stored_addresses: member.hub_addresses,
-            client: client.map_err(|error| error.to_string())?.with_instance(&self.lease.own.borrow().instance.id),
+            client: client.map_err(|error| error.to_string())?,
+            own: self.lease.own.subscribe(),
             cadence: self.lease.cadence,
             bundles,
             svid: self.svid.clone(),

@@ -176,6 +176,11 @@ pub enum Reason {
         "the hub has an older and wider one than {0}, as after a restore; hint: set it again with `hubctl cluster scope`"
     )]
     OlderScope(String),
+    /// The only scope that this agent has seen comes from a backup of the hub.
+    #[error(
+        "it comes from a backup of the hub, so the member has no rights here; hint: set it again with `hubctl cluster scope`"
+    )]
+    RestoredScope,
 }
 
 impl Reason {
@@ -189,7 +194,7 @@ impl Reason {
             Self::UnknownCluster => "unknown-cluster",
             Self::NotAccepted(_) | Self::WiderScope { .. } => "not-accepted",
             Self::Signature(_) => "signature",
-            Self::Replayed { .. } | Self::OlderScope(_) => "replayed",
+            Self::Replayed { .. } | Self::OlderScope(_) | Self::RestoredScope => "replayed",
             Self::Equivocated(_) => "equivocated",
         }
     }

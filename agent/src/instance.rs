@@ -1,12 +1,20 @@
 //! Whether this installation holds its cluster's name, or is a copy (ADR 42). Pure.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use admin_api::agent::Standing;
 use api::hub::{self, Instance, InstanceClaim, RenewLeaseResponse};
+use hub_client::Lineage;
 use mesh::timers::HANDOVER_GRACE;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
+
+/// How often the holder marks its stored state. A younger snapshot is recognized at the next mark.
+pub(crate) const MARK_INTERVAL: Duration = Duration::from_secs(60);
+
+const OUTDATED: &str = "the hub has seen newer state of this member than this agent has\n\
+    hint: if this is a copy from a snapshot, stop it; otherwise, check that the agent can read and store its state";
 
 /// The hub's last decision, in `state/instance.json`. A copy inherits it, but has another id.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,6 +22,9 @@ pub(crate) struct Verdict {
     instance: String,
     is_fenced: bool,
     held_since_ms: u64,
+    /// It was fenced with the state of another instance, unlike a replacement that has joined with a token.
+    #[serde(default)]
+    is_copy: bool,
 }
 
 impl Verdict {
@@ -29,12 +40,19 @@ pub struct Fence {
     pub tenure: Option<u64>,
     /// They accept no flows from other clusters.
     pub is_closed: bool,
+    /// They open no flows to other clusters either, because the jobs of a copy would repeat those of its original.
+    pub is_isolated: bool,
 }
 
 /// This installation, and what the hub has said about it.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct OwnInstance {
     pub(crate) instance: Instance,
+    surroundings: Instance,
+    /// Only ever what was stored, so that a restart is not behind the hub.
+    pub(crate) lineage: Lineage,
+    /// Whether the hub has found the lineage outdated, once it has seen it.
+    is_outdated: Option<bool>,
     pub(crate) standing: Standing,
     pub(crate) verdict: Option<Verdict>,
     /// Why the last renewal of the lease failed.
@@ -44,18 +62,45 @@ pub(crate) struct OwnInstance {
 }
 
 impl OwnInstance {
-    pub(crate) fn new(instance: Instance, verdict: Option<Verdict>) -> Self {
+    pub(crate) fn new(surroundings: Instance, lineage: Lineage, verdict: Option<Verdict>) -> Self {
+        let instance = lineage.instance(&surroundings);
         let standing = match &verdict {
             None => Standing::Unknown,
             Some(it) if it.is_fenced => Standing::Fenced,
             Some(it) if it.instance == instance.id => Standing::Serving,
             Some(_) => Standing::Waiting,
         };
-        Self { instance, standing, verdict, hub_error: None, leaving: None }
+        Self { instance, surroundings, lineage, standing, verdict, ..Self::default() }
+    }
+
+    /// What the leading agent stores next, given the age of the lineage in this process.
+    pub(crate) fn next_lineage(&self, age: Duration, now_ns: u64) -> Option<Lineage> {
+        let Lineage { mark_count, branched_at_ns, .. } = self.lineage;
+        // Each mark waits until the hub has seen the last, so a copy without a network cannot overtake its original.
+        if self.is_outdated? {
+            let branch = now_ns.max(branched_at_ns.unwrap_or(0).saturating_add(1));
+            return Some(Lineage { branched_at_ns: Some(branch), ..self.lineage });
+        }
+        let is_due = self.standing == Standing::Serving && (mark_count == 0 || age >= MARK_INTERVAL);
+        is_due.then(|| Lineage { mark_count: mark_count.saturating_add(1), marked_at_ns: now_ns, branched_at_ns })
+    }
+
+    /// Adopts a stored lineage, unless the store has gone back beneath a running agent. Returns whether it did.
+    pub(crate) fn follow(&mut self, stored: Lineage) -> bool {
+        let order = |it: Lineage| (it.branched_at_ns, it.mark_count);
+        if order(stored) <= order(self.lineage) {
+            return false;
+        }
+        if stored.branched_at_ns != self.lineage.branched_at_ns {
+            *self = Self::new(self.surroundings.clone(), stored, self.verdict.take());
+        }
+        self.lineage = stored;
+        self.is_outdated = None;
+        true
     }
 
     pub(crate) fn claim(&self, shortfall: String, is_late: bool) -> InstanceClaim {
-        let Verdict { instance: previous_id, is_fenced: was_fenced, held_since_ms } =
+        let Verdict { instance: previous_id, is_fenced: was_fenced, held_since_ms, .. } =
             self.verdict.clone().unwrap_or_default();
         InstanceClaim {
             instance: Some(self.instance.clone()),
@@ -64,11 +109,19 @@ impl OwnInstance {
             held_since_ms,
             shortfall,
             is_late,
+            mark_count: self.lineage.mark_count,
+            marked_at_ns: self.lineage.marked_at_ns,
             ..InstanceClaim::default()
         }
     }
 
     pub(crate) fn handle_answer(&mut self, answer: &RenewLeaseResponse, now: Instant) {
+        self.is_outdated = Some(answer.is_outdated);
+        self.hub_error = answer.is_outdated.then(|| OUTDATED.to_owned());
+        // This may be a replica of the holder that has yet to read the last mark, so its proxies keep serving.
+        if answer.is_outdated {
+            return;
+        }
         let known_ms = self.verdict.as_ref().map_or(0, |it| it.held_since_ms);
         let standing = match answer.standing() {
             hub::Standing::Serving => Standing::Serving,
@@ -82,7 +135,9 @@ impl OwnInstance {
             self.leaving = Some((known_ms, now + HANDOVER_GRACE));
         }
         if matches!(standing, Standing::Serving | Standing::Fenced) {
+            let is_inherited = self.verdict.as_ref().is_some_and(|it| it.is_copy || it.instance != self.instance.id);
             self.verdict = Some(Verdict {
+                is_copy: standing == Standing::Fenced && is_inherited,
                 instance: self.instance.id.clone(),
                 is_fenced: standing == Standing::Fenced,
                 held_since_ms: answer.held_since_ms.max(known_ms),
@@ -92,18 +147,19 @@ impl OwnInstance {
     }
 
     pub(crate) fn may_publish(&self) -> bool {
-        matches!(self.standing, Standing::Serving | Standing::Untracked)
+        matches!(self.standing, Standing::Serving | Standing::Untracked) && self.is_outdated != Some(true)
     }
 
     /// A waiting instance stays open, because it may be the original after a reboot. The callers' gateways decide.
     pub(crate) fn fence(&self, now: Instant) -> Fence {
-        let open = |tenure| Fence { tenure, is_closed: false };
+        let open = |tenure| Fence { tenure, ..Fence::default() };
+        let is_isolated = self.verdict.as_ref().is_some_and(|it| it.is_copy);
         match (self.standing, self.leaving.filter(|(_, until)| now < *until)) {
             (Standing::Unknown | Standing::Untracked, _) => open(None),
             (Standing::Serving, _) => open(self.verdict.as_ref().map(|it| it.held_since_ms)),
             (_, Some((tenure, _))) => open(Some(tenure)),
             (Standing::Waiting, None) => open(Some(0)),
-            (Standing::Fenced, None) => Fence { tenure: Some(0), is_closed: true },
+            (Standing::Fenced, None) => Fence { tenure: Some(0), is_closed: true, is_isolated },
         }
     }
 }
@@ -112,17 +168,65 @@ impl OwnInstance {
 mod tests {
     use super::*;
 
+    fn start(id: &str, from: &OwnInstance) -> OwnInstance {
+        OwnInstance::new(Instance { id: id.to_owned(), ..Instance::default() }, from.lineage, from.verdict.clone())
+    }
+
+    fn answer(standing: hub::Standing, held_since_ms: u64) -> RenewLeaseResponse {
+        RenewLeaseResponse { standing: standing.into(), held_since_ms, ..Default::default() }
+    }
+
+    fn serving() -> OwnInstance {
+        let mut own = start("a", &OwnInstance::default());
+        own.handle_answer(&answer(hub::Standing::Serving, 7), Instant::now());
+        own
+    }
+
+    #[test]
+    fn a_mark_follows_only_one_that_the_hub_has_seen() {
+        let mut own = serving();
+        assert!(own.follow(own.next_lineage(Duration::ZERO, 1).unwrap()));
+        assert_eq!(own.next_lineage(MARK_INTERVAL, 2), None);
+        own.handle_answer(&answer(hub::Standing::Serving, 7), Instant::now());
+        assert_eq!(own.next_lineage(Duration::ZERO, 2), None);
+        assert!(own.follow(own.next_lineage(MARK_INTERVAL, 2).unwrap()));
+        assert!(!own.follow(Lineage::default()), "etcd is restored beneath it");
+        assert_eq!((own.instance.id.as_str(), own.lineage.mark_count, own.may_publish()), ("a", 2, true));
+    }
+
+    #[test]
+    fn the_agents_of_a_snapshot_become_one_new_instance() {
+        let now = Instant::now();
+        let [mut leader, mut replica] = [serving(), serving()];
+        leader.handle_answer(&RenewLeaseResponse { is_outdated: true, ..answer(hub::Standing::Waiting, 0) }, now);
+        assert!(!leader.may_publish() && leader.hub_error.is_some());
+        let branch = leader.next_lineage(Duration::ZERO, 5).unwrap();
+        assert!(leader.follow(branch) && replica.follow(branch));
+        assert_ne!(leader.instance.id, "a");
+        assert_eq!(leader.fence(now).tenure, Some(0));
+        assert_eq!([&replica, &start("a", &leader)], [&leader; 2]);
+    }
+
+    #[test]
+    fn a_copy_calls_nobody_but_both_sides_of_a_replacement_do() {
+        let now = Instant::now();
+        for (name, mut own, expected) in [
+            ("a copy", start("b", &serving()), true),
+            ("a replacement", start("b", &OwnInstance::default()), false),
+            ("the replaced instance", serving(), false),
+        ] {
+            for _renewal in 0..2 {
+                own.handle_answer(&answer(hub::Standing::Fenced, 9), now);
+                assert_eq!(own.fence(now + HANDOVER_GRACE).is_isolated, expected, "{name}");
+            }
+            own.handle_answer(&answer(hub::Standing::Serving, 11), now);
+            assert!(!own.fence(now).is_isolated, "{name}");
+        }
+    }
+
     #[test]
     fn a_copy_inherits_a_fence_but_no_tenure() {
         let now = Instant::now();
-        let start = |id: &str, from: &OwnInstance| {
-            OwnInstance::new(Instance { id: id.to_owned(), ..Instance::default() }, from.verdict.clone())
-        };
-        let answer = |standing: hub::Standing, held_since_ms| RenewLeaseResponse {
-            standing: standing.into(),
-            held_since_ms,
-            ..Default::default()
-        };
         let mut own = start("a", &OwnInstance::default());
         assert!(!own.may_publish());
         own.handle_answer(&answer(hub::Standing::Serving, 7), now);

@@ -91,16 +91,20 @@ impl Hub for HubService {
             Some(claim) => NodeRequest::Claim {
                 cluster: cluster.clone(),
                 reach: wire::members::reach(&claim),
+                mark: hub_state::Mark { count: claim.mark_count, at_ns: claim.marked_at_ns },
                 claim: wire::members::claim(claim)?,
             },
             None => NodeRequest::RenewLease { cluster: cluster.clone() },
         };
-        let (standing, held_since_ms) = match self.node.consensus().execute(renewal).await? {
+        let answer = self.node.consensus().execute(renewal).await?;
+        let (standing, held_since_ms) = match answer {
             NodeResponse::Claimed { standing, held_since_ms } => (wire::members::to_standing(standing), held_since_ms),
+            NodeResponse::Outdated => (pb::Standing::Waiting, 0),
             _ => (pb::Standing::Unspecified, 0),
         };
         Ok(Response::new(pb::RenewLeaseResponse {
             standing: standing.into(),
+            is_outdated: matches!(answer, NodeResponse::Outdated),
             held_since_ms,
             ttl_ms: u64::try_from(self.node.consensus().settings.lease_ttl.as_millis()).unwrap_or(u64::MAX),
             hub_addresses: self.node.api_addresses(),

@@ -48,7 +48,8 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
         let mut peering = Peering::between(own, other, &announced);
         peering.awaits_reverse &= !inputs.sources.fence.is_closed;
         // Without gateways, proxies of all versions fail a call at once.
-        let reachable = gateway_set(member).filter(|_| peering.reach != Reach::NoRelay);
+        let reachable =
+            gateway_set(member).filter(|_| peering.reach != Reach::NoRelay && !inputs.sources.fence.is_isolated);
         let gateways = reachable.map(GatewaySet::all_gateways).unwrap_or_default();
         let cluster = RemoteCluster {
             name: name.clone(),

@@ -11,8 +11,8 @@ use mesh::model::ClusterName;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
 
-use super::Cadence;
 use super::retry::{BACKOFF, reset_backoff_if_unreachable, wait_for_retry};
+use super::{Cadence, lineage};
 use crate::facts::HubMirror;
 use crate::instance::OwnInstance;
 use crate::leadership::Leadership;
@@ -35,6 +35,7 @@ pub(crate) struct LeaseKeeper {
     pub(crate) cluster: ClusterName,
     pub(crate) cadence: Cadence,
     pub(crate) verdict_path: PathBuf,
+    pub(crate) lineage_path: PathBuf,
     pub(crate) own: watch::Sender<OwnInstance>,
     /// The client of the tasks that publish. It is absent unless this instance has the name.
     pub(crate) writer: watch::Sender<Option<HubClient>>,
@@ -48,14 +49,17 @@ pub(crate) struct LeaseKeeper {
 }
 
 impl LeaseKeeper {
-    /// Two loops, so that a store that hangs costs no lease.
+    /// Separate loops, so that a store that hangs costs no lease.
     pub(super) async fn run(&self, client: &HubClient) {
-        tokio::join!(self.renew(client), self.store_verdicts());
+        let marks = lineage::keep(&self.lineage_path, &self.own, self.leadership.clone());
+        tokio::join!(self.renew(client), self.store_verdicts(), marks);
     }
 
     async fn renew(&self, client: &HubClient) {
         let mut backoff = BACKOFF;
         let mut is_late = false;
+        let started = Instant::now();
+        let mut publishes_from = None;
         let agent = rand::random();
         loop {
             let mirror = self.mirror.borrow().clone();
@@ -72,9 +76,15 @@ impl LeaseKeeper {
             let renewed = caller.claim_lease(Some(claim)).await;
             self.answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
             match renewed {
+                // The answer is about an earlier mark or id.
+                Ok(_) if own.lineage != self.own.borrow().lineage => {}
                 Ok(response) => {
                     backoff.reset();
-                    let interval = self.handle_answer(&response, client);
+                    // After an outage, the hub recognizes a snapshot only once its original has called too.
+                    let is_doubtful = started.elapsed() > PROMPT_DEADLINE && lineage::is_old(&own.lineage);
+                    let delay = if is_doubtful { DEFAULT_TTL } else { Duration::ZERO };
+                    let is_due = *publishes_from.get_or_insert(Instant::now() + delay) <= Instant::now();
+                    let interval = self.handle_answer(&response, is_due.then_some(client));
                     // A handover must not wait for the next renewal.
                     let holder = |mirror: &Option<Arc<HubMirror>>| mirror.as_ref()?.member(&self.cluster)?.holder;
                     let known = holder(&mirror);
@@ -93,10 +103,9 @@ impl LeaseKeeper {
     }
 
     /// Returns the time until the next renewal.
-    fn handle_answer(&self, response: &RenewLeaseResponse, client: &HubClient) -> Duration {
+    fn handle_answer(&self, response: &RenewLeaseResponse, writer: Option<&HubClient>) -> Duration {
         let mut next = self.own.borrow().clone();
         let before = next.standing;
-        next.hub_error = None;
         next.handle_answer(response, Instant::now());
         let standing = next.standing;
         if standing == Standing::Fenced && before != standing {
@@ -107,13 +116,17 @@ impl LeaseKeeper {
                 "this instance is fenced, because another has the cluster's name"
             );
         }
-        let writer = next.may_publish().then(|| client.clone());
+        let writer = writer.filter(|_| next.may_publish()).map(|it| it.clone().with_instance(&next.instance.id));
         self.own.send_if_modified(|own| std::mem::replace(own, next) != *own);
         self.writer.send_if_modified(|known| std::mem::replace(known, writer).is_some() != known.is_some());
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));
         self.metrics.renewed(record.map_or(0, |it| it.copies().count()));
         let ttl = if response.ttl_ms > 0 { Duration::from_millis(response.ttl_ms) } else { DEFAULT_TTL };
-        if standing == Standing::Waiting { SHORT_INTERVAL.min(ttl / 3) } else { self.cadence.renewal(ttl) }
+        if response.standing() == api::hub::Standing::Waiting {
+            SHORT_INTERVAL.min(ttl / 3)
+        } else {
+            self.cadence.renewal(ttl)
+        }
     }
 
     async fn store_verdicts(&self) {

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::Cadence;
+use crate::instance::OwnInstance;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state::{self, StateError};
@@ -45,6 +46,7 @@ pub(super) struct Membership {
     /// The addresses that the file had at startup.
     pub(super) stored_addresses: Vec<String>,
     pub(super) client: HubClient,
+    pub(super) own: watch::Receiver<OwnInstance>,
     pub(super) cadence: Cadence,
     /// The trust bundles that the hub client uses.
     pub(super) bundles: watch::Sender<Arc<TrustBundles>>,
@@ -68,7 +70,8 @@ impl Membership {
             let is_rotating = stored_roots.len() > 1;
             let expires_at_ms = self.svid.borrow().as_ref().map_or(0, |svid| unix_ms(svid.not_after()));
             self.metrics.certificate_ends(expires_at_ms / 1000);
-            let answer = self.client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms }).await;
+            let client = self.client.clone().with_instance(&self.own.borrow().instance.id);
+            let answer = client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms }).await;
             let cadence = if answer.is_ok() { self.cadence } else { Cadence::Normal };
             let interval = if is_rotating { SHORT_INTERVAL } else { cadence.root_sync() };
             match answer {

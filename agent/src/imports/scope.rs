@@ -4,10 +4,16 @@ use mesh::model::{ClusterName, Scope, ScopeRecord};
 
 use super::{AcceptancePolicy, AcceptedMember, Reason};
 
-/// A narrower scope can hide its member, and then never arrives. A member that returns with an older one gets no rights.
-pub(crate) fn last_known(member: &AcceptedMember, offered: Option<&ScopeRecord>) -> Option<ScopeRecord> {
-    let mut known = member.scope.clone()?;
-    if !member.bundle.present && offered.is_none_or(|it| it.set_at_ms < known.set_at_ms) {
+/// The scope with which to compare an offered one. A member gets no rights from a scope that may have been narrowed unseen.
+pub(crate) fn last_known(member: Option<&AcceptedMember>, offered: Option<&ScopeRecord>) -> Option<ScopeRecord> {
+    let is_visible = member.is_some_and(|it| it.bundle.present);
+    let Some(mut known) = member.and_then(|it| it.scope.clone()) else {
+        let is_restored = offered.is_some_and(|it| it.set_at_ms == ScopeRecord::RESTORED_MS);
+        return (is_restored && !is_visible)
+            .then(|| ScopeRecord { scope: Scope::default(), set_at_ms: ScopeRecord::WITHHELD_MS });
+    };
+    // A narrower scope can hide its member, and then never arrives.
+    if !is_visible && offered.is_none_or(|it| it.set_at_ms < known.set_at_ms) {
         known.scope = Scope::default();
     }
     Some(known)
@@ -33,6 +39,7 @@ pub(crate) fn follow(
         return (Some(ScopeRecord { set_at_ms, ..offered }), None);
     }
     let reason = match is_older {
+        true if known.set_at_ms == ScopeRecord::WITHHELD_MS => Reason::RestoredScope,
         true => Reason::OlderScope(known.scope.to_string()),
         false => Reason::WiderScope { scope: offered.scope.to_string(), digest },
     };
@@ -46,6 +53,16 @@ mod tests {
 
     fn record(may_import: &str, set_at_ms: u64) -> Option<ScopeRecord> {
         Some(ScopeRecord { scope: Scope { may_import: may_import.parse().unwrap(), ..Scope::default() }, set_at_ms })
+    }
+
+    #[test]
+    fn a_new_member_gives_no_right_from_a_backup_until_the_scope_is_set_again() {
+        let west: ClusterName = "west".parse().unwrap();
+        let restored = record("a", ScopeRecord::RESTORED_MS);
+        let (withheld, reason) = follow(&policy(), &west, last_known(None, restored.as_ref()).as_ref(), restored);
+        assert_eq!((&withheld, reason), (&record("", ScopeRecord::WITHHELD_MS), Some(Reason::RestoredScope)));
+        assert_eq!(follow(&policy(), &west, withheld.as_ref(), record("a", 9)), (record("a", 9), None));
+        assert_eq!(last_known(None, record("a", 9).as_ref()), None);
     }
 
     #[test]

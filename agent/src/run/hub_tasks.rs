@@ -58,6 +58,7 @@ pub(super) fn start(
         cluster: config.cluster.clone(),
         cadence: if config.connectivity.outbound_only { Cadence::Sparing } else { Cadence::Normal },
         verdict_path: Verdict::path(&config.data_dir),
+        lineage_path: hub_client::Lineage::path(&config.data_dir),
         own: senders.own,
         writer: senders.client,
         answers: answers_tx,

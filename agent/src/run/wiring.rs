@@ -64,7 +64,8 @@ impl<'a> Wiring<'a> {
         let credentials = own_svid::credentials(&authority, config.svid_ttl, &stop).map_err(RunError::Own)?;
         let svid = credentials.watch_svid();
         let instance = cluster.map_or_else(|| hub_client::instance_in_directory(&config.data_dir), Cluster::instance);
-        let own = OwnInstance::new(instance, crate::state::read(&Verdict::path(&config.data_dir))?);
+        let lineage = crate::state::read(&hub_client::Lineage::path(&config.data_dir))?.unwrap_or_default();
+        let own = OwnInstance::new(instance, lineage, crate::state::read(&Verdict::path(&config.data_dir))?);
         let (senders, receivers) = channels::open(restored, own);
         let trust_domain = ca.trust_domain().clone();
         let wiring =

@@ -69,16 +69,16 @@ pub struct ReverseHello {
     pub instance: u64,
     #[prost(uint64, optional, tag = "4")]
     pub tenure: ::core::option::Option<u64>,
+    /// How long the process has run. A clone of its memory reports less than the original.
+    #[prost(uint64, optional, tag = "5")]
+    pub uptime_ms: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupSelector {
     #[prost(string, tag = "1")]
     pub service_account: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "2")]
-    pub labels: ::prost::alloc::collections::BTreeMap<
-        ::prost::alloc::string::String,
-        ::prost::alloc::string::String,
-    >,
+    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
     #[prost(string, tag = "3")]
     pub locality: ::prost::alloc::string::String,
     /// Pods that have one of these labels, each "key=value", are not in the group.

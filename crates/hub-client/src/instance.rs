@@ -1,11 +1,39 @@
 //! Tells an installation of a member from its copies, by what no backup and no disk image contains (ADR 42).
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use api::hub::Instance;
+use serde::{Deserialize, Serialize};
 
 /// The gRPC metadata in which a member's calls name its instance.
 pub const INSTANCE_HEADER: &str = "isthmus-instance";
+
+/// Tells an instance from a snapshot of its etcd or memory, which has the same surroundings.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Lineage {
+    /// How often the instance has marked its stored state.
+    pub mark_count: u64,
+    /// When it last did, in Unix nanoseconds.
+    pub marked_at_ns: u64,
+    /// When it learned that it comes from a snapshot.
+    pub branched_at_ns: Option<u64>,
+}
+
+impl Lineage {
+    /// Where the agent stores it.
+    pub fn path(data_dir: &Path) -> PathBuf {
+        data_dir.join("state/lineage.json")
+    }
+
+    /// The instance with this lineage in these surroundings.
+    pub fn instance(&self, surroundings: &Instance) -> Instance {
+        let Some(branch) = self.branched_at_ns else { return surroundings.clone() };
+        Instance {
+            id: id_of(&format!("{}/{branch}", surroundings.id)),
+            description: format!("{}, started from older state", surroundings.description),
+        }
+    }
+}
 
 /// The instance whose agent has this data directory. It changes with each boot.
 pub fn instance_in_directory(data_dir: &Path) -> Instance {

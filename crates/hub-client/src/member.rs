@@ -3,11 +3,13 @@
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
+use identity::versioned::{self, VersionedError};
 use identity::{CaError, ClusterCa, Credentials, IssueError, TrustBundles};
 use mesh::model::SpiffeId;
 
 use crate::client::HubClient;
 use crate::error::HubError;
+use crate::instance::{Lineage, instance_in_directory};
 use crate::member_file::{MemberFile, MemberFileError};
 
 /// The system account of agents in a cluster's trust domain.
@@ -22,6 +24,9 @@ pub enum MemberClientError {
     /// `hub.json` is not usable.
     #[error(transparent)]
     Member(#[from] MemberFileError),
+    /// The file that tells this instance from its snapshots is not usable.
+    #[error("cannot tell which instance of the member this is")]
+    Lineage(#[source] VersionedError),
     /// The cluster's CA is not usable.
     #[error("cannot load the cluster's CA")]
     Ca(#[from] CaError),
@@ -42,5 +47,9 @@ pub fn member_client(data_dir: &Path) -> Result<HubClient, MemberClientError> {
     let svid = ca.cross_certified(usize::MAX).issue_with_new_key(&id, TTL, SystemTime::now())?;
     let credentials = Credentials::fixed(svid, TrustBundles::from(member.hub_bundle()?));
     let client = HubClient::new(member.hub_addresses, credentials, member.hub_trust_domain)?;
-    Ok(client.with_instance(&crate::instance::instance_in_directory(data_dir).id))
+    let lineage = match versioned::read(&Lineage::path(data_dir)) {
+        Err(error) if error.is_not_found() => Lineage::default(),
+        read => read.map_err(MemberClientError::Lineage)?,
+    };
+    Ok(client.with_instance(&lineage.instance(&instance_in_directory(data_dir)).id))
 }

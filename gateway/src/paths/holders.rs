@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use api::tunnel::ReverseHello;
 use mesh::model::TrustDomain;
@@ -14,7 +14,7 @@ type GatewayName = (TrustDomain, String);
 
 #[derive(Debug)]
 pub(crate) struct Holders {
-    settled_at: Instant,
+    started_at: Instant,
     state: Mutex<State>,
 }
 
@@ -33,11 +33,16 @@ pub(super) struct Candidate<'a> {
 
 impl Default for Holders {
     fn default() -> Self {
-        Self { settled_at: Instant::now() + HOLDER_WAIT, state: Mutex::default() }
+        Self { started_at: Instant::now(), state: Mutex::default() }
     }
 }
 
 impl Holders {
+    /// How long this process has run.
+    pub(crate) fn uptime(&self) -> Duration {
+        self.started_at.elapsed()
+    }
+
     pub(super) fn observe(&self, cluster: &TrustDomain, tenure: Option<u64>) {
         let mut state = self.state();
         let newest = state.newest_tenures.entry(cluster.clone()).or_default();
@@ -57,8 +62,10 @@ impl Holders {
     pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello) -> Candidate<'_> {
         self.observe(cluster, hello.tenure);
         let name = (cluster.clone(), hello.gateway.clone());
-        self.state().rivals.entry(name.clone()).or_default().arrive(hello.instance, hello.tenure, Instant::now());
-        Candidate { holders: self, name, process: hello.instance }
+        let uptime = hello.uptime_ms.map(Duration::from_millis);
+        let mut state = self.state();
+        let rivals = state.rivals.entry(name.clone()).or_default();
+        Candidate { holders: self, name, process: rivals.arrive(hello.instance, hello.tenure, uptime, Instant::now()) }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -71,7 +78,9 @@ impl Candidate<'_> {
         let mut state = self.holders.state();
         let newest = state.newest_tenures.get(&self.name.0).copied().unwrap_or(0);
         let rivals = state.rivals.get_mut(&self.name);
-        rivals.is_some_and(|it| it.try_choose(self.process, newest, self.holders.settled_at, Instant::now()))
+        rivals.is_some_and(|it| {
+            it.try_choose(self.process, newest, self.holders.started_at + HOLDER_WAIT, Instant::now())
+        })
     }
 
     /// Notes a heartbeat, and returns whether the process gets flows.

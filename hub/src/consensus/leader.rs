@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, Reach, Standing};
+use hub_state::{Action, Claim, Mark, Reach, Standing};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -19,7 +19,7 @@ impl Consensus {
             NodeRequest::Propose { actor, action } => self.handle_propose(actor, *action).await,
             NodeRequest::ReadIndex => self.handle_read_index().await,
             NodeRequest::RenewLease { cluster } => self.handle_renew_lease(cluster).await,
-            NodeRequest::Claim { cluster, claim, reach } => self.handle_claim(cluster, claim, reach).await,
+            NodeRequest::Claim { cluster, claim, reach, mark } => self.handle_claim(cluster, claim, reach, mark).await,
             NodeRequest::AddMember { id, node } => self.handle_change(id, MemberChange::AddVoter(node)).await,
             NodeRequest::AddLearner { id, node } => self.handle_change(id, MemberChange::AddLearner(node)).await,
             NodeRequest::RemoveMember { id } => self.handle_change(id, MemberChange::Remove).await,
@@ -52,11 +52,16 @@ impl Consensus {
     }
 
     /// Tries the claim on a copy of the instances, so that only a change goes through the log.
-    async fn handle_claim(&self, cluster: ClusterName, claim: Claim, reach: Reach) -> Option<NodeResponse> {
+    async fn handle_claim(&self, cluster: ClusterName, claim: Claim, reach: Reach, mark: Mark) -> Option<NodeResponse> {
         self.leases.note_reach(self.confirmed_leadership(), &cluster, reach, &self.replica);
         loop {
             let (before, is_live) = self.replica.read(|state| (state.instances(&cluster), state.is_live(&cluster)));
             let leadership = self.confirmed_leadership();
+            if before.is_held_by(&claim.instance.id)
+                && !self.leases.note_mark(leadership, &cluster, before.held_since_ms, mark)?
+            {
+                return Some(NodeResponse::Outdated);
+            }
             let sign = self.leases.claim(leadership, &cluster, &claim, &before)?;
             let mut after = before.clone();
             let standing = after.claim(&claim, is_live, sign.clone(), self.environment.now_ms());

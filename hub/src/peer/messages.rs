@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hub_state::{Action, Claim, FeatureLevel, HistoryId, Outcome, Reach, Refusal, Standing};
+use hub_state::{Action, Claim, FeatureLevel, HistoryId, Mark, Outcome, Reach, Refusal, Standing};
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
@@ -56,6 +56,8 @@ pub(crate) enum NodeRequest {
         claim: Claim,
         /// What its gateways reach.
         reach: Reach,
+        /// The mark in its stored state.
+        mark: Mark,
     },
 }
 
@@ -78,6 +80,8 @@ pub(crate) enum NodeResponse {
     DiskFull(String),
     /// The response to `Claim`.
     Claimed { standing: Standing, held_since_ms: u64 },
+    /// The response to a `Claim` whose mark is not the holder's latest.
+    Outdated,
 }
 
 /// Precedes the data of a snapshot.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, FactContent, Instance, Operation, Reach, Role, SignedFact, Standing, Statement};
+use hub_state::{Action, Claim, FactContent, Instance, Mark, Operation, Reach, Role, SignedFact, Standing, Statement};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -20,6 +20,7 @@ pub(super) async fn claim(world: &World, cluster: &ClusterName, id: &str) -> Opt
         cluster: cluster.clone(),
         claim: Claim { instance, ..Claim::default() },
         reach: Reach::default(),
+        mark: Mark::default(),
     };
     let listener = world.network.connect(world.dice.pick(&world.ids())).ok()?;
     match listener.serve(listener.node.execute(request)).await {

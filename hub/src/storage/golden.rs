@@ -93,6 +93,7 @@ fn requests(level: FeatureLevel) -> Samples {
             cluster: "east".parse().unwrap(),
             claim: hub_state::Claim::default(),
             reach: hub_state::Reach::default(),
+            mark: hub_state::Mark { count: 2, at_ns: 3 },
         };
         samples.push(("Forward", envelope.wrap(&claim)));
     }
@@ -119,7 +120,7 @@ fn answers(level: FeatureLevel) -> Samples {
     samples.extend(forwarded.map(|answer| ("to Forward", format::encode(level, &answer))));
     if level >= FeatureLevel::MEMBER_CONTROLS {
         let answer = NodeResponse::Claimed { standing: hub_state::Standing::Fenced, held_since_ms: 5 };
-        samples.push(("to Forward", format::encode(level, &answer)));
+        samples.extend([answer, NodeResponse::Outdated].map(|answer| ("to Forward", format::encode(level, &answer))));
     }
     samples
 }

@@ -64,7 +64,7 @@ pub use history::History;
 pub use instances::{Claim, FencedInstance, HolderSign, Instance, Instances, Standing};
 pub use key::{Key, Kind};
 pub use lease::LeaseRecord;
-pub use lease_clock::{LeaseClock, Reach};
+pub use lease_clock::{LeaseClock, Mark, Reach};
 pub use projection::{Delta, Viewer, diff, patch, projection};
 pub use projections::{Audience, Entry, Filter, Projections, Update};
 pub use quota::{AUDIT_KEPT, CREDENTIALS_KEPT, ClusterQuota, QuotaOverrides, REQUESTS_KEPT, TOKENS_KEPT, Usage};
@@ -74,6 +74,5 @@ pub use resource::{ClusterRecord, FactContent, MemberDetails, Resource, Resource
 pub use row::RowError;
 pub use state::State;
 pub use state::former_members::Lineage;
-pub use state::scopes::RESTORED_SCOPE_MS;
 pub use token::{PresentedToken, Token, TokenState, TokenUse};
 pub use validate::InvariantViolation;

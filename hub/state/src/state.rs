@@ -13,7 +13,7 @@ mod nodes;
 mod quotas;
 mod raise;
 mod restore;
-pub(crate) mod scopes;
+mod scopes;
 mod serials;
 mod tokens;
 mod transact;

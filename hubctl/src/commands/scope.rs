@@ -2,16 +2,16 @@
 
 pub(super) mod enforcement;
 mod impact;
+pub(super) mod restore;
 
 use std::time::Duration;
 
-use ::mesh::model::{ClusterName, Scope};
+use ::mesh::model::{ClusterName, Scope, ScopeRecord};
 use admin_api::live::HISTORY_SECONDS;
 use anyhow::Result;
 use api::hub::{Cluster, Kind, ReadRequest, SetScopeRequest};
 use hint::Hint;
 use hub_client::HubClient;
-use hub_state::RESTORED_SCOPE_MS;
 use serde_json::json;
 
 use super::mesh::{record_of, records};
@@ -31,7 +31,7 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
     let name = &options.name;
     let records = records(&hub).await?;
     let record = record_of(&records, name)?;
-    if record.scope_set_at_ms == RESTORED_SCOPE_MS && options.scope.is_partial() {
+    if record.scope_set_at_ms == ScopeRecord::RESTORED_MS && options.scope.is_partial() {
         return Err(Hint::error(
             format!("the scope of {name} comes from a backup of the hub, and may have rights that were removed since"),
             "pass all of --may-export, --may-import, --may-call-as and --peers this time",

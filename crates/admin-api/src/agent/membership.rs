@@ -1,6 +1,8 @@
 //! The agent's standing at the hub.
 
-use mesh::model::Scope;
+use std::collections::BTreeMap;
+
+use mesh::model::{ClusterName, Scope, ScopeRecord};
 use serde::{Deserialize, Serialize};
 
 /// The answer to `GetMembership`.
@@ -20,6 +22,12 @@ pub struct Membership {
     pub copies: Vec<String>,
     /// The cluster's scope, if it has one.
     pub scope: Option<Scope>,
+    /// The scopes that this agent enforces, and its own.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub scopes_in_effect: BTreeMap<ClusterName, ScopeRecord>,
+    /// The members that the hub has shown to this agent, and whether it still does.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub sees: BTreeMap<ClusterName, bool>,
     /// Why the last call to the hub failed.
     pub hub_error: Option<String>,
 }

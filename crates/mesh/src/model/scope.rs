@@ -179,6 +179,13 @@ pub struct ScopeRecord {
     pub set_at_ms: u64,
 }
 
+impl ScopeRecord {
+    /// The time of a scope that comes from a backup. It is older than any that agents know, so they let it widen nothing.
+    pub const RESTORED_MS: u64 = 1;
+    /// The time of the empty scope that an agent applies in place of a restored one that it cannot compare with anything.
+    pub const WITHHELD_MS: u64 = 2;
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

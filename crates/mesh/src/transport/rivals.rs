@@ -1,7 +1,7 @@
 //! Which process gets the flows if several dial under the name of one gateway, as a cloned machine does (ADR 42).
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use crate::timers::{HEARTBEAT_INTERVAL, VACANT_SILENCE};
 
@@ -17,20 +17,36 @@ struct Process {
     /// See [`crate::model::MeshInfo::tenure`].
     tenure: Option<u64>,
     arrived_at: Instant,
+    /// How long it had run when it arrived.
+    uptime: Option<Duration>,
     heard_at: Instant,
     connections: usize,
     /// It has run beside the chosen process, so it is no restart of that one.
     is_copy: bool,
 }
 
+impl Process {
+    /// Its uptime when it was last heard, with a margin for a delayed greeting and for the drift of clocks.
+    fn least_uptime(&self) -> Option<Duration> {
+        let heard_for = self.heard_at - self.arrived_at;
+        Some(self.uptime?.saturating_add(heard_for).saturating_sub(VACANT_SILENCE + heard_for / 10_000))
+    }
+}
+
 impl Rivals {
-    /// A connection has sent its name.
-    pub fn arrive(&mut self, id: u64, tenure: Option<u64>, now: Instant) {
-        let new = Process { tenure, arrived_at: now, heard_at: now, connections: 0, is_copy: false };
+    /// A connection has sent its name. Returns the number under which its process is listed.
+    pub fn arrive(&mut self, mut id: u64, mut tenure: Option<u64>, uptime: Option<Duration>, now: Instant) -> u64 {
+        // A clone of the memory has the number and the tenure of its original, but has missed some time.
+        if self.processes.get(&id).is_some_and(|known| uptime < known.least_uptime()) {
+            id = !id;
+            tenure = None;
+        }
+        let new = Process { tenure, arrived_at: now, uptime, heard_at: now, connections: 0, is_copy: false };
         let process = self.processes.entry(id).or_insert(new);
         process.tenure = tenure;
         process.heard_at = now;
         process.connections += 1;
+        id
     }
 
     /// A heartbeat has arrived.
@@ -75,8 +91,6 @@ impl Rivals {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     /// The second in which a process is chosen that arrives after one with tenure 5, which falls silent at some time.
@@ -84,13 +98,28 @@ mod tests {
         let start = Instant::now();
         let at = |second| start + Duration::from_secs(second);
         let mut rivals = Rivals::default();
-        rivals.arrive(1, Some(5), start);
+        rivals.arrive(1, Some(5), None, start);
         assert!(rivals.try_choose(1, 5, at(settled_at), start));
-        rivals.arrive(2, tenure, start);
+        rivals.arrive(2, tenure, None, start);
         (0..60).find(|second| {
             rivals.hear(1, at(silent_from.min(*second)));
             rivals.try_choose(2, tenure.unwrap_or(0).max(5), at(settled_at), at(*second))
         })
+    }
+
+    #[test]
+    fn a_clone_of_the_memory_does_not_displace_its_original() {
+        let start = Instant::now();
+        let now = start + Duration::from_secs(100);
+        for (name, uptime, expected) in [("it dials again", 109, true), ("a clone", 50, false)] {
+            let mut rivals = Rivals::default();
+            rivals.arrive(1, Some(5), Some(Duration::from_secs(10)), start);
+            assert!(rivals.try_choose(1, 5, start, start));
+            rivals.hear(1, now);
+            let id = rivals.arrive(1, Some(5), Some(Duration::from_secs(uptime)), now);
+            assert_eq!(rivals.try_choose(id, 5, start, now), expected, "{name}");
+            assert!(rivals.is_chosen(1), "{name}");
+        }
     }
 
     #[test]

@@ -1,5 +1,9 @@
 //! A backup becomes the beginning of a new history.
 
+use std::collections::BTreeMap;
+
+use mesh::model::{ClusterName, Scope};
+
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::{raise, scopes};
 use crate::address::ADDRESSES_MAX;
@@ -16,9 +20,15 @@ const ADDRESSES_SKIPPED_MIN: u32 = 1 << 20;
 const ADDRESSES_SKIPPED_SPREAD: u32 = 1 << 22;
 
 impl State {
-    /// The state with which a hub begins that is restored from this one.
+    /// The state with which a hub begins that is restored from this one. See [`State::scopes_narrowed_by`].
     #[must_use]
-    pub fn restored(mut self, history_id: HistoryId, now_ms: u64, actor: impl Into<String>) -> Self {
+    pub fn restored(
+        mut self,
+        history_id: HistoryId,
+        now_ms: u64,
+        actor: impl Into<String>,
+        narrowed: &BTreeMap<ClusterName, Scope>,
+    ) -> Self {
         let description = format!("restore the backup of revision {} as history {history_id}", self.meta.revision);
         self.meta.revision = revision_after_restore(self.meta.revision, now_ms);
         let [a, b, c, d, ..] = history_id.0;
@@ -26,13 +36,14 @@ impl State {
         self.meta.addresses = self.meta.addresses.saturating_add(skipped) % ADDRESSES_MAX;
 
         let nodes: Vec<u64> = self.node_ids().collect();
-        // No higher than a history id needs: the nodes may be older than `hubctl`.
-        let level = self.feature_level().max(FeatureLevel::VERSIONED);
+        // No higher than a history id and the scopes need: the nodes may be older than `hubctl`.
+        let needed = if narrowed.is_empty() { FeatureLevel::VERSIONED } else { FeatureLevel::MEMBER_CONTROLS };
+        let level = self.feature_level().max(needed);
         let command = Command { actor: actor.into(), now_ms, action: Action::RaiseFeatureLevel { level, history_id } };
         let mut context = ApplyContext::begin(&mut self);
         nodes.into_iter().for_each(|id| context.delete_record(RecordKey::Node(id)));
         raise::migrate(&mut context, level, history_id);
-        scopes::mark_restored(&mut context);
+        scopes::mark_restored(&mut context, narrowed);
         context.end(&command, Ok(CommandEffect::Changed(description)));
         self
     }

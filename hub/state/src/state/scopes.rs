@@ -1,5 +1,7 @@
 //! Giving members their scopes (ADR 43).
 
+use std::collections::BTreeMap;
+
 use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord};
 
 use super::apply_context::{ApplyContext, CommandEffect};
@@ -11,24 +13,24 @@ use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::state::State;
 
-/// The time of a scope that comes from a backup. It is older than any that agents know, so they let it widen nothing.
-pub const RESTORED_SCOPE_MS: u64 = 1;
-
-/// Any scope may have been narrowed since the backup.
-pub(super) fn mark_restored(context: &mut ApplyContext<'_>) {
-    let restored = |record: &ScopeRecord| ScopeRecord { set_at_ms: RESTORED_SCOPE_MS, ..record.clone() };
-    let members = context.state().of_kind(Kind::Cluster).filter_map(|(key, _)| key.cluster());
-    let scoped = members.filter_map(|name| Some((name.clone(), restored(context.state().scope_of_name(name)?))));
-    for (cluster, scope) in Vec::from_iter(scoped) {
-        let _is_a_member = context.change_details(&cluster, |details| details.scope = Some(scope));
-    }
-    let former = context.state().records.values().filter_map(|record| match record {
-        Record::FormerScope { cluster, scope } => {
-            Some(Record::FormerScope { cluster: cluster.clone(), scope: restored(scope) })
-        }
+/// Any scope may have been narrowed since the backup, beyond the `narrowed` ones that are known.
+pub(super) fn mark_restored(context: &mut ApplyContext<'_>, narrowed: &BTreeMap<ClusterName, Scope>) {
+    let state = context.state();
+    let members = state.of_kind(Kind::Cluster).filter_map(|(key, _)| key.cluster());
+    let former = state.records.values().filter_map(|record| match record {
+        Record::FormerScope { cluster, .. } => Some(cluster),
         _ => None,
     });
-    Vec::from_iter(former).into_iter().for_each(|record| context.put_record(record));
+    let scoped = members.chain(former).filter_map(|name| {
+        let scope = narrowed.get(name).or(state.scope_of_name(name).map(|it| &it.scope))?;
+        Some((name.clone(), ScopeRecord { scope: scope.clone(), set_at_ms: ScopeRecord::RESTORED_MS }))
+    });
+    for (cluster, scope) in Vec::from_iter(scoped) {
+        let is_member = replace(context, &cluster, scope.clone()).is_ok();
+        if !is_member {
+            context.put_record(Record::FormerScope { cluster, scope });
+        }
+    }
 }
 
 pub(super) fn set(
@@ -86,8 +88,9 @@ pub(super) fn apply_join(context: &mut ApplyContext<'_>, join: &Join, now_ms: u6
     if let Some(earlier) = &earlier {
         context.change_details(&join.cluster, |details| details.scope = Some(earlier.clone()))?;
     }
-    let is_restored = earlier.as_ref().is_some_and(|it| it.set_at_ms == RESTORED_SCOPE_MS);
-    let set_at_ms = if is_restored { RESTORED_SCOPE_MS } else { next_time(context.state(), &join.cluster, now_ms) };
+    let is_restored = earlier.as_ref().is_some_and(|it| it.set_at_ms == ScopeRecord::RESTORED_MS);
+    let set_at_ms =
+        if is_restored { ScopeRecord::RESTORED_MS } else { next_time(context.state(), &join.cluster, now_ms) };
     let earlier = earlier.map(|record| record.scope);
     let Some(of_token) = of_token else { return Ok(earlier) };
     let scope = of_token.intersection(&earlier.unwrap_or_else(Scope::unrestricted));
@@ -96,7 +99,7 @@ pub(super) fn apply_join(context: &mut ApplyContext<'_>, join: &Join, now_ms: u6
 }
 
 fn next_time(state: &State, cluster: &ClusterName, now_ms: u64) -> u64 {
-    now_ms.max(state.scope_of_name(cluster).map_or(RESTORED_SCOPE_MS, |it| it.set_at_ms) + 1)
+    now_ms.max(state.scope_of_name(cluster).map_or(ScopeRecord::RESTORED_MS, |it| it.set_at_ms) + 1)
 }
 
 fn replace(context: &mut ApplyContext<'_>, cluster: &ClusterName, scope: ScopeRecord) -> Result<(), Refusal> {
@@ -123,6 +126,27 @@ impl State {
             Some(Record::FormerScope { scope, .. }) => Some(scope),
             _ => self.details(cluster)?.scope.as_ref(),
         }
+    }
+
+    /// The scopes of this backup that lose rights, given the scopes that agents have in effect.
+    pub fn scopes_narrowed_by(&self, in_effect: &[(ClusterName, ScopeRecord)]) -> BTreeMap<ClusterName, Scope> {
+        let mut narrowed = BTreeMap::new();
+        for (cluster, record) in in_effect {
+            let stored = self.scope_of_name(cluster);
+            let is_known = stored.is_some() || self.resources.contains_key(&Key::Cluster(cluster.clone()));
+            let is_newer = match record.set_at_ms {
+                // An earlier restore may have narrowed it.
+                ScopeRecord::RESTORED_MS => true,
+                ScopeRecord::WITHHELD_MS => false,
+                time => stored.is_none_or(|it| it.set_at_ms < time),
+            };
+            let scope =
+                narrowed.get(cluster).or(stored.map(|it| &it.scope)).cloned().unwrap_or_else(Scope::unrestricted);
+            if is_known && is_newer && scope.excess_over(&record.scope).is_some() {
+                narrowed.insert(cluster.clone(), scope.intersection(&record.scope));
+            }
+        }
+        narrowed
     }
 
     /// The scope that a token gives.

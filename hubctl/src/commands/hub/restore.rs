@@ -1,6 +1,6 @@
 //! `hubctl hub restore`. The new history is made here, once, so that all nodes begin from the same bytes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
@@ -9,12 +9,13 @@ use hub_client::{Code, HubError, Member};
 use hub_state::backup::{Backup, Metadata, Source};
 use hub_state::{HistoryId, SHARED_CREDENTIAL};
 use mesh::CollectTree as _;
-use mesh::model::SpiffeId;
+use mesh::model::{ClusterName, Scope, SpiffeId};
 
 use super::{backup, members};
 use crate::cli::{NodeAddress, Restore};
 use crate::commands::mesh::reachability::observe;
 use crate::commands::mesh::standing::{Standing, joined};
+use crate::commands::scope;
 use crate::context::Context;
 use crate::hub_nodes::admin::{Admin, Survey, api_addresses, save_addresses};
 use crate::hub_nodes::membership::{Membership, Nodes, voters};
@@ -36,7 +37,8 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
         true => former_nodes(&platform, &backup, options.voters).await?,
         false => named_nodes(&platform, options.members)?,
     };
-    let restored = new_history(backup, nodes.clone(), &operator.id()?)?;
+    let narrowed = Box::pin(scope::restore::narrowed(context, &backup, backup::clusters(&backup.state))).await?;
+    let restored = new_history(backup, nodes.clone(), &operator.id()?, &narrowed)?;
     platform.restore(&nodes, &restored.encode(identity::sha256)).await?;
     save_addresses(&context.operator_file()?, &nodes)?;
     if !matches!(platform, Platform::Machines(_)) {
@@ -60,10 +62,6 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     note(&format!("the clusters of the restored hub: {}", backup::clusters(&restored.state).join(", ")));
     note(
         "repeat any changes made since the backup: joins, leaves, evictions, drains, scopes, quotas and token revocations",
-    );
-    note(
-        "warning: a scope that was set or narrowed after the backup is wider again, in the hub and in members that never \
-         saw the change\nhint: set it again with all four options of `hubctl cluster scope`",
     );
     warn_about_credentials(&restored);
     Box::pin(warn_about_clusters(context, &restored)).await;
@@ -152,10 +150,15 @@ fn named_nodes(platform: &Platform, members: Vec<Member>) -> Result<Nodes> {
     Ok(voters(members))
 }
 
-fn new_history(Backup { metadata, state }: Backup, nodes: Nodes, actor: &SpiffeId) -> Result<Backup> {
+fn new_history(
+    Backup { metadata, state }: Backup,
+    nodes: Nodes,
+    actor: &SpiffeId,
+    narrowed: &BTreeMap<ClusterName, Scope>,
+) -> Result<Backup> {
     let now_ms = u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis())?;
     Ok(Backup {
-        state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string()),
+        state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string(), narrowed),
         metadata: Metadata { created_at_ms: now_ms, source: Source::Restored, nodes, ..metadata },
     })
 }

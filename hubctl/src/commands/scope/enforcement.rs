@@ -14,7 +14,7 @@ use crate::installation::Cluster;
 
 /// The discovery level of 0.5.0.
 const ENFORCING_LEVEL: u32 = 6;
-const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
+pub(super) const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
 const NAMED_MAX: usize = 10;
 
 #[derive(Debug, Default, Serialize)]

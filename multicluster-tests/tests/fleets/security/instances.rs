@@ -1,5 +1,7 @@
 //! Copies of a member, and what a machine says when the hub turns it away.
 
+use std::fs;
+use std::path::Path;
 use std::time::Duration;
 
 use fleet::load::summarize;
@@ -84,6 +86,52 @@ async fn a_copy_gets_no_call_until_a_handover_which_fences_the_original() {
     original.start(&["run"]);
     assert!(!original.until_status_shows("is fenced").await);
     assert_only_served_by(scenario, COPY).await;
+}
+
+/// Exchanges the inodes of two directories, and leaves the content of each path as it is.
+fn exchange_inodes(one: &Path, other: &Path) {
+    let spare = one.with_extension("spare");
+    let moves = [(one, &*spare), (other, one), (&*spare, other)];
+    for (from, to) in moves {
+        fs::rename(from, to).unwrap();
+    }
+    fs::create_dir(&spare).unwrap();
+    for (from, to) in moves {
+        for entry in Vec::from_iter(fs::read_dir(from).unwrap().flatten()) {
+            fs::rename(entry.path(), to.join(entry.file_name())).unwrap();
+        }
+    }
+    fs::remove_dir(spare).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_snapshot_with_the_id_of_its_original_is_fenced_and_calls_nobody() {
+    let scenario = &Scenario::up(SMALL).await;
+    let original = exporting_machine(scenario).await;
+    let [old, new] = [ORIGINAL, COPY].map(|pod| scenario.application(&format!("west/{pod}")).to_string());
+    let mut copy = original.copy("copy", |settings| settings.replace(&old, &new));
+    let paused = PausedAgent::of(&original);
+    exchange_inodes(&original.directory.join("agent"), &copy.directory.join("agent"));
+    drop(paused);
+    // As in a snapshot from before the first mark, so that the test need not wait a minute for the second.
+    fs::remove_file(copy.directory.join("agent/state/lineage.json")).unwrap();
+    assert_only_served_by(scenario, ORIGINAL).await;
+
+    copy.start(&["run"]);
+    assert!(!copy.until_status_shows("is fenced").await);
+    assert!(scenario.ok(&["cluster", "instances", "vm"]).await.contains("started from older state"));
+    assert!(copy.hubctl(&["leave"]).await.unwrap_err().contains("another instance"));
+    let local = scenario.unused_address(1, 9080);
+    copy.hubctl(&["import", "reviews.default:9080", "--local", &local.to_string()]).await.unwrap();
+    let calls = async || fleet::http::get_json(local, "/", Duration::from_secs(2)).await.is_ok();
+    until_served_by(scenario, ORIGINAL).await;
+    assert_only_served_by(scenario, ORIGINAL).await;
+    assert!(!calls().await);
+
+    step("the handover");
+    scenario.ok(&["cluster", "handover", "vm"]).await;
+    until_served_by(scenario, COPY).await;
+    until("it calls", calls).await;
 }
 
 /// A machine's agent, paused until this is dropped. The supervisor would restart one that was killed.

@@ -101,7 +101,20 @@ async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
     scenario.ok(&["cluster", "scope", "west", "--may-export="]).await;
     until("it is withdrawn", async || !is_served().await).await;
     scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
-    scenario.ok(&["hub", "restore", &backup]).await;
+    assert!(run(&format!("hub restore {backup}")).await.contains("west keeps the narrower scope"));
+    assert!(run("cluster scope west").await.contains("may-export (none)"));
+
+    step("restores that can ask fewer and fewer members");
+    for (agent, expected) in [("west/agent", "west gets no rights"), ("east/agent", "cannot ask east, west")] {
+        for process in ["hub-1", agent] {
+            scenario.fleet.signal(process, Signal::KILL).await.unwrap();
+        }
+        let printed = run(&format!("hub restore {backup}")).await;
+        assert!(printed.contains(expected), "{printed}");
+    }
+    for agent in ["east/agent", "west/agent"] {
+        scenario.fleet.start(agent, PATIENCE).await.unwrap();
+    }
     until("check reports it", async || run("check").await.contains("older and wider")).await;
     assert!(scenario.fails(&["cluster", "scope", "west", "--may-import=shop"]).await.contains("from a backup"));
     assert!(!is_served().await);

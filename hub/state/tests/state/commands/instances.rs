@@ -2,7 +2,7 @@
 
 use hub_state::HolderSign::{Awaited, Heard, ReachedBy, Unheard};
 use hub_state::Standing::{Fenced, Serving, Waiting};
-use hub_state::{Action, ApplyResult, Claim, Instances, LeaseClock, Reach, State};
+use hub_state::{Action, ApplyResult, Claim, Instances, LeaseClock, Mark, Reach, State};
 
 use super::support::*;
 
@@ -115,4 +115,19 @@ fn only_the_holder_writes_before_and_after_a_handover() {
     revision(write_as(&mut state, "green"));
     revision(apply(&mut state, Action::ExpireLease { cluster: cluster("east"), epoch: 1 }));
     assert_eq!(refusal(write_as(&mut state, "blue")), "fenced");
+}
+
+#[test]
+fn only_the_first_to_show_the_highest_mark_speaks_for_the_holder() {
+    let mut clock = LeaseClock::new(100, 0);
+    for (name, tenure, count, at_ns, is_latest) in [
+        ("the original", 10, 5, 50, true),
+        ("its other replica", 10, 5, 50, true),
+        ("an old snapshot, whose clock is ahead", 10, 4, 99, false),
+        ("the original continues", 10, 6, 60, true),
+        ("a new snapshot continues too", 10, 6, 61, false),
+        ("a successor", 20, 0, 0, true),
+    ] {
+        assert_eq!(clock.handle_mark(&cluster("east"), tenure, Mark { count, at_ns }), is_latest, "{name}");
+    }
 }

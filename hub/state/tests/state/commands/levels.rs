@@ -36,7 +36,8 @@ fn each_restore_continues_with_revisions_and_addresses_of_its_own() {
         let (mut last_revision, mut addresses) = (backup.revision(), vec![2]);
         for attempt in [1, 2] {
             let history_id = HistoryId([attempt; 16]);
-            let restored = backup.clone().restored(history_id, 1_800_000_000_000 + u64::from(attempt) * 1000, "me");
+            let restored =
+                backup.clone().restored(history_id, 1_800_000_000_000 + u64::from(attempt) * 1000, "me", &[].into());
             let mut state = State::from_rows(restored.rows()).unwrap();
             assert_eq!((state.feature_level(), state.history_id()), (FeatureLevel::VERSIONED, Some(history_id)));
             assert_eq!(state.resources(), backup.resources());

@@ -1,7 +1,7 @@
 //! Scopes of members, and ceilings of token creators.
 
 use hub_state::{Action, ApplyResult, Command, Join, Key, Role, State, Viewer, projection};
-use mesh::model::Scope;
+use mesh::model::{Scope, ScopeRecord};
 
 use super::support::*;
 
@@ -56,13 +56,13 @@ fn joining_again_only_narrows_a_scope() {
 fn a_join_neither_narrows_a_running_member_nor_confirms_a_restored_scope() {
     let mut state = latest();
     revision(set(&mut state, "east", ["a,b", "", "", "*"]));
-    let mut state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator");
+    let mut state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &[].into());
     revision(apply(&mut state, with_scope(token("1", "east", "east.demo"), scope(["a", "", "", "*"]))));
     let again = Action::Join(Join { key_fingerprint: [4; 32], ..join("1", "east") });
     assert!(apply(&mut state, again.clone()).outcome.unwrap_err().to_string().contains("would take may-export b"));
     revision(apply(&mut state, Action::ExpireLease { cluster: cluster("east"), epoch: 1 }));
     revision(apply(&mut state, again));
-    assert_eq!(state.scope_of_name(&cluster("east")).unwrap().set_at_ms, hub_state::RESTORED_SCOPE_MS);
+    assert_eq!(state.scope_of_name(&cluster("east")).unwrap().set_at_ms, ScopeRecord::RESTORED_MS);
 }
 
 #[test]
@@ -93,4 +93,25 @@ fn a_customer_learns_nothing_of_another_one() {
     }
     let seen = format!("{:?}", projection(state.resources(), &Viewer::Cluster(cluster("west2"))));
     assert!(seen.contains("east") && !seen.contains("globex"), "{seen}");
+}
+
+#[test]
+fn a_restore_takes_away_what_agents_have_seen_taken_away_and_adds_nothing() {
+    let mut state = latest();
+    revision(set(&mut state, "east", ["a,b,c", "", "", "*"]));
+    revision(apply(&mut state, transact(east(), "1", vec![export("east", "a/a", 9, &[])])));
+    let in_effect = |name, may_export, set_at_ms| {
+        (cluster(name), ScopeRecord { scope: scope([may_export, "", "", "*"]), set_at_ms })
+    };
+    let narrowed = state.scopes_narrowed_by(&[
+        in_effect("east", "b,c,d", u64::MAX - 1),
+        in_effect("east", "*", u64::MAX),
+        in_effect("east", "", ScopeRecord::WITHHELD_MS),
+        in_effect("west2", "a", u64::MAX),
+        in_effect("newer", "a", u64::MAX),
+    ]);
+    assert_eq!(narrowed.len(), 2);
+    let state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &narrowed);
+    assert_eq!(["east", "west2"].map(|it| scope_of(&state, it).may_export.to_string()), ["b,c", "a"]);
+    assert!(!state.resources().contains_key(&Key::Export(cluster("east"), "a/a".parse().unwrap())));
 }

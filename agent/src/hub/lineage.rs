@@ -1,0 +1,60 @@
+//! Stores the marks by which the hub tells this instance from its snapshots (ADR 42).
+
+use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
+
+use hub_client::Lineage;
+use tokio::sync::watch;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
+
+use crate::instance::{MARK_INTERVAL, OwnInstance};
+use crate::leadership::Leadership;
+use crate::state;
+
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The leading agent writes the lineage, and the others read it.
+pub(super) async fn keep(path: &Path, own: &watch::Sender<OwnInstance>, mut leadership: Leadership) {
+    let mut changes = own.subscribe();
+    let mut changed_at = Instant::now();
+    // A write that fails may have reached the other agents, so only the same value may follow it.
+    let mut unconfirmed = None;
+    loop {
+        let leads = leadership.leads();
+        let next = unconfirmed.or(changes.borrow_and_update().next_lineage(changed_at.elapsed(), now_ns()));
+        let file = path.to_owned();
+        let stored = if leadership.take_news(path) {
+            spawn_blocking(move || state::read(&file)).await
+        } else if let Some(next) = next.filter(|_| leads) {
+            unconfirmed = Some(next);
+            // The store refuses if this agent has merely missed a mark, so only a snapshot can branch.
+            spawn_blocking(move || state::write_or_reload(&file, next).map(Some)).await
+        } else {
+            tokio::select! {
+                _ = changes.changed() => {}
+                () = leadership.changed() => {}
+                () = sleep(MARK_INTERVAL / 10) => {}
+            }
+            continue;
+        };
+        // A failed write shows among the unstored files.
+        let Ok(Ok(Some(stored))) = stored else {
+            sleep(RETRY_INTERVAL).await;
+            continue;
+        };
+        unconfirmed = None;
+        if own.send_if_modified(|own| own.follow(stored)) {
+            changed_at = Instant::now();
+        }
+    }
+}
+
+/// Whether an original could have made further marks since this one.
+pub(super) fn is_old(lineage: &Lineage) -> bool {
+    lineage.mark_count > 0 && Duration::from_nanos(now_ns().saturating_sub(lineage.marked_at_ns)) > 2 * MARK_INTERVAL
+}
+
+fn now_ns() -> u64 {
+    UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos() as u64
+}
