@@ -58,8 +58,6 @@ impl LeaseKeeper {
     async fn renew(&self, client: &HubClient) {
         let mut backoff = BACKOFF;
         let mut is_late = false;
-        let started = Instant::now();
-        let mut publishes_from = None;
         let agent = rand::random();
         loop {
             let mirror = self.mirror.borrow().clone();
@@ -80,11 +78,7 @@ impl LeaseKeeper {
                 Ok(_) if own.lineage != self.own.borrow().lineage => {}
                 Ok(response) => {
                     backoff.reset();
-                    // After an outage, the hub recognizes a snapshot only once its original has called too.
-                    let is_doubtful = started.elapsed() > PROMPT_DEADLINE && lineage::is_old(&own.lineage);
-                    let delay = if is_doubtful { DEFAULT_TTL } else { Duration::ZERO };
-                    let is_due = *publishes_from.get_or_insert(Instant::now() + delay) <= Instant::now();
-                    let interval = self.handle_answer(&response, is_due.then_some(client));
+                    let interval = self.handle_answer(&response, client);
                     // A handover must not wait for the next renewal.
                     let holder = |mirror: &Option<Arc<HubMirror>>| mirror.as_ref()?.member(&self.cluster)?.holder;
                     let known = holder(&mirror);
@@ -103,7 +97,7 @@ impl LeaseKeeper {
     }
 
     /// Returns the time until the next renewal.
-    fn handle_answer(&self, response: &RenewLeaseResponse, writer: Option<&HubClient>) -> Duration {
+    fn handle_answer(&self, response: &RenewLeaseResponse, client: &HubClient) -> Duration {
         let mut next = self.own.borrow().clone();
         let before = next.standing;
         next.handle_answer(response, Instant::now());
@@ -116,7 +110,7 @@ impl LeaseKeeper {
                 "this instance is fenced, because another has the cluster's name"
             );
         }
-        let writer = writer.filter(|_| next.may_publish()).map(|it| it.clone().with_instance(&next.instance.id));
+        let writer = next.may_publish().then(|| client.clone().with_instance(&next.instance.id));
         self.own.send_if_modified(|own| std::mem::replace(own, next) != *own);
         self.writer.send_if_modified(|known| std::mem::replace(known, writer).is_some() != known.is_some());
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));

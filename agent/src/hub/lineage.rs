@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
-use hub_client::Lineage;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -48,11 +47,6 @@ pub(super) async fn keep(path: &Path, own: &watch::Sender<OwnInstance>, mut lead
             changed_at = Instant::now();
         }
     }
-}
-
-/// Whether an original could have made further marks since this one.
-pub(super) fn is_old(lineage: &Lineage) -> bool {
-    lineage.mark_count > 0 && Duration::from_nanos(now_ns().saturating_sub(lineage.marked_at_ns)) > 2 * MARK_INTERVAL
 }
 
 fn now_ns() -> u64 {

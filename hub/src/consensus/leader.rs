@@ -19,7 +19,9 @@ impl Consensus {
             NodeRequest::Propose { actor, action } => self.handle_propose(actor, *action).await,
             NodeRequest::ReadIndex => self.handle_read_index().await,
             NodeRequest::RenewLease { cluster } => self.handle_renew_lease(cluster).await,
-            NodeRequest::Claim { cluster, claim, reach, mark } => self.handle_claim(cluster, claim, reach, mark).await,
+            NodeRequest::Claim { cluster, claim, reach, mark } => {
+                self.handle_marked_claim(cluster, claim, reach, mark).await
+            }
             NodeRequest::AddMember { id, node } => self.handle_change(id, MemberChange::AddVoter(node)).await,
             NodeRequest::AddLearner { id, node } => self.handle_change(id, MemberChange::AddLearner(node)).await,
             NodeRequest::RemoveMember { id } => self.handle_change(id, MemberChange::Remove).await,
@@ -51,17 +53,34 @@ impl Consensus {
         self.propose_own(Action::ReviveLease { cluster }).await
     }
 
+    /// Ignores the claim of a snapshot, and records the holder's new mark.
+    async fn handle_marked_claim(
+        &self,
+        cluster: ClusterName,
+        claim: Claim,
+        reach: Reach,
+        mark: Mark,
+    ) -> Option<NodeResponse> {
+        let instance = claim.instance.id.clone();
+        let latest = self.replica.read(|state| state.mark(&cluster, &instance));
+        if mark.is_behind(latest) {
+            return self.confirmed_leadership().map(|_| NodeResponse::Outdated);
+        }
+        let answer = self.handle_claim(cluster.clone(), claim, reach).await?;
+        if mark != latest && matches!(answer, NodeResponse::Claimed { standing: Standing::Serving, .. }) {
+            // A slow or full disk must cost no lease. The next renewal brings the mark again.
+            let note = self.propose_own(Action::NoteMark { cluster, instance, mark });
+            let _unrecorded = tokio::time::timeout(self.leases.check_interval(), note).await;
+        }
+        Some(answer)
+    }
+
     /// Tries the claim on a copy of the instances, so that only a change goes through the log.
-    async fn handle_claim(&self, cluster: ClusterName, claim: Claim, reach: Reach, mark: Mark) -> Option<NodeResponse> {
+    async fn handle_claim(&self, cluster: ClusterName, claim: Claim, reach: Reach) -> Option<NodeResponse> {
         self.leases.note_reach(self.confirmed_leadership(), &cluster, reach, &self.replica);
         loop {
             let (before, is_live) = self.replica.read(|state| (state.instances(&cluster), state.is_live(&cluster)));
             let leadership = self.confirmed_leadership();
-            if before.is_held_by(&claim.instance.id)
-                && !self.leases.note_mark(leadership, &cluster, before.held_since_ms, mark)?
-            {
-                return Some(NodeResponse::Outdated);
-            }
             let sign = self.leases.claim(leadership, &cluster, &claim, &before)?;
             let mut after = before.clone();
             let standing = after.claim(&claim, is_live, sign.clone(), self.environment.now_ms());

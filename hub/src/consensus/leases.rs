@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use hub_state::{Claim, HolderSign, Instances, LeaseClock, Mark, Reach};
+use hub_state::{Claim, HolderSign, Instances, LeaseClock, Reach};
 use mesh::model::ClusterName;
 use tokio::time::Instant;
 
@@ -55,17 +55,6 @@ impl Leases {
         instances: &Instances,
     ) -> Option<HolderSign> {
         self.with_clock(leadership, |clock, now| clock.handle_claim(cluster, claim, instances, now))
-    }
-
-    /// Records the mark of a holder, and returns whether it is the latest; `None` without a leadership.
-    pub(super) fn note_mark(
-        &self,
-        leadership: Option<Vote>,
-        cluster: &ClusterName,
-        tenure: u64,
-        mark: Mark,
-    ) -> Option<bool> {
-        self.with_clock(leadership, |clock, _| clock.handle_mark(cluster, tenure, mark))
     }
 
     /// Records what the gateways of a member reach.

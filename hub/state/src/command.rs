@@ -7,7 +7,7 @@ use crate::authorize::Role;
 use crate::credential::IssuedCredential;
 use crate::drain::DrainOptions;
 use crate::feature_level::{FeatureLevel, HistoryId};
-use crate::instances::{Claim, HolderSign};
+use crate::instances::{Claim, HolderSign, Mark};
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
@@ -202,6 +202,15 @@ pub enum Action {
         /// What the agent asks for.
         action: Box<Self>,
     },
+    /// The holder of a member's name has marked its state.
+    NoteMark {
+        /// The member.
+        cluster: ClusterName,
+        /// The instance's id.
+        instance: String,
+        /// Ignored unless it is later than the known one.
+        mark: Mark,
+    },
 }
 
 impl Action {
@@ -237,6 +246,7 @@ impl Action {
             | Self::SetScope { .. }
             | Self::ClaimName { .. }
             | Self::NoteStoppedInstance { .. }
+            | Self::NoteMark { .. }
             | Self::HandOver { .. }
             | Self::OfInstance { .. } => FeatureLevel::MEMBER_CONTROLS,
         }
@@ -266,6 +276,7 @@ impl Action {
             Self::SetScope { .. } => "set-scope",
             Self::ClaimName { .. } => "claim-name",
             Self::NoteStoppedInstance { .. } => "note-stopped-instance",
+            Self::NoteMark { .. } => "note-mark",
             Self::HandOver { .. } => "hand-over",
             Self::OfInstance { action, .. } => action.name(),
         }

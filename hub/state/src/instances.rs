@@ -58,6 +58,22 @@ pub struct Claim {
     pub is_late: bool,
 }
 
+/// What an instance writes into its stored state at intervals. A snapshot has the instance's id, but falls behind.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Mark {
+    /// Grows by one each time.
+    pub count: u64,
+    /// Differs between two instances that continue from the same count.
+    pub at_ns: u64,
+}
+
+impl Mark {
+    /// Whether an agent with the same id has come further, or has reached this count first.
+    pub fn is_behind(self, latest: Self) -> bool {
+        self.count <= latest.count && self != latest
+    }
+}
+
 /// What the leader has heard of the holder since an instance first claimed the name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HolderSign {

@@ -23,17 +23,6 @@ pub struct LeaseClock {
     claims: BTreeMap<(ClusterName, String), Claimed>,
     /// The last report of each agent and its time, by cluster and [`Reach::agent`].
     reaches: BTreeMap<(ClusterName, u64), (Reach, u64)>,
-    /// The latest mark of each cluster's holder, with that holder's tenure.
-    marks: BTreeMap<ClusterName, (u64, Mark)>,
-}
-
-/// What an instance writes into its stored state at intervals. A snapshot has the instance's id, but falls behind.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mark {
-    /// Grows by one each time.
-    pub count: u64,
-    /// Differs between two instances that continue from the same count.
-    pub at_ns: u64,
 }
 
 /// The instances of other members that answer the gateways of one agent.
@@ -60,7 +49,6 @@ impl LeaseClock {
             renewed: BTreeMap::new(),
             claims: BTreeMap::new(),
             reaches: BTreeMap::new(),
-            marks: BTreeMap::new(),
         }
     }
 
@@ -80,15 +68,6 @@ impl LeaseClock {
         } else {
             self.reaches.insert(key, (reach, now_ms));
         }
-    }
-
-    /// Records the mark of a holder. Returns false if an agent with the same id is ahead, or reached this count first.
-    pub fn handle_mark(&mut self, cluster: &ClusterName, tenure: u64, mark: Mark) -> bool {
-        let latest = self.marks.entry(cluster.clone()).or_insert((tenure, mark));
-        if latest.0 != tenure || latest.1.count < mark.count {
-            *latest = (tenure, mark);
-        }
-        latest.1 == mark
     }
 
     /// Records that an instance runs.
@@ -134,7 +113,6 @@ impl LeaseClock {
     pub fn stopped(&mut self, resources: &Resources, now_ms: u64) -> Vec<(ClusterName, String)> {
         self.claims.retain(|_, claimed| now_ms <= claimed.last_ms + self.ttl_ms);
         self.reaches.retain(|_, (_, at_ms)| now_ms <= *at_ms + self.ttl_ms);
-        self.marks.retain(|cluster, _| resources.contains_key(&Key::Cluster(cluster.clone())));
         if now_ms <= self.leading_since_ms + self.ttl_ms {
             return Vec::new();
         }

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::credential::Credential;
 use crate::feature_level::{FeatureLevel, HistoryId};
+use crate::instances::Mark;
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::resource::{ClusterRecord, SignedFact};
@@ -39,6 +40,7 @@ pub(crate) enum RecordKey {
     Ceiling(CredentialName),
     TokenScope(String),
     FormerScope(ClusterName),
+    Marks(ClusterName),
 }
 
 /// One record.
@@ -72,6 +74,8 @@ pub(crate) enum Record {
     TokenScope { token_id: String, scope: Scope },
     /// The scope of a cluster that left, so that it cannot shed it by joining again.
     FormerScope { cluster: ClusterName, scope: ScopeRecord },
+    /// The latest marks of the instances that have held a member's name, by id and newest first.
+    Marks { cluster: ClusterName, marks: Vec<(String, Mark)> },
 }
 
 impl Record {
@@ -91,6 +95,7 @@ impl Record {
             Self::Ceiling { name, .. } => RecordKey::Ceiling(name.clone()),
             Self::TokenScope { token_id, .. } => RecordKey::TokenScope(token_id.clone()),
             Self::FormerScope { cluster, .. } => RecordKey::FormerScope(cluster.clone()),
+            Self::Marks { cluster, .. } => RecordKey::Marks(cluster.clone()),
         }
     }
 }

@@ -202,7 +202,10 @@ impl<'a> ApplyContext<'a> {
 
     /// The ring is for administration: agents' transactions are only logged, or they would displace the rest.
     fn remember_audit(&mut self, command: &Command, action: String, rows: &mut BTreeMap<Vec<u8>, Option<Vec<u8>>>) {
-        if matches!(command.action.requested(), Action::Transact { role: crate::Role::Agent(_), .. }) {
+        if matches!(
+            command.action.requested(),
+            Action::Transact { role: crate::Role::Agent(_), .. } | Action::NoteMark { .. }
+        ) {
             return;
         }
         let position = self.state.meta.audits;

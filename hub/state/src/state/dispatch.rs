@@ -78,6 +78,7 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
             instances::claim(context, cluster, claim, sign.clone(), command.now_ms)
         }
         Action::NoteStoppedInstance { cluster, instance } => instances::note_stopped(context, cluster, instance),
+        Action::NoteMark { cluster, instance, mark } => instances::note_mark(context, cluster, instance, *mark),
         Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
         Action::OfInstance { cluster, instance, action } => {
             context.state().check_instance(cluster, instance)?;

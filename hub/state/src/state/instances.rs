@@ -4,9 +4,13 @@ use mesh::model::ClusterName;
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::leases;
-use crate::instances::{Claim, HolderSign, Instance, Instances, Standing};
+use crate::instances::{Claim, HolderSign, Instance, Instances, Mark, Standing};
+use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::state::State;
+
+/// The most instances of a member whose marks are kept. A snapshot of an earlier one needs a handover.
+const MARKS_MAX: usize = 16;
 
 pub(super) fn claim(
     context: &mut ApplyContext<'_>,
@@ -49,6 +53,22 @@ pub(super) fn note_stopped(
     Ok(CommandEffect::Changed(format!("instance {id} of cluster {cluster} has stopped")))
 }
 
+pub(super) fn note_mark(
+    context: &mut ApplyContext<'_>,
+    cluster: &ClusterName,
+    id: &str,
+    mark: Mark,
+) -> Result<CommandEffect, Refusal> {
+    context.require_member(cluster)?;
+    if mark.count <= context.state().mark(cluster, id).count {
+        return Ok(CommandEffect::Replayed(context.revision() - 1));
+    }
+    let others = context.state().marks(cluster).iter().filter(|(other, _)| other != id).cloned();
+    let marks = std::iter::once((id.to_owned(), mark)).chain(others).take(MARKS_MAX).collect();
+    context.put_record(Record::Marks { cluster: cluster.clone(), marks });
+    Ok(CommandEffect::Changed(format!("instance {id} of cluster {cluster} has marked its state")))
+}
+
 pub(super) fn hand_over(
     context: &mut ApplyContext<'_>,
     cluster: &ClusterName,
@@ -75,6 +95,18 @@ impl State {
     /// The instances of a member.
     pub fn instances(&self, cluster: &ClusterName) -> Instances {
         self.details(cluster).map(|details| details.instances.clone()).unwrap_or_default()
+    }
+
+    /// The latest mark that an instance has shown while it held its member's name.
+    pub fn mark(&self, cluster: &ClusterName, id: &str) -> Mark {
+        self.marks(cluster).iter().find(|(known, _)| known == id).map(|(_, mark)| *mark).unwrap_or_default()
+    }
+
+    fn marks(&self, cluster: &ClusterName) -> &[(String, Mark)] {
+        match self.records.get(&RecordKey::Marks(cluster.clone())) {
+            Some(Record::Marks { marks, .. }) => marks,
+            _ => &[],
+        }
     }
 
     /// Whether an instance may act for a member. An unknown one may while no agent runs, so that a machine can leave

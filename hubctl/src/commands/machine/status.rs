@@ -243,7 +243,8 @@ impl Reports {
             Err(format!("no cluster exports {target} to this machine; hint: see `hubctl services`"))
         } else if self.paths.iter().all(|path| !exporters.contains(&path.cluster.as_str())) {
             Err(format!(
-                "there is no path to {}; hint: two outbound-only clusters need a common relay",
+                "there is no path to {}; hint: a fenced copy has none, a scope can forbid it, and \
+                 two outbound-only clusters need a common relay",
                 exporters.join(" or ")
             ))
         } else {

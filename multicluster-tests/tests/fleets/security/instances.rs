@@ -117,7 +117,12 @@ async fn a_snapshot_with_the_id_of_its_original_is_fenced_and_calls_nobody() {
     fs::remove_file(copy.directory.join("agent/state/lineage.json")).unwrap();
     assert_only_served_by(scenario, ORIGINAL).await;
 
+    step("it starts before a restarted hub has heard from the original");
+    let paused = PausedAgent::of(&original);
+    restart(scenario, "hub-1").await;
     copy.start(&["run"]);
+    assert!(!copy.until_status_shows("waits for the name").await);
+    drop(paused);
     assert!(!copy.until_status_shows("is fenced").await);
     assert!(scenario.ok(&["cluster", "instances", "vm"]).await.contains("started from older state"));
     assert!(copy.hubctl(&["leave"]).await.unwrap_err().contains("another instance"));

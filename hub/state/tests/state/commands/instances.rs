@@ -118,16 +118,21 @@ fn only_the_holder_writes_before_and_after_a_handover() {
 }
 
 #[test]
-fn only_the_first_to_show_the_highest_mark_speaks_for_the_holder() {
-    let mut clock = LeaseClock::new(100, 0);
-    for (name, tenure, count, at_ns, is_latest) in [
-        ("the original", 10, 5, 50, true),
-        ("its other replica", 10, 5, 50, true),
-        ("an old snapshot, whose clock is ahead", 10, 4, 99, false),
-        ("the original continues", 10, 6, 60, true),
-        ("a new snapshot continues too", 10, 6, 61, false),
-        ("a successor", 20, 0, 0, true),
+fn only_the_first_to_show_the_highest_mark_speaks_for_an_id_also_after_restarts() {
+    let mut state = latest();
+    for (name, id, count, at_ns, is_behind) in [
+        ("the original", "blue", 5, 50, false),
+        ("its other replica", "blue", 5, 50, false),
+        ("an old snapshot, whose clock is ahead", "blue", 4, 99, true),
+        ("the original continues", "blue", 6, 60, false),
+        ("a new snapshot continues too", "blue", 6, 61, true),
+        ("a successor", "green", 1, 70, false),
+        ("the old snapshot is restored again", "blue", 4, 99, true),
     ] {
-        assert_eq!(clock.handle_mark(&cluster("east"), tenure, Mark { count, at_ns }), is_latest, "{name}");
+        let mark = Mark { count, at_ns };
+        let noted = apply(&mut state, Action::NoteMark { cluster: cluster("east"), instance: id.to_owned(), mark });
+        assert!(noted.changes.is_empty(), "no watcher is woken");
+        state = State::from_rows(state.rows()).unwrap();
+        assert_eq!(mark.is_behind(state.mark(&cluster("east"), id)), is_behind, "{name}");
     }
 }

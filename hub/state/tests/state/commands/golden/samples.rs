@@ -1,7 +1,7 @@
 //! What the golden files are made of. Every action is accepted, and together they write every kind of row.
 
 use hub_state::{
-    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, NodeChange, Operation,
+    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, Mark, NodeChange, Operation,
     OperatorRole, QuotaOverrides, Refusal, Role, SignedFact, Statement,
 };
 
@@ -83,6 +83,7 @@ fn member_actions() -> Vec<Action> {
         Action::ClaimName { cluster: site(), claim: claim("green"), sign: HolderSign::Heard },
         Action::NoteStoppedInstance { cluster: site(), instance: green() },
         Action::HandOver { cluster: site(), instance: green() },
+        Action::NoteMark { cluster: site(), instance: green(), mark: Mark { count: 1, at_ns: 2 } },
         Action::OfInstance { cluster: site(), instance: green(), action: Box::new(withdraw) },
         remove,
     ]
