@@ -111,9 +111,10 @@ endpoints:
             text +=
                 &format!("- {{addresses: [10.{replica}.{host}], targetRef: {{kind: Pod, name: {name}-{replica}}}}}\n");
             let labels = [("app".to_owned(), name.clone()), ("version".to_owned(), "v1".to_owned())].into();
-            inventory
-                .pods
-                .insert(format!("{namespace}/{name}-{replica}"), Pod { labels, meshed: true, ..Pod::default() });
+            inventory.pods.insert(
+                format!("{namespace}/{name}-{replica}"),
+                Pod { labels: Arc::new(labels), meshed: true, ..Pod::default() },
+            );
         }
         if number < NAMESPACES {
             text += &format!(

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use hickory_proto::op::{Message, OpCode, ResponseCode};
 use hickory_proto::rr::{RData, Record, RecordType};
 use identity::{Credentials, TrustBundles};
-use mesh::model::{Endpoint, ExportPolicy, Labels, Namespace, Protocol, Service, ServicePort, View};
+use mesh::model::{Endpoint, ExportPolicy, Namespace, Protocol, Service, ServicePort, View};
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
 use proxy::records::access::Recorder;
@@ -53,7 +53,7 @@ fn view(app: SocketAddr, protocol: Protocol) -> View {
         address: app.ip(),
         ports: BTreeMap::from([(9080, app.port())]),
         identity: None,
-        labels: Labels::new(),
+        labels: Default::default(),
         locality: String::new(),
         ready: true,
         hostname: None,

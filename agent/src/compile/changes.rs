@@ -81,12 +81,12 @@ fn concerns_everything(before: &Sources, after: &Sources) -> bool {
     let old = &before.content;
     let new = &after.content;
     before.mesh != after.mesh
-|| before.revocations != after.revocations
-|| before.trust.revoked != after.trust.revoked
-|| old.local.network != new.local.network
-|| old.inventory.lost != new.inventory.lost
-// What a lost object may have guarded is decided from all objects.
-|| (!new.inventory.lost.is_empty() && old.inventory.manifests != new.inventory.manifests)
+        || before.revocations != after.revocations
+        || before.trust.revoked != after.trust.revoked
+        || old.local.network != new.local.network
+        || old.inventory.lost != new.inventory.lost
+        // What a lost object may have guarded is decided from all objects.
+        || (!new.inventory.lost.is_empty() && old.inventory.manifests != new.inventory.manifests)
 }
 
 /// All that the exported ports of each of a service's workloads follow from. Readiness does not matter.

@@ -46,7 +46,7 @@ pub(super) fn put(
     let deny_revoked = super::trust::deny_policy(sources);
     let unconfigured = Arc::default();
     for key in changes.workloads.union(&changes.reconfigured) {
-        let mut config = Arc::clone(configured.workloads.get(key).unwrap_or(&unconfigured));
+        let mut config = Arc::clone(configured.workload(key).unwrap_or(&unconfigured));
         for policy in super::lost::guard(key, losses).into_iter().chain(deny_revoked.clone()) {
             Arc::make_mut(&mut config).inbound.authorization.push(policy);
         }
@@ -97,7 +97,7 @@ fn meshed(sources: &Sources, key: &str) -> Option<Workload> {
         namespace: registration.namespace.clone(),
         name: name.to_owned(),
         service_account: registration.account.clone(),
-        labels: canonical_labels::completed(&registration.labels, canonical_labels::workload_of(name)),
+        labels: canonical_labels::completed(&registration.labels, canonical_labels::workload_of(name)).into(),
         ports: Vec::new(),
         mtls: MtlsMode::Permissive,
         locality: registration.locality.clone(),

@@ -1,4 +1,5 @@
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use mesh::model::{Namespace, Protocol, ServicePort, SpiffeId, TrustDomain};
 use proptest::prelude::*;
@@ -22,7 +23,8 @@ fn endpoint(pod: usize, account: &str, version: &str, ready: bool) -> Endpoint {
             ("app".into(), "web".into()),
             ("version".into(), version.into()),
             ("pod".into(), pod.to_string()),
-        ]),
+        ])
+        .into(),
         locality: String::new(),
         ready,
         hostname: None,
@@ -180,8 +182,9 @@ fn a_headless_export_names_its_ready_pods_and_others_name_none() {
 #[test]
 fn a_recommended_label_is_published_only_in_place_of_app_or_version() {
     let mut pod = endpoint(1, "web", "v1", true);
-    pod.labels.remove("app");
-    pod.labels.extend(["name", "version"].map(|key| (format!("app.kubernetes.io/{key}"), "shop".to_owned())));
+    Arc::make_mut(&mut pod.labels).remove("app");
+    Arc::make_mut(&mut pod.labels)
+        .extend(["name", "version"].map(|key| (format!("app.kubernetes.io/{key}"), "shop".to_owned())));
     let keys =
         |chosen| groups::groups(&[&pod], &chosen, &Default::default()).remove(0).labels.into_keys().collect::<Vec<_>>();
     assert_eq!(keys(by_default()), ["app.kubernetes.io/name", "version"]);
@@ -227,7 +230,7 @@ fn addresses_of_unmeshed_pods_leave_the_cluster_only_on_a_network_and_with_permi
 fn merged_groups_keep_splits_apart_and_list_a_bounded_number_of_pods() {
     let pod = |number: usize| {
         let mut pod = endpoint(number, "web", &format!("v{number}"), true);
-        pod.labels.insert("track".into(), if number < 100 { "canary" } else { "stable" }.into());
+        Arc::make_mut(&mut pod.labels).insert("track".into(), if number < 100 { "canary" } else { "stable" }.into());
         pod
     };
     let pods: Vec<_> = (0..1000).map(pod).collect();

@@ -48,7 +48,7 @@ fn service(
         address: [127, 0, 0, 1].into(),
         ports,
         identity: Some(account),
-        labels,
+        labels: labels.into(),
         locality: String::new(),
         ready: true,
         other_addresses: vec!["fd00::1".parse().unwrap()],

@@ -55,6 +55,7 @@ impl Compiler {
     pub fn update(&mut self, input: &SharedInput) -> Changed {
         let (subjects, mut changed) = self.take_input(input);
         self.settle(&subjects, &mut changed);
+        self.configured.add_members(&mut changed);
         changed
     }
 

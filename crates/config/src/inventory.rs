@@ -9,6 +9,7 @@ pub(crate) mod slices;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use federation_crds::{Manifest, ManifestKey};
 use imbl::OrdMap;
@@ -56,7 +57,7 @@ pub struct Pod {
     /// Its service account.
     pub service_account: String,
     /// Labels of the pod.
-    pub labels: Labels,
+    pub labels: Arc<Labels>,
     /// Its addresses, the preferred one first.
     pub addresses: Vec<IpAddr>,
     /// Whether it uses the network of its node. Its addresses are then the node's.
@@ -89,7 +90,7 @@ impl Default for Pod {
     fn default() -> Self {
         Self {
             service_account: "default".to_owned(),
-            labels: Labels::new(),
+            labels: Default::default(),
             addresses: Vec::new(),
             host_network: false,
             created_at: 0,

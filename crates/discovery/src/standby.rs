@@ -39,7 +39,12 @@ fn shard_of(name: &str) -> usize {
 }
 
 fn compress(by_name: ByName) -> Vec<u8> {
-    let (encoded, mut compressed) = (Resources { by_name }.encode_to_vec(), Vec::new());
+    let encoded = Resources { by_name }.encode_to_vec();
+    // An encoder clears 300 KiB when it starts, and would save little here. This is one stored block (RFC 1951, 3.2.4).
+    if let Ok(length) = u8::try_from(encoded.len()) {
+        return [&[1, length, 0, !length, !0], &encoded[..]].concat();
+    }
+    let mut compressed = Vec::new();
     // Reading from memory cannot fail.
     let _infallible = DeflateEncoder::new(&encoded[..], Compression::default()).read_to_end(&mut compressed);
     compressed.shrink_to_fit();

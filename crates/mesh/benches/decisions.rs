@@ -26,7 +26,7 @@ fn view(endpoints: u16, rules: usize, condition: impl Fn(usize) -> serde_json::V
         address: [10, 1, (number >> 8) as u8, number as u8].into(),
         ports: BTreeMap::from([(80, 8080)]),
         identity: None,
-        labels: Labels::from([("version".into(), "v1".into())]),
+        labels: Labels::from([("version".into(), "v1".into())]).into(),
         locality: String::new(),
         ready: true,
         other_addresses: Vec::new(),

@@ -200,7 +200,7 @@ fn endpoint(name: &str, number: u8) -> Endpoint {
         address: [127, 0, 0, 20 + number].into(),
         ports: BTreeMap::from([(9080, 9080)]),
         identity: Some(identity("east.demo", name)),
-        labels: Labels::from([("version".into(), format!("v{number}"))]),
+        labels: Labels::from([("version".into(), format!("v{number}"))]).into(),
         locality: String::new(),
         ready: true,
         other_addresses: Vec::new(),

@@ -13,7 +13,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use mesh::model::{Labels, MtlsMode, Namespace, OriginateTls, Secret, TlsMaterial, View, Workload, WorkloadConfig};
+use mesh::model::{MtlsMode, Namespace, OriginateTls, Secret, TlsMaterial, View, Workload, WorkloadConfig};
 use proxy::hbone::H2Io;
 use proxy::io::listen::Lifecycle;
 use proxy::records::access::{Record, Recorder};
@@ -72,7 +72,7 @@ fn view(listeners: &[Value], secrets: &[Secret]) -> View {
         namespace: Namespace::new("istio-system").unwrap(),
         name: "istio-ingressgateway".into(),
         service_account: "istio-ingressgateway-service-account".into(),
-        labels: Labels::new(),
+        labels: Default::default(),
         ports: Vec::new(),
         mtls: MtlsMode::Permissive,
         locality: String::new(),

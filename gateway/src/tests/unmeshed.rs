@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{
-    AnyNot, AuthorizationAction, AuthorizationRule, AuthorizationRules, ExportPolicy, InboundPolicy, Labels,
-    LocalGateway, MtlsMode, Namespace, ObjectRef, Origin, Protocol, SourceMatch, StringMatch, UnmeshedWorkload, View,
-    Workload, WorkloadConfig, WorkloadPort,
+    AnyNot, AuthorizationAction, AuthorizationRule, AuthorizationRules, ExportPolicy, InboundPolicy, LocalGateway,
+    MtlsMode, Namespace, ObjectRef, Origin, Protocol, SourceMatch, StringMatch, UnmeshedWorkload, View, Workload,
+    WorkloadConfig, WorkloadPort,
 };
 use mesh::transport::{TunnelMode, TunnelRequest};
 use proxy::hbone::{H2Client, Settings};
@@ -50,7 +50,7 @@ fn unmeshed_west(pod: SocketAddr, allowed: Option<&str>) -> View {
         namespace: Namespace::new("default").unwrap(),
         name: "reviews-1".into(),
         service_account: "old".into(),
-        labels: Labels::new(),
+        labels: Default::default(),
         ports: vec![port],
         mtls: MtlsMode::Permissive,
         locality: String::new(),

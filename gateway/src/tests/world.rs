@@ -11,8 +11,8 @@ use api::tunnel::{Denied, Header, Reply, reply};
 use http::{HeaderName, HeaderValue};
 use identity::{ClusterCa, Credentials, PeerPolicy, Svid, TrustBundles, connect_tls};
 use mesh::model::{
-    ClusterName, Endpoint, ExportPolicy, Group, GroupKey, Import, Labels, MeshId, MeshInfo, Namespace, Protocol,
-    RemoteCluster, RemoteGateway, Service, ServiceName, ServicePort, SpiffeId, TrustDomain, View,
+    ClusterName, Endpoint, ExportPolicy, Group, GroupKey, Import, MeshId, MeshInfo, Namespace, Protocol, RemoteCluster,
+    RemoteGateway, Service, ServiceName, ServicePort, SpiffeId, TrustDomain, View,
 };
 use mesh::transport::{TunnelMode, TunnelRequest};
 use proxy::hbone::{Connecting, H2Client, H2Io, ResponseError, Settings};
@@ -187,7 +187,7 @@ pub(crate) fn west_view() -> View {
             address: POD,
             ports: BTreeMap::from([(9080, 9080)]),
             identity: Some(id(&format!("spiffe://west.demo/ns/default/sa/{name}"))),
-            labels: Labels::new(),
+            labels: Default::default(),
             locality: String::new(),
             ready: true,
             hostname: None,

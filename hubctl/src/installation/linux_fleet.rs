@@ -199,7 +199,7 @@ fn add_clients(read: &mut ClusterManifests, cluster: &ClusterPlan) {
             namespace: pod.namespace.clone(),
             name: pod.name.clone(),
             service_account: pod.service_account.clone(),
-            labels: pod.labels.clone(),
+            labels: pod.labels.clone().into(),
             ports: Vec::new(),
             mtls: mesh::model::MtlsMode::Permissive,
             locality: String::new(),

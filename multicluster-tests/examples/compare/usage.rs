@@ -2,6 +2,10 @@
 
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use nix::time::{ClockId, clock_getcpuclockid};
+use nix::unistd::Pid;
 
 /// A process on the path: its name and its id.
 pub(crate) type Proxy = (String, i32);
@@ -10,8 +14,6 @@ pub(crate) type Proxy = (String, i32);
 #[derive(Clone, Copy)]
 pub(crate) struct Usage {
     pub(crate) cpu_seconds: f64,
-    /// See [`cpu_seconds_of_all_threads`].
-    coarse_cpu_seconds: f64,
     /// Voluntary ones, of all threads.
     pub(crate) switches: f64,
     pub(crate) resident_mib: f64,
@@ -24,45 +26,31 @@ pub(crate) async fn during<T>(proxies: &[Proxy], work: impl Future<Output = T>) 
     let before: Vec<Usage> = proxies.iter().map(of).collect();
     let result = work.await;
     let since = |(before, now): (Usage, Usage)| Usage {
-        cpu_seconds: best_reading(
-            now.cpu_seconds - before.cpu_seconds,
-            now.coarse_cpu_seconds - before.coarse_cpu_seconds,
-        ),
+        cpu_seconds: now.cpu_seconds - before.cpu_seconds,
         switches: now.switches - before.switches,
         ..now
     };
     (result, before.into_iter().zip(proxies.iter().map(of)).map(since).collect())
 }
 
-/// Chooses between two readings of CPU seconds. The exact one is too low if a thread has ended, because the sum over the
-/// threads then loses all the time of that thread.
-fn best_reading(exact: f64, coarse: f64) -> f64 {
-    // User time and system time are each rounded to 10 ms.
-    const ROUNDING: f64 = 0.02;
-    if exact < (coarse - ROUNDING).max(0.0) { coarse } else { exact }
-}
-
-/// Since its start, in the threads that it still has.
+/// Since its start.
 pub(crate) fn of(proxy @ (name, pid): &Proxy) -> Usage {
     let process = Path::new("/proc").join(pid.to_string());
     let threads = std::fs::read_dir(process.join("task")).unwrap_or_else(|error| panic!("{name}: {error}"));
     let threads: Vec<_> = threads.flatten().map(|thread| thread.path()).collect();
     let sum = |file: &str, key: &str| threads.iter().filter_map(|thread| number(&thread.join(file), key)).sum::<f64>();
     Usage {
-        cpu_seconds: sum("schedstat", "") / 1e9,
-        coarse_cpu_seconds: cpu_seconds_of_all_threads(proxy),
+        cpu_seconds: cpu_seconds_of_all_threads(proxy),
         switches: sum("status", "voluntary_ctxt_switches:"),
         resident_mib: number(&process.join("status"), "VmRSS:").unwrap_or_default() / 1024.0,
         anonymous_mib: number(&process.join("status"), "RssAnon:").unwrap_or_default() / 1024.0,
     }
 }
 
-/// Since its start, also in threads that have ended; in steps of 10 ms.
+/// Since its start, also in threads that have ended.
 pub(crate) fn cpu_seconds_of_all_threads((name, pid): &Proxy) -> f64 {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_else(|error| panic!("{name}: {error}"));
-    // `utime` and `stime` of proc_pid_stat(5); the name before them may contain anything.
-    let after_name = stat.rsplit_once(") ").unwrap_or_default().1.split(' ');
-    after_name.skip(11).take(2).filter_map(|ticks| ticks.parse::<f64>().ok()).sum::<f64>() / 100.0
+    let time = clock_getcpuclockid(Pid::from_raw(*pid)).and_then(ClockId::now);
+    Duration::from(time.unwrap_or_else(|error| panic!("{name}: {error}"))).as_secs_f64()
 }
 
 /// Lets all threads of a process run only on the first CPU.
@@ -118,19 +106,5 @@ impl Drop for Profile {
         let _gone =
             rustix::process::kill_process(rustix::process::Pid::from_child(&self.0), rustix::process::Signal::INT);
         let _reaped = self.0.wait();
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::best_reading;
-
-    #[test]
-    fn a_thread_that_ends_does_not_lower_the_cpu_time() {
-        for (exact, coarse, expected) in
-            [(1.234, 1.25, 1.234), (0.004, 0.0, 0.004), (0.3, 1.25, 1.25), (-0.01, 0.0, 0.0)]
-        {
-            assert!((best_reading(exact, coarse) - expected).abs() < 1e-9, "{exact} and {coarse}");
-        }
     }
 }

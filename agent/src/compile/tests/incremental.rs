@@ -139,7 +139,7 @@ impl Cluster {
         let (west, remote) = ("west".parse().unwrap(), "default/remote".parse().unwrap());
         match change {
             Change::Pod(pod, is) => {
-                let described = is.map(|(app, meshed)| Pod { labels: labels(app), meshed, ..Pod::default() });
+                let described = is.map(|(app, meshed)| Pod { labels: labels(app).into(), meshed, ..Pod::default() });
                 set(&mut self.pods, format!("{}/p{pod}", namespace(pod == PODS - 1)), described);
             }
             Change::PodAddress(pod, last) => {

@@ -82,7 +82,7 @@ fn pod(name: &str, address: &str, ready: bool, ports: &[(u16, u16)]) -> Endpoint
         other_addresses: vec![],
         ports: ports.iter().copied().collect(),
         identity: None,
-        labels: Labels::new(),
+        labels: Default::default(),
         locality: String::new(),
         ready,
         unmeshed_identity: None,

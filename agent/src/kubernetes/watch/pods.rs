@@ -75,7 +75,7 @@ mod tests {
         });
         let expected = config::Pod {
             service_account: "web".to_owned(),
-            labels: labels(&[("app", "web"), ("isthmus.dev/meshed", "true")]),
+            labels: labels(&[("app", "web"), ("isthmus.dev/meshed", "true")]).into(),
             addresses: vec!["10.1.0.7".parse().expect("IPv4"), "fd00::7".parse().expect("IPv6")],
             meshed: true,
             locality: "at worker".to_owned(),

@@ -118,7 +118,7 @@ pub fn imports(clusters: &[ClusterManifests], to: &ClusterName) -> BTreeMap<Serv
             imported.ports.extend(service.ports.iter().map(|port| port.number));
             imported.groups.extend(service.endpoints.iter().map(|endpoint| ImportedGroup {
                 cluster: other.mesh.cluster.clone(),
-                labels: endpoint.labels.clone(),
+                labels: endpoint.labels.as_ref().clone(),
                 locality: endpoint.locality.clone(),
             }));
         }

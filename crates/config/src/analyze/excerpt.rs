@@ -85,7 +85,7 @@ pub(super) fn inventory(mut manifests: Vec<Manifest>, others: &[Value]) -> (Inve
             slices.push(slice_of(service, &name, &DescribedPod::default()));
             assumed.push((
                 format!("{}/{name}", key.namespace),
-                Pod { labels: selector.clone(), meshed: true, ..Pod::default() },
+                Pod { labels: selector.clone().into(), meshed: true, ..Pod::default() },
             ));
         }
     }

@@ -53,7 +53,7 @@ fn describe(pod: &Value, workload: &str) -> DescribedPod {
     let named =
         |port: &Value| Some((port["name"].as_str()?.to_owned(), port["containerPort"].as_i64()?.try_into().ok()?));
     DescribedPod {
-        pod: Pod { labels, meshed: is_meshed(pod), ..Pod::default() },
+        pod: Pod { labels: labels.into(), meshed: is_meshed(pod), ..Pod::default() },
         ports: ports.filter_map(named).collect_tree(),
     }
 }

@@ -22,8 +22,6 @@ pub struct Configured {
     pub services: OrdMap<ServiceName, Arc<ServiceConfig>>,
     /// Hosts that are added to the registry.
     pub entries: Arc<Entries>,
-    /// Configuration of workloads, by `<namespace>/<pod>`. Those with the same policies share it.
-    pub workloads: OrdMap<String, Arc<WorkloadConfig>>,
     /// The ports at which sidecars accept no mTLS, by `<namespace>/<pod>`.
     pub plain_ports: OrdMap<String, PlainPorts>,
     /// The status of the objects of the Gateway API.
@@ -32,8 +30,10 @@ pub struct Configured {
     pub findings: FindingSet,
     /// Several computations can each give a Secret to some readers.
     secrets: OrdMap<String, Vec<SharedSecret>>,
+    own: OrdMap<String, Arc<WorkloadConfig>>,
     shared: OrdMap<Arc<Profile>, Arc<WorkloadConfig>>,
     /// The workloads that have nothing but a shared configuration.
+    profiles: OrdMap<String, Arc<Profile>>,
     members: OrdSet<(Arc<Profile>, String)>,
 }
 
@@ -55,6 +55,8 @@ pub struct Changed {
     pub workloads: BTreeSet<String>,
     /// Secrets, as `<namespace>/<name>`.
     pub secrets: BTreeSet<String>,
+    /// Their members are listed only for whoever needs them, which analysis does not.
+    profiles: BTreeSet<Arc<Profile>>,
 }
 
 /// What computations output, apart from findings.
@@ -71,6 +73,22 @@ pub(crate) enum Output {
 }
 
 impl Configured {
+    /// The configuration of `<namespace>/<pod>`. Workloads with the same policies share it.
+    pub fn workload(&self, key: &str) -> Option<&Arc<WorkloadConfig>> {
+        self.own.get(key).or_else(|| self.shared.get(self.profiles.get(key)?))
+    }
+
+    fn workloads(&self) -> impl Iterator<Item = (String, &Arc<WorkloadConfig>)> {
+        self.own.keys().chain(self.profiles.keys()).filter_map(|key| Some((key.clone(), self.workload(key)?)))
+    }
+
+    pub(super) fn add_members(&self, changed: &mut Changed) {
+        for profile in std::mem::take(&mut changed.profiles) {
+            let members = self.members.range((Arc::clone(&profile), String::new())..).take_while(|it| it.0 == profile);
+            changed.workloads.extend(members.map(|(_, key)| key.clone()));
+        }
+    }
+
     /// A Secret with all of its readers.
     pub fn secret(&self, name: &str) -> Option<SharedSecret> {
         let shares = self.secrets.get(name)?;
@@ -82,7 +100,8 @@ impl Configured {
     pub fn keys(&self) -> Changed {
         Changed {
             services: self.services.keys().cloned().collect_tree(),
-            workloads: self.workloads.keys().cloned().collect_tree(),
+            workloads: self.workloads().map(|(key, _)| key).collect_tree(),
+            profiles: BTreeSet::new(),
             secrets: self.secrets.keys().cloned().collect_tree(),
         }
     }
@@ -93,7 +112,7 @@ impl Configured {
             services: self.services.iter().map(|(name, it)| (name.clone(), ServiceConfig::clone(it))).collect_tree(),
             entries: self.entries.services.clone(),
             hosts: self.entries.hosts.clone(),
-            workloads: self.workloads.iter().map(|(key, it)| (key.clone(), WorkloadConfig::clone(it))).collect_tree(),
+            workloads: self.workloads().map(|(key, it)| (key, WorkloadConfig::clone(it))).collect_tree(),
             secrets: self.secrets.keys().filter_map(|name| Some((name.clone(), self.secret(name)?))).collect_tree(),
             plain_ports: self.plain_ports.clone().into_iter().collect_tree(),
             gateway_api: Arc::clone(&self.gateway_api),
@@ -114,21 +133,15 @@ impl Configured {
             }
             Some(Output::Workload(key, config)) => {
                 changed.workloads.insert(key.clone());
-                set(&mut self.workloads, key, is_added.then_some(config));
+                set(&mut self.own, key, is_added.then_some(config));
             }
             Some(Output::Shared(profile, config)) => {
-                let config = is_added.then_some(config);
-                for (_, key) in
-                    self.members.range((Arc::clone(&profile), String::new())..).take_while(|it| it.0 == profile)
-                {
-                    changed.workloads.insert(key.clone());
-                    set(&mut self.workloads, key.clone(), config.clone());
-                }
-                set(&mut self.shared, profile, config);
+                changed.profiles.insert(Arc::clone(&profile));
+                set(&mut self.shared, profile, is_added.then_some(config));
             }
             Some(Output::Member(key, profile)) => {
                 changed.workloads.insert(key.clone());
-                set(&mut self.workloads, key.clone(), self.shared.get(&profile).filter(|_| is_added).cloned());
+                set(&mut self.profiles, key.clone(), is_added.then(|| Arc::clone(&profile)));
                 _ = if is_added { self.members.insert((profile, key)) } else { self.members.remove(&(profile, key)) };
             }
             Some(Output::Secret(name, share)) => {

@@ -146,7 +146,7 @@ impl From<Description> for Pod {
         let unknown = Self::default();
         Self {
             service_account: description.account.unwrap_or(unknown.service_account),
-            labels: description.labels,
+            labels: description.labels.into(),
             addresses,
             meshed: description.meshed.unwrap_or(unknown.meshed),
             mtls: description.mtls.unwrap_or(unknown.mtls),

@@ -24,7 +24,7 @@ impl Pod {
             proxy_config: proxy_config.filter(|_| is_gateway).cloned(),
             node: spec.and_then(|spec| spec.node_name.clone()),
             has_sidecar,
-            labels,
+            labels: labels.into(),
             ..unknown
         }
     }

@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use federation_crds::parse_manifests;
 
 use super::*;
@@ -31,7 +33,7 @@ fn slices_complete_each_others_description_of_a_pod() {
     let labels = [("app", "web"), ("version", "v1")].map(|(key, value)| (key.to_owned(), value.to_owned()));
     let expected = Pod {
         service_account: "web".into(),
-        labels: labels.into(),
+        labels: Arc::new(labels.into()),
         addresses: vec!["10.0.0.1".parse().unwrap()],
         meshed: true,
         mtls: MtlsMode::Strict,

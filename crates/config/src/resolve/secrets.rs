@@ -80,7 +80,7 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     let api = GatewayApi::resolve(&manifests, &config, &|_| Ok((Proxies::Managed, Vec::new())));
     let MeshConfig { root_namespace: root, federation, .. } = config;
     let pods = inventory.pods.iter().filter(|(_, pod)| may_run_gateways(pod));
-    let gateways = Gateways::resolve(&manifests, &api, pods.map(|(key, pod)| (key, &pod.labels)), &root);
+    let gateways = Gateways::resolve(&manifests, &api, pods.map(|(key, pod)| (key, &*pod.labels)), &root);
     let mut wanted = WantedSecrets::new();
     let mut add = |namespace: &str, name: String| {
         let is_of_the_ca = namespace == SYSTEM_NAMESPACE && OF_THE_CA.contains(&name.as_str());

@@ -277,7 +277,7 @@ impl Store {
 }
 
 fn possible_gateway<'a>(local: &'a LocalCluster, key: &str) -> Option<&'a Labels> {
-    local.pods.get(key).is_none_or(|pod| !pod.has_sidecar).then(|| Some(&local.workloads.get(key)?.labels))?
+    local.pods.get(key).is_none_or(|pod| !pod.has_sidecar).then(|| Some(&*local.workloads.get(key)?.labels))?
 }
 
 fn scoping_of(input: &SharedInput, mesh_config: &MeshConfig) -> Scoping {

@@ -7,6 +7,7 @@ mod scoping;
 mod separate_roots;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use federation_crds::parse_manifests;
 use mesh::model::{ClusterName, MeshInfo, TrustDomain};
@@ -25,7 +26,7 @@ fn mesh() -> MeshInfo {
 /// A meshed pod with labels as `key=value`.
 fn pod(key: &str, labels: &[&str], has_sidecar: bool) -> (String, Pod) {
     let labels = labels.iter().filter_map(|it| it.split_once('=')).map(|(key, value)| (key.into(), value.into()));
-    (key.to_owned(), Pod { labels: labels.collect(), meshed: true, has_sidecar, ..Pod::default() })
+    (key.to_owned(), Pod { labels: Arc::new(labels.collect()), meshed: true, has_sidecar, ..Pod::default() })
 }
 
 /// An object in YAML's flow style. `rest` follows the metadata.

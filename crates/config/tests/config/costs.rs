@@ -60,7 +60,8 @@ fn cluster(first: &str, applications: usize) -> SharedInput {
     let manifests = parse_manifests(&(1..=applications).map(text).collect::<String>(), "costs.yaml").unwrap();
     let mut inventory = Inventory { manifests, ..Inventory::default() };
     for number in 1..=applications {
-        let pod = Pod { labels: [("app".into(), format!("s{number}"))].into(), meshed: true, ..Pod::default() };
+        let pod =
+            Pod { labels: Arc::new([("app".into(), format!("s{number}"))].into()), meshed: true, ..Pod::default() };
         inventory.pods.extend([1, 2].map(|replica| (format!("default/s{number}-{replica}"), pod.clone())));
     }
     let local = Arc::new(config::local::build(&inventory, &mesh_info().trust_domain));
@@ -91,7 +92,7 @@ fn an_edit_runs_as_many_computations_in_a_cluster_of_ten_times_the_size() {
 fn workloads_with_the_same_policies_share_their_configuration() {
     let compiler = Compiler::new(&cluster(APPLICATION, 2));
     let [one, same, other] =
-        ["s1-1", "s1-2", "s2-1"].map(|pod| &compiler.configured().workloads[&format!("default/{pod}")]);
+        ["s1-1", "s1-2", "s2-1"].map(|pod| compiler.configured().workload(&format!("default/{pod}")).unwrap());
     assert!(Arc::ptr_eq(one, same));
     assert_ne!(one, other);
 }

@@ -12,7 +12,7 @@ use super::snapshot::{Peer, Snapshot};
 use crate::endpoints::{self, same_configuration};
 use crate::kind::Kind;
 use crate::routes;
-use crate::types::{NAMED_MAX, WILDCARD};
+use crate::types::{NAMED_MAX, Role, WILDCARD};
 
 /// Resources in one response.
 const MAX_RESOURCES: usize = 512;
@@ -115,6 +115,8 @@ impl Subscription {
             // It sees no other, and every sidecar would go through all of them at every change.
             let own = &peer.node.workload;
             snapshot.get(kind, own).map(|entry| (own, entry)).into_iter().collect()
+        } else if self.wildcard && kind == Kind::Service && peer.node.role == Role::Gateway {
+            snapshot.shared_services.iter().filter_map(|name| Some((name, snapshot.get(kind, name)?))).collect()
         } else if self.wildcard {
             snapshot.of_kind(kind).collect()
         } else {

@@ -161,3 +161,11 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn layers_of_all_small_sizes_can_be_read() {
+    for size in 0..300 {
+        let layer = super::ByName::from([("a".to_owned(), vec![7; size])]);
+        assert_eq!(super::decompress(&super::compress(layer.clone())), Some(layer));
+    }
+}

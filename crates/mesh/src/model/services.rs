@@ -213,7 +213,7 @@ pub struct Endpoint {
     /// The identity of its sidecar; `None` when it is unmeshed.
     pub identity: Option<SpiffeId>,
     /// Labels that groups and subsets select on.
-    pub labels: Labels,
+    pub labels: Arc<Labels>,
     /// `region/zone/subzone`, or empty.
     pub locality: String,
     /// Readiness as the control plane reports it; the data plane tracks health itself.

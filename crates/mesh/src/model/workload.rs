@@ -21,7 +21,7 @@ pub struct Workload {
     /// Service account of the pod.
     pub service_account: String,
     /// Labels of the pod.
-    pub labels: Labels,
+    pub labels: Arc<Labels>,
     /// The ports that it offers.
     pub ports: Vec<WorkloadPort>,
     /// Whether plain text is accepted, where [`WorkloadConfig::inbound`] does not set it.

@@ -133,7 +133,7 @@ pub(crate) fn view_with(config: &str) -> mesh::model::View {
         namespace: "shop".parse().unwrap(),
         name: "web-1".to_owned(),
         service_account: "web".to_owned(),
-        labels: mesh::model::Labels::new(),
+        labels: Default::default(),
         ports: Vec::new(),
         mtls: mesh::model::MtlsMode::default(),
         locality: String::new(),

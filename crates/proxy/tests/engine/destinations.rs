@@ -84,7 +84,7 @@ async fn an_upgrade_goes_to_the_subset_of_its_rule() {
     let reviews = Arc::make_mut(view.0.services.get_mut(&service("reviews")).unwrap());
     let labels = |version: &str| Labels::from([("version".to_owned(), version.to_owned())]);
     for (endpoint, version) in reviews.endpoints.iter_mut().zip(["v1", "v2"]) {
-        endpoint.labels = labels(version);
+        endpoint.labels = labels(version).into();
     }
     let config = Arc::make_mut(&mut reviews.config);
     let subset = Subset { labels: labels("v2"), policy: PortPolicies::default() };

@@ -158,7 +158,7 @@ impl ViewBuilder {
                     address: *address,
                     ports: BTreeMap::from([(PORT, port)]),
                     identity: account.as_deref().map(|account| id("east", account)),
-                    labels: Labels::new(),
+                    labels: Default::default(),
                     locality: String::new(),
                     ready: true,
                     hostname: None,
@@ -214,7 +214,7 @@ impl ViewBuilder {
             namespace: Namespace::new("default").unwrap(),
             name: format!("{name}-1"),
             service_account: name.into(),
-            labels: Labels::new(),
+            labels: Default::default(),
             ports: vec![port],
             mtls,
         }));

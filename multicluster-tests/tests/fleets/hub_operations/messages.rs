@@ -25,7 +25,7 @@ async fn a_restore_shows_who_was_revoked_and_who_joined_after_the_backup() {
     scenario.ok(&["fleet", "kill", "hub-1"]).await;
     let restored = scenario.hubctl(&["hub", "restore", &file]).await;
     let notes = String::from_utf8_lossy(&restored.stderr);
-    assert!(restored.status.success() && notes.contains("after the backup is wider again"), "{notes}");
+    assert!(restored.status.success() && notes.contains("west is revoked by east"), "{notes}");
 
     step("the revoked cluster is a member again");
     until_says(scenario, "clusters", true, "revoked by east").await;

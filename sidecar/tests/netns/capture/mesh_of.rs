@@ -7,8 +7,8 @@ use std::time::{Duration, SystemTime};
 
 use identity::{ClusterCa, Credentials, TrustBundles};
 use mesh::model::{
-    AddressEntry, ClusterName, Endpoint, Labels, MeshId, MeshInfo, MtlsMode, Namespace, OutboundPolicy, Pod, Protocol,
-    Service, ServicePort, SpiffeId, TrustDomain, UnknownHosts, View, Workload, WorkloadConfig, WorkloadPort,
+    AddressEntry, ClusterName, Endpoint, MeshId, MeshInfo, MtlsMode, Namespace, OutboundPolicy, Pod, Protocol, Service,
+    ServicePort, SpiffeId, TrustDomain, UnknownHosts, View, Workload, WorkloadConfig, WorkloadPort,
 };
 use proxy::inbound::InterceptionMode;
 
@@ -71,7 +71,7 @@ fn workload(account: &str, mtls: MtlsMode, ports: Vec<WorkloadPort>) -> Workload
         namespace: Namespace::new("default").unwrap(),
         name: format!("{account}-1"),
         service_account: account.to_owned(),
-        labels: Labels::new(),
+        labels: Default::default(),
         ports,
         mtls,
         locality: String::new(),
@@ -155,7 +155,7 @@ fn service(name: &str, own: [&str; 2], (number, port): (u16, u16), protocol: Pro
         address,
         ports: BTreeMap::from([(number, port)]),
         identity: Some(id("reviews")),
-        labels: Labels::new(),
+        labels: Default::default(),
         locality: String::new(),
         ready: true,
         other_addresses: Vec::new(),

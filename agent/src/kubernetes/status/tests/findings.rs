@@ -26,7 +26,9 @@ fn cluster(text: &str, app: &str) -> InForce {
     };
     let mut inventory = Inventory::from_manifests(parse_manifests(text, "test.yaml").expect("valid"));
     let labels = [("app".to_owned(), app.to_owned())].into();
-    inventory.pods.insert("default/pod".to_owned(), config::Pod { labels, meshed: true, ..Default::default() });
+    inventory
+        .pods
+        .insert("default/pod".to_owned(), config::Pod { labels: Arc::new(labels), meshed: true, ..Default::default() });
     let local = Arc::new(config::local::build(&inventory, &mesh.trust_domain));
     InForce { inventory: Arc::new(inventory.into()), local, mesh: Some(mesh), ..InForce::default() }
 }

@@ -83,7 +83,7 @@ impl Cluster {
     fn of(manifests: Vec<federation_crds::Manifest>) -> Self {
         let labels =
             [(super::GATEWAY_NAME_LABEL, "edge"), ("app", "edge")].map(|(key, value)| (key.into(), value.into()));
-        let pod = Pod { labels: labels.into(), meshed: true, ..Pod::default() };
+        let pod = Pod { labels: Arc::new(labels.into()), meshed: true, ..Pod::default() };
         let mut inventory =
             Inventory { manifests, pods: [(POD.to_owned(), pod)].into_iter().collect(), ..Inventory::default() };
         let mesh_id = "demo".parse().unwrap();

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use k8s_openapi::api::discovery::v1::Endpoint as SliceEndpoint;
 use mesh::CollectTree as _;
@@ -44,7 +45,7 @@ impl GatheredEndpoint {
             other_addresses: Vec::new(),
             ports: BTreeMap::new(),
             identity: pod.meshed.then(|| account.clone()),
-            labels: pod.labels.clone(),
+            labels: Arc::clone(&pod.labels),
             locality: locality.cloned().unwrap_or_default(),
             ready: false,
             plain_ports: BTreeSet::new(),
@@ -68,8 +69,9 @@ impl GatheredEndpoint {
             let hostname = service.names.pods.get(&own.name).and_then(|names| names.hostname.as_ref());
             own.hostname = hostname.filter(|hostname| **hostname != own.name).cloned();
         } else if service.node_local {
-            own.labels.remove(NODE_LABEL);
-            own.labels.extend(endpoint.node_name.clone().map(|node| (NODE_LABEL.to_owned(), node)));
+            let labels = Arc::make_mut(&mut own.labels);
+            labels.remove(NODE_LABEL);
+            labels.extend(endpoint.node_name.clone().map(|node| (NODE_LABEL.to_owned(), node)));
         }
     }
 

@@ -14,7 +14,7 @@ pub struct DnsNames {
     pub external_name: Option<String>,
     /// Its ports, including those with protocols that the mesh does not support.
     pub ports: Vec<HostPort>,
-    /// Its pods by name.
+    /// Its pods by name. Only those of a headless Service have DNS names.
     pub pods: BTreeMap<String, PodNames>,
     /// `publishNotReadyAddresses`: pods have names before they are ready.
     pub publish_not_ready: bool,

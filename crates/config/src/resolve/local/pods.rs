@@ -1,9 +1,10 @@
 //! The pods behind endpoints, and the workloads of those that have a sidecar.
 
 use std::net::IpAddr;
+use std::sync::{Arc, LazyLock};
 
 use imbl::OrdMap;
-use mesh::model::{NODE_LABEL, NameError, Namespace, SpiffeId, TrustDomain, Workload};
+use mesh::model::{NODE_LABEL, NameError, Namespace, SpiffeId, TrustDomain, Workload, WorkloadConfig};
 
 use super::cluster::LocalCluster;
 use crate::inventory::Pod;
@@ -72,8 +73,11 @@ impl<'a> Pods<'a> {
 impl PodIdentity<'_> {
     /// The workload, without ports.
     pub(super) fn workload(&self, name: &str) -> Workload {
-        let mut labels = self.pod.labels.clone();
-        labels.extend(self.pod.node.clone().map(|node| (NODE_LABEL.to_owned(), node)));
+        static UNCONFIGURED: LazyLock<Arc<WorkloadConfig>> = LazyLock::new(Arc::default);
+        let mut labels = Arc::clone(&self.pod.labels);
+        if let Some(node) = &self.pod.node {
+            Arc::make_mut(&mut labels).insert(NODE_LABEL.to_owned(), node.clone());
+        }
         Workload {
             namespace: self.account.namespace().clone(),
             name: name.to_owned(),
@@ -82,7 +86,7 @@ impl PodIdentity<'_> {
             ports: Vec::new(),
             mtls: self.pod.mtls,
             locality: self.pod.locality.clone(),
-            config: Default::default(),
+            config: Arc::clone(&UNCONFIGURED),
         }
     }
 }

@@ -65,7 +65,9 @@ fn gather(
             EndpointTarget::Stale => continue,
         };
         let Some(pod) = pod else { continue };
-        service.names.add(&own_name, endpoint, slice_ports);
+        if service.headless {
+            service.names.add(&own_name, endpoint, slice_ports);
+        }
         let new = || GatheredEndpoint::new(&own_name, address, &pod, endpoint);
         let gathered = endpoints.entry(own_name.clone()).or_insert_with(new);
         gathered.add(address, endpoint, &ports);

@@ -1,6 +1,7 @@
 //! Compiles objects, and answers a visitor with the decisions of the gateway.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use config::{Compiled, Finding, Input, Inventory, LocalCluster};
 use mesh::model::{ClientTls, Host, Listener, Reason, ServerTls, ServerTlsMode, TlsMaterial, View};
@@ -29,7 +30,7 @@ impl Cluster {
     }
 
     pub(super) fn with_gateway_label(mut self, key: &str, value: &str) -> Self {
-        self.inventory.pods[GATEWAY_POD].labels.insert(key.to_owned(), value.to_owned());
+        Arc::make_mut(&mut self.inventory.pods[GATEWAY_POD].labels).insert(key.to_owned(), value.to_owned());
         Self::of(self.inventory)
     }
 

@@ -1,5 +1,7 @@
 //! Objects in a short form: `<kind> <namespace>/<name> <the fields of its spec>`.
 
+use std::sync::Arc;
+
 use config::Pod;
 use federation_crds::{Kind, Manifest, Purpose};
 
@@ -24,7 +26,7 @@ pub(super) fn pods() -> impl Iterator<Item = (String, Pod)> {
     [GATEWAY_POD, "shop/shop", "blog/blog", "shop/legacy"].into_iter().zip(1..).map(|(key, number)| {
         let name = key.split_once('/').unwrap().1;
         let pod = Pod {
-            labels: [("app".to_owned(), name.to_owned())].into(),
+            labels: Arc::new([("app".to_owned(), name.to_owned())].into()),
             addresses: vec![[10, 0, 0, number].into()],
             meshed: name != "legacy",
             has_sidecar: ["shop", "blog"].contains(&name),

@@ -197,7 +197,7 @@ mod tests {
 
     use super::*;
     use crate::fixture::{Mesh, cluster, identity};
-    use crate::model::{ExportPolicy, InboundPolicy, Labels, Namespace, ObjectRef, WorkloadConfig};
+    use crate::model::{ExportPolicy, InboundPolicy, Namespace, ObjectRef, WorkloadConfig};
 
     fn view(mtls: MtlsMode) -> View {
         let port = |number, exports| WorkloadPort {
@@ -213,7 +213,7 @@ mod tests {
             namespace: Namespace::new("default").unwrap(),
             name: "reviews-1".into(),
             service_account: "reviews".into(),
-            labels: Labels::new(),
+            labels: Default::default(),
             ports: vec![port(9080, BTreeMap::from([(80, only_west)])), port(9090, BTreeMap::new())],
             mtls,
             locality: String::new(),

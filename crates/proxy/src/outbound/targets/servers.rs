@@ -73,7 +73,7 @@ pub(crate) fn server_party(
     let labels = match target {
         Target::Local { endpoint, .. } => service
             .and_then(|service| service.endpoints.iter().find(|known| known.name == *endpoint))
-            .map(|known| &known.labels),
+            .map(|known| &*known.labels),
         Target::Hostname { .. } => None,
         Target::Remote { group, .. } => Some(&group.labels),
     };

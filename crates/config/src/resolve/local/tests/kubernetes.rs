@@ -1,5 +1,7 @@
 //! EndpointSlices as the controllers of Kubernetes write them, with the pods behind them.
 
+use std::sync::Arc;
+
 use mesh::model::{Endpoint, NODE_LABEL};
 
 use super::*;
@@ -60,7 +62,7 @@ const GRPC: &str = "[{name: grpc, port: 9090, protocol: TCP}]";
 
 fn pod(account: &str, version: &str, meshed: bool) -> Pod {
     let labels = [("app", "reviews"), ("version", version)].map(|(key, value)| (key.to_owned(), value.to_owned()));
-    Pod { service_account: account.into(), labels: labels.into(), meshed, ..Pod::default() }
+    Pod { service_account: account.into(), labels: Arc::new(labels.into()), meshed, ..Pod::default() }
 }
 
 /// The cluster with these objects and pods, whatever the order of the objects.

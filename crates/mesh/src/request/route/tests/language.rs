@@ -79,7 +79,7 @@ fn workload() -> Workload {
         namespace: namespace("default"),
         name: "web-1".into(),
         service_account: "web".into(),
-        labels: Labels::new(),
+        labels: Default::default(),
         ports: Vec::new(),
         mtls: MtlsMode::Permissive,
         locality: String::new(),
@@ -114,7 +114,7 @@ impl Builder {
         self.workload.namespace = namespace(words.0[1]);
         self.workload.locality = words.get("at").unwrap_or_default().to_owned();
         let labels = words.0[2..].iter().filter_map(|word| word.split_once('=')).filter(|(key, _)| *key != "at");
-        self.workload.labels = labels.map(|(key, value)| (key.into(), value.into())).collect();
+        self.workload.labels = Arc::new(labels.map(|(key, value)| (key.into(), value.into())).collect());
     }
 
     fn sidecar(&mut self, words: &Words<'_>) {
@@ -429,7 +429,7 @@ fn pods(service: &str, words: &[&str], ports: &[ServicePort]) -> Vec<Endpoint> {
                 address: [10, 1, 0, last].into(),
                 ports: ports.iter().map(target).collect(),
                 identity: (!pod.plain).then(|| identity("east.demo", service.split('.').next().unwrap())),
-                labels: Labels::from([("version".into(), pod.version.into())]),
+                labels: Labels::from([("version".into(), pod.version.into())]).into(),
                 locality: pod.locality.into(),
                 ready: !pod.unready,
                 other_addresses: vec![std::net::Ipv6Addr::new(0xfd00, 0, 0, 0, 0, 0, 0, last.into()).into()],

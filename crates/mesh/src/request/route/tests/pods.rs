@@ -111,7 +111,7 @@ fn changed(labels: &Labels, change: impl FnOnce(&mut Service)) -> View {
     change(&mut db);
     view.services.insert(service("db"), Arc::new(db));
     let client = super::language::view("client default").workload.unwrap();
-    view.workload = Some(Arc::new(Workload { labels: labels.clone(), ..Workload::clone(&client) }));
+    view.workload = Some(Arc::new(Workload { labels: labels.clone().into(), ..Workload::clone(&client) }));
     view
 }
 
@@ -142,7 +142,8 @@ fn a_node_local_service_is_served_only_from_the_clients_node() {
     for (client, expected) in [(on("b"), "db-2"), (on("c"), "refused"), (Labels::new(), "db-1 db-2")] {
         let view = changed(&client, |db| {
             (db.headless, Arc::make_mut(&mut db.config).node_local) = (false, true);
-            (db.endpoints[0].labels, db.endpoints[1].labels) = (on("a"), on("b"));
+            db.endpoints[0].labels = on("a").into();
+            db.endpoints[1].labels = on("b").into();
         });
         check(&view, "db.default", expected);
         check(&view, "127.0.0.21", "db-1");

@@ -74,7 +74,7 @@ impl EndpointCollector<'_> {
                 identity: (spec.location == Location::MeshInternal)
                     .then(|| identity(endpoint, &self.object.namespace, &self.resolved.mesh.trust_domain))
                     .flatten(),
-                labels: endpoint.labels.clone(),
+                labels: endpoint.labels.clone().into(),
                 locality: endpoint.locality.clone(),
                 ready: true,
                 other_addresses: Vec::new(),
