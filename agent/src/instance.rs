@@ -183,6 +183,16 @@ mod tests {
     }
 
     #[test]
+    fn the_stored_files_keep_their_meaning() {
+        let lineage = serde_json::from_str(include_str!("state/golden/lineage.json")).unwrap();
+        let verdict = serde_json::from_str(include_str!("state/golden/instance.json")).unwrap();
+        let own = start("a", &OwnInstance { lineage, verdict, ..OwnInstance::default() });
+        assert_eq!(own.instance.id, "da667ab7ecfe");
+        assert_eq!(own.claim(String::new(), false).mark_count, 6);
+        assert!(own.fence(Instant::now()).is_isolated);
+    }
+
+    #[test]
     fn a_mark_follows_only_one_that_the_hub_has_seen() {
         let mut own = serving();
         assert!(own.follow(own.next_lineage(Duration::ZERO, 1).unwrap()));
