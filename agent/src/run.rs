@@ -38,6 +38,7 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(4);
 ///
 /// This is not `async`, because the crate that awaits a future compiles it: the binary would compile the agent again.
 pub fn run(config: Config) -> anyhow::Result<()> {
+    crate::work::share_heaps();
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
         .enable_all()

@@ -23,3 +23,13 @@ pub(crate) fn and_free_memory<T>(work: impl FnOnce() -> T) -> T {
     }
     result
 }
+
+/// Makes all threads share two heaps. With a heap for each thread, what one compilation frees is of no use to the next.
+pub(crate) fn share_heaps() {
+    #[cfg(target_env = "gnu")]
+    #[expect(unsafe_code, reason = "no crate wraps this function")]
+    // SAFETY: `mallopt` takes no pointer, and this setting only limits the arenas that are created from now on.
+    unsafe {
+        libc::mallopt(libc::M_ARENA_MAX, 2);
+    }
+}

@@ -61,6 +61,11 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
         step(&format!("fast, round {round} of {}", arguments.rounds));
         let profile = arguments.profile && round == 1;
         for (traffic, tunnel) in BULK {
+            // An earlier release may not know the setting. The defaults always return, for the cases below.
+            if tunnel != "{}" && !downloads(setup, traffic).iter().any(|case| arguments.wants(&case.name)) {
+                continue;
+            }
+
             setup.set_tunnels(tunnel).await;
             for Case { name, from, authority, proxies, .. } in
                 downloads(setup, traffic).iter().filter(|case| arguments.wants(&case.name))
