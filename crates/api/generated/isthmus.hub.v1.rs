@@ -256,7 +256,10 @@ pub struct InstanceClaim {
     pub is_late: bool,
     /// The tenure of each other member whose gateways answer the gateways that report to this agent.
     #[prost(btree_map = "string, uint64", tag = "7")]
-    pub reached_tenures: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, u64>,
+    pub reached_tenures: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        u64,
+    >,
     /// A random number that tells the agents of one instance apart.
     #[prost(fixed64, tag = "8")]
     pub agent: u64,
@@ -730,9 +733,15 @@ impl Standing {
 }
 /// Generated client implementations.
 pub mod join_client {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
-    use tonic::codegen::http::Uri;
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Served on the join listener (TLS, no client certificate): the only call that a cluster makes without a certificate.
     #[derive(Debug, Clone)]
     pub struct JoinClient<T> {
@@ -764,16 +773,22 @@ pub mod join_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> JoinClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> JoinClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             JoinClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -815,7 +830,11 @@ pub mod join_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
             let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Join/Join");
             let mut req = request.into_request();
@@ -826,7 +845,13 @@ pub mod join_client {
 }
 /// Generated server implementations.
 pub mod join_server {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with JoinServer.
     #[async_trait]
@@ -858,7 +883,10 @@ pub mod join_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -902,7 +930,10 @@ pub mod join_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -910,12 +941,21 @@ pub mod join_server {
                 "/isthmus.hub.v1.Join/Join" => {
                     #[allow(non_camel_case_types)]
                     struct JoinSvc<T: Join>(pub Arc<T>);
-                    impl<T: Join> tonic::server::UnaryService<super::JoinRequest> for JoinSvc<T> {
+                    impl<T: Join> tonic::server::UnaryService<super::JoinRequest>
+                    for JoinSvc<T> {
                         type Response = super::JoinResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::JoinRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::JoinRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Join>::join(&inner, request).await };
+                            let fut = async move {
+                                <T as Join>::join(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -928,20 +968,38 @@ pub mod join_server {
                         let method = JoinSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
-                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -965,9 +1023,15 @@ pub mod join_server {
 }
 /// Generated client implementations.
 pub mod hub_client {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
-    use tonic::codegen::http::Uri;
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     #[derive(Debug, Clone)]
     pub struct HubClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -998,16 +1062,22 @@ pub mod hub_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HubClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -1046,15 +1116,25 @@ pub mod hub_client {
         pub async fn transact(
             &mut self,
             request: impl tonic::IntoRequest<super::TransactRequest>,
-        ) -> std::result::Result<tonic::Response<super::TransactResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::TransactResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Transact");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/Transact",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "Transact"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "Transact"));
             self.inner.unary(req, path, codec).await
         }
         /// Resources that the caller may see. Linearizable unless `stale` is set.
@@ -1065,7 +1145,11 @@ pub mod hub_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
             let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Read");
             let mut req = request.into_request();
@@ -1076,27 +1160,43 @@ pub mod hub_client {
         pub async fn read_pages(
             &mut self,
             request: impl tonic::IntoRequest<super::ReadRequest>,
-        ) -> std::result::Result<tonic::Response<tonic::codec::Streaming<super::ReadResponse>>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::ReadResponse>>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ReadPages");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/ReadPages",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ReadPages"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ReadPages"));
             self.inner.server_streaming(req, path, codec).await
         }
         /// Changes after a revision, in order, from any replica.
         pub async fn watch(
             &mut self,
             request: impl tonic::IntoRequest<super::WatchRequest>,
-        ) -> std::result::Result<tonic::Response<tonic::codec::Streaming<super::WatchResponse>>, tonic::Status>
-        {
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::WatchResponse>>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
             let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Watch");
             let mut req = request.into_request();
@@ -1107,15 +1207,25 @@ pub mod hub_client {
         pub async fn renew_lease(
             &mut self,
             request: impl tonic::IntoRequest<super::RenewLeaseRequest>,
-        ) -> std::result::Result<tonic::Response<super::RenewLeaseResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::RenewLeaseResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RenewLease");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/RenewLease",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RenewLease"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RenewLease"));
             self.inner.unary(req, path, codec).await
         }
         /// Operators, and the agent of the cluster itself:
@@ -1123,87 +1233,147 @@ pub mod hub_client {
         pub async fn drain_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::DrainClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/DrainCluster");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/DrainCluster",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "DrainCluster"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "DrainCluster"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn undrain_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::UndrainClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/UndrainCluster");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/UndrainCluster",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "UndrainCluster"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "UndrainCluster"));
             self.inner.unary(req, path, codec).await
         }
         /// One step of leaving: exports and tokens first, then record, bundle, gateways and lease.
         pub async fn leave_cluster(
             &mut self,
             request: impl tonic::IntoRequest<super::LeaveClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/LeaveCluster");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/LeaveCluster",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "LeaveCluster"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "LeaveCluster"));
             self.inner.unary(req, path, codec).await
         }
         /// Operators only:
         pub async fn create_token(
             &mut self,
             request: impl tonic::IntoRequest<super::CreateTokenRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateTokenResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateTokenResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/CreateToken");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/CreateToken",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "CreateToken"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "CreateToken"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn list_tokens(
             &mut self,
             request: impl tonic::IntoRequest<super::ListTokensRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListTokensResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::ListTokensResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ListTokens");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/ListTokens",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListTokens"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListTokens"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn revoke_token(
             &mut self,
             request: impl tonic::IntoRequest<super::RevokeTokenRequest>,
-        ) -> std::result::Result<tonic::Response<super::RevokeTokenResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeTokenResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RevokeToken");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/RevokeToken",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RevokeToken"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RevokeToken"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn status(
@@ -1213,9 +1383,15 @@ pub mod hub_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/Status");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/Status",
+            );
             let mut req = request.into_request();
             req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "Status"));
             self.inner.unary(req, path, codec).await
@@ -1223,72 +1399,122 @@ pub mod hub_client {
         pub async fn list_audit(
             &mut self,
             request: impl tonic::IntoRequest<super::ListAuditRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListAuditResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::ListAuditResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ListAudit");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/ListAudit",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListAudit"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListAudit"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn add_member(
             &mut self,
             request: impl tonic::IntoRequest<super::AddMemberRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/AddMember");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/AddMember",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "AddMember"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "AddMember"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn remove_member(
             &mut self,
             request: impl tonic::IntoRequest<super::RemoveMemberRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RemoveMember");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/RemoveMember",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RemoveMember"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RemoveMember"));
             self.inner.unary(req, path, codec).await
         }
         /// Migrates the data. Rejected unless every node supports the level. Cannot be undone.
         pub async fn raise_feature_level(
             &mut self,
             request: impl tonic::IntoRequest<super::RaiseFeatureLevelRequest>,
-        ) -> std::result::Result<tonic::Response<super::RaiseFeatureLevelResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::RaiseFeatureLevelResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/RaiseFeatureLevel");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/RaiseFeatureLevel",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RaiseFeatureLevel"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RaiseFeatureLevel"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn list_quotas(
             &mut self,
             request: impl tonic::IntoRequest<super::ListQuotasRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListQuotasResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::ListQuotasResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/ListQuotas");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/ListQuotas",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListQuotas"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "ListQuotas"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn set_quota(
@@ -1298,47 +1524,80 @@ pub mod hub_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/SetQuota");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/SetQuota",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetQuota"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetQuota"));
             self.inner.unary(req, path, codec).await
         }
         /// Both need feature level 4.
         pub async fn set_scope(
             &mut self,
             request: impl tonic::IntoRequest<super::SetScopeRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/SetScope");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/SetScope",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetScope"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetScope"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn hand_over(
             &mut self,
             request: impl tonic::IntoRequest<super::HandOverRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.Hub/HandOver");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/HandOver",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.Hub", "HandOver"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "HandOver"));
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_server {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubServer.
     #[async_trait]
@@ -1347,14 +1606,19 @@ pub mod hub_server {
         async fn transact(
             &self,
             request: tonic::Request<super::TransactRequest>,
-        ) -> std::result::Result<tonic::Response<super::TransactResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::TransactResponse>,
+            tonic::Status,
+        >;
         /// Resources that the caller may see. Linearizable unless `stale` is set.
         async fn read(
             &self,
             request: tonic::Request<super::ReadRequest>,
         ) -> std::result::Result<tonic::Response<super::ReadResponse>, tonic::Status>;
         /// Server streaming response type for the ReadPages method.
-        type ReadPagesStream: tonic::codegen::tokio_stream::Stream<Item = std::result::Result<super::ReadResponse, tonic::Status>>
+        type ReadPagesStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::ReadResponse, tonic::Status>,
+            >
             + std::marker::Send
             + 'static;
         /// Like Read, in messages of bounded size that all have the same revision.
@@ -1363,7 +1627,9 @@ pub mod hub_server {
             request: tonic::Request<super::ReadRequest>,
         ) -> std::result::Result<tonic::Response<Self::ReadPagesStream>, tonic::Status>;
         /// Server streaming response type for the Watch method.
-        type WatchStream: tonic::codegen::tokio_stream::Stream<Item = std::result::Result<super::WatchResponse, tonic::Status>>
+        type WatchStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::WatchResponse, tonic::Status>,
+            >
             + std::marker::Send
             + 'static;
         /// Changes after a revision, in order, from any replica.
@@ -1375,35 +1641,56 @@ pub mod hub_server {
         async fn renew_lease(
             &self,
             request: tonic::Request<super::RenewLeaseRequest>,
-        ) -> std::result::Result<tonic::Response<super::RenewLeaseResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::RenewLeaseResponse>,
+            tonic::Status,
+        >;
         /// Operators, and the agent of the cluster itself:
         /// Reduces the cluster's share as a destination to zero over a time; its own requests continue.
         async fn drain_cluster(
             &self,
             request: tonic::Request<super::DrainClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        >;
         async fn undrain_cluster(
             &self,
             request: tonic::Request<super::UndrainClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        >;
         /// One step of leaving: exports and tokens first, then record, bundle, gateways and lease.
         async fn leave_cluster(
             &self,
             request: tonic::Request<super::LeaveClusterRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        >;
         /// Operators only:
         async fn create_token(
             &self,
             request: tonic::Request<super::CreateTokenRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateTokenResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::CreateTokenResponse>,
+            tonic::Status,
+        >;
         async fn list_tokens(
             &self,
             request: tonic::Request<super::ListTokensRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListTokensResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::ListTokensResponse>,
+            tonic::Status,
+        >;
         async fn revoke_token(
             &self,
             request: tonic::Request<super::RevokeTokenRequest>,
-        ) -> std::result::Result<tonic::Response<super::RevokeTokenResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeTokenResponse>,
+            tonic::Status,
+        >;
         async fn status(
             &self,
             request: tonic::Request<super::StatusRequest>,
@@ -1411,24 +1698,39 @@ pub mod hub_server {
         async fn list_audit(
             &self,
             request: tonic::Request<super::ListAuditRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListAuditResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::ListAuditResponse>,
+            tonic::Status,
+        >;
         async fn add_member(
             &self,
             request: tonic::Request<super::AddMemberRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipResponse>,
+            tonic::Status,
+        >;
         async fn remove_member(
             &self,
             request: tonic::Request<super::RemoveMemberRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipResponse>,
+            tonic::Status,
+        >;
         /// Migrates the data. Rejected unless every node supports the level. Cannot be undone.
         async fn raise_feature_level(
             &self,
             request: tonic::Request<super::RaiseFeatureLevelRequest>,
-        ) -> std::result::Result<tonic::Response<super::RaiseFeatureLevelResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::RaiseFeatureLevelResponse>,
+            tonic::Status,
+        >;
         async fn list_quotas(
             &self,
             request: tonic::Request<super::ListQuotasRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListQuotasResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::ListQuotasResponse>,
+            tonic::Status,
+        >;
         async fn set_quota(
             &self,
             request: tonic::Request<super::SetQuotaRequest>,
@@ -1437,11 +1739,17 @@ pub mod hub_server {
         async fn set_scope(
             &self,
             request: tonic::Request<super::SetScopeRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        >;
         async fn hand_over(
             &self,
             request: tonic::Request<super::HandOverRequest>,
-        ) -> std::result::Result<tonic::Response<super::MembershipChange>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::MembershipChange>,
+            tonic::Status,
+        >;
     }
     #[derive(Debug)]
     pub struct HubServer<T> {
@@ -1464,7 +1772,10 @@ pub mod hub_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -1508,7 +1819,10 @@ pub mod hub_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -1516,12 +1830,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Transact" => {
                     #[allow(non_camel_case_types)]
                     struct TransactSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::TransactRequest> for TransactSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::TransactRequest>
+                    for TransactSvc<T> {
                         type Response = super::TransactResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::TransactRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::TransactRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::transact(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::transact(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1534,8 +1857,14 @@ pub mod hub_server {
                         let method = TransactSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1544,12 +1873,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Read" => {
                     #[allow(non_camel_case_types)]
                     struct ReadSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ReadRequest> for ReadSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ReadRequest>
+                    for ReadSvc<T> {
                         type Response = super::ReadResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ReadRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReadRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::read(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::read(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1562,8 +1900,14 @@ pub mod hub_server {
                         let method = ReadSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1572,13 +1916,24 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ReadPages" => {
                     #[allow(non_camel_case_types)]
                     struct ReadPagesSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::ServerStreamingService<super::ReadRequest> for ReadPagesSvc<T> {
+                    impl<
+                        T: Hub,
+                    > tonic::server::ServerStreamingService<super::ReadRequest>
+                    for ReadPagesSvc<T> {
                         type Response = super::ReadResponse;
                         type ResponseStream = T::ReadPagesStream;
-                        type Future = BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ReadRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReadRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::read_pages(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::read_pages(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1591,8 +1946,14 @@ pub mod hub_server {
                         let method = ReadPagesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.server_streaming(method, req).await;
                         Ok(res)
                     };
@@ -1601,13 +1962,24 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Watch" => {
                     #[allow(non_camel_case_types)]
                     struct WatchSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::ServerStreamingService<super::WatchRequest> for WatchSvc<T> {
+                    impl<
+                        T: Hub,
+                    > tonic::server::ServerStreamingService<super::WatchRequest>
+                    for WatchSvc<T> {
                         type Response = super::WatchResponse;
                         type ResponseStream = T::WatchStream;
-                        type Future = BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::WatchRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::WatchRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::watch(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::watch(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1620,8 +1992,14 @@ pub mod hub_server {
                         let method = WatchSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.server_streaming(method, req).await;
                         Ok(res)
                     };
@@ -1630,12 +2008,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RenewLease" => {
                     #[allow(non_camel_case_types)]
                     struct RenewLeaseSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::RenewLeaseRequest> for RenewLeaseSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::RenewLeaseRequest>
+                    for RenewLeaseSvc<T> {
                         type Response = super::RenewLeaseResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::RenewLeaseRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RenewLeaseRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::renew_lease(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::renew_lease(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1648,8 +2035,14 @@ pub mod hub_server {
                         let method = RenewLeaseSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1658,12 +2051,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/DrainCluster" => {
                     #[allow(non_camel_case_types)]
                     struct DrainClusterSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::DrainClusterRequest> for DrainClusterSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::DrainClusterRequest>
+                    for DrainClusterSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::DrainClusterRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::DrainClusterRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::drain_cluster(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::drain_cluster(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1676,8 +2078,14 @@ pub mod hub_server {
                         let method = DrainClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1686,12 +2094,23 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/UndrainCluster" => {
                     #[allow(non_camel_case_types)]
                     struct UndrainClusterSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::UndrainClusterRequest> for UndrainClusterSvc<T> {
+                    impl<
+                        T: Hub,
+                    > tonic::server::UnaryService<super::UndrainClusterRequest>
+                    for UndrainClusterSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::UndrainClusterRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::UndrainClusterRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::undrain_cluster(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::undrain_cluster(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1704,8 +2123,14 @@ pub mod hub_server {
                         let method = UndrainClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1714,12 +2139,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/LeaveCluster" => {
                     #[allow(non_camel_case_types)]
                     struct LeaveClusterSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::LeaveClusterRequest> for LeaveClusterSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::LeaveClusterRequest>
+                    for LeaveClusterSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::LeaveClusterRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::LeaveClusterRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::leave_cluster(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::leave_cluster(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1732,8 +2166,14 @@ pub mod hub_server {
                         let method = LeaveClusterSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1742,12 +2182,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/CreateToken" => {
                     #[allow(non_camel_case_types)]
                     struct CreateTokenSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::CreateTokenRequest> for CreateTokenSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::CreateTokenRequest>
+                    for CreateTokenSvc<T> {
                         type Response = super::CreateTokenResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::CreateTokenRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CreateTokenRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::create_token(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::create_token(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1760,8 +2209,14 @@ pub mod hub_server {
                         let method = CreateTokenSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1770,12 +2225,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ListTokens" => {
                     #[allow(non_camel_case_types)]
                     struct ListTokensSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ListTokensRequest> for ListTokensSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ListTokensRequest>
+                    for ListTokensSvc<T> {
                         type Response = super::ListTokensResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ListTokensRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListTokensRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::list_tokens(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::list_tokens(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1788,8 +2252,14 @@ pub mod hub_server {
                         let method = ListTokensSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1798,12 +2268,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RevokeToken" => {
                     #[allow(non_camel_case_types)]
                     struct RevokeTokenSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::RevokeTokenRequest> for RevokeTokenSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::RevokeTokenRequest>
+                    for RevokeTokenSvc<T> {
                         type Response = super::RevokeTokenResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::RevokeTokenRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RevokeTokenRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::revoke_token(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::revoke_token(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1816,8 +2295,14 @@ pub mod hub_server {
                         let method = RevokeTokenSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1826,12 +2311,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/Status" => {
                     #[allow(non_camel_case_types)]
                     struct StatusSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::StatusRequest> for StatusSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::StatusRequest>
+                    for StatusSvc<T> {
                         type Response = super::StatusResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::StatusRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::StatusRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::status(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::status(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1844,8 +2338,14 @@ pub mod hub_server {
                         let method = StatusSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1854,12 +2354,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ListAudit" => {
                     #[allow(non_camel_case_types)]
                     struct ListAuditSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ListAuditRequest> for ListAuditSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ListAuditRequest>
+                    for ListAuditSvc<T> {
                         type Response = super::ListAuditResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ListAuditRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListAuditRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::list_audit(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::list_audit(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1872,8 +2381,14 @@ pub mod hub_server {
                         let method = ListAuditSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1882,12 +2397,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/AddMember" => {
                     #[allow(non_camel_case_types)]
                     struct AddMemberSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::AddMemberRequest> for AddMemberSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::AddMemberRequest>
+                    for AddMemberSvc<T> {
                         type Response = super::MembershipResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::AddMemberRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AddMemberRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::add_member(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::add_member(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1900,8 +2424,14 @@ pub mod hub_server {
                         let method = AddMemberSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1910,12 +2440,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RemoveMember" => {
                     #[allow(non_camel_case_types)]
                     struct RemoveMemberSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::RemoveMemberRequest> for RemoveMemberSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::RemoveMemberRequest>
+                    for RemoveMemberSvc<T> {
                         type Response = super::MembershipResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::RemoveMemberRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RemoveMemberRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::remove_member(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::remove_member(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1928,8 +2467,14 @@ pub mod hub_server {
                         let method = RemoveMemberSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1938,12 +2483,23 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/RaiseFeatureLevel" => {
                     #[allow(non_camel_case_types)]
                     struct RaiseFeatureLevelSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::RaiseFeatureLevelRequest> for RaiseFeatureLevelSvc<T> {
+                    impl<
+                        T: Hub,
+                    > tonic::server::UnaryService<super::RaiseFeatureLevelRequest>
+                    for RaiseFeatureLevelSvc<T> {
                         type Response = super::RaiseFeatureLevelResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::RaiseFeatureLevelRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RaiseFeatureLevelRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::raise_feature_level(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::raise_feature_level(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1956,8 +2512,14 @@ pub mod hub_server {
                         let method = RaiseFeatureLevelSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1966,12 +2528,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/ListQuotas" => {
                     #[allow(non_camel_case_types)]
                     struct ListQuotasSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::ListQuotasRequest> for ListQuotasSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::ListQuotasRequest>
+                    for ListQuotasSvc<T> {
                         type Response = super::ListQuotasResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ListQuotasRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListQuotasRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::list_quotas(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::list_quotas(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -1984,8 +2555,14 @@ pub mod hub_server {
                         let method = ListQuotasSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -1994,12 +2571,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/SetQuota" => {
                     #[allow(non_camel_case_types)]
                     struct SetQuotaSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::SetQuotaRequest> for SetQuotaSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::SetQuotaRequest>
+                    for SetQuotaSvc<T> {
                         type Response = super::ClusterQuota;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::SetQuotaRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetQuotaRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::set_quota(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::set_quota(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2012,8 +2598,14 @@ pub mod hub_server {
                         let method = SetQuotaSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2022,12 +2614,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/SetScope" => {
                     #[allow(non_camel_case_types)]
                     struct SetScopeSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::SetScopeRequest> for SetScopeSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::SetScopeRequest>
+                    for SetScopeSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::SetScopeRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetScopeRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::set_scope(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::set_scope(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2040,8 +2641,14 @@ pub mod hub_server {
                         let method = SetScopeSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2050,12 +2657,21 @@ pub mod hub_server {
                 "/isthmus.hub.v1.Hub/HandOver" => {
                     #[allow(non_camel_case_types)]
                     struct HandOverSvc<T: Hub>(pub Arc<T>);
-                    impl<T: Hub> tonic::server::UnaryService<super::HandOverRequest> for HandOverSvc<T> {
+                    impl<T: Hub> tonic::server::UnaryService<super::HandOverRequest>
+                    for HandOverSvc<T> {
                         type Response = super::MembershipChange;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::HandOverRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::HandOverRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as Hub>::hand_over(&inner, request).await };
+                            let fut = async move {
+                                <T as Hub>::hand_over(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2068,20 +2684,38 @@ pub mod hub_server {
                         let method = HandOverSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
-                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -2105,9 +2739,15 @@ pub mod hub_server {
 }
 /// Generated client implementations.
 pub mod hub_peer_client {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
-    use tonic::codegen::http::Uri;
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Between hub nodes only.
     #[derive(Debug, Clone)]
     pub struct HubPeerClient<T> {
@@ -2139,16 +2779,22 @@ pub mod hub_peer_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubPeerClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HubPeerClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubPeerClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -2191,11 +2837,18 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/Append");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubPeer/Append",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Append"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Append"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn vote(
@@ -2205,11 +2858,18 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/Vote");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubPeer/Vote",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Vote"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Vote"));
             self.inner.unary(req, path, codec).await
         }
         pub async fn install_snapshot(
@@ -2219,11 +2879,18 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/InstallSnapshot");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubPeer/InstallSnapshot",
+            );
             let mut req = request.into_streaming_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "InstallSnapshot"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "InstallSnapshot"));
             self.inner.client_streaming(req, path, codec).await
         }
         /// A client's command or a read barrier, forwarded to the leader.
@@ -2234,18 +2901,31 @@ pub mod hub_peer_client {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubPeer/Forward");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubPeer/Forward",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Forward"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubPeer", "Forward"));
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_peer_server {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubPeerServer.
     #[async_trait]
@@ -2291,7 +2971,10 @@ pub mod hub_peer_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -2335,7 +3018,10 @@ pub mod hub_peer_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -2343,12 +3029,21 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/Append" => {
                     #[allow(non_camel_case_types)]
                     struct AppendSvc<T: HubPeer>(pub Arc<T>);
-                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob> for AppendSvc<T> {
+                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob>
+                    for AppendSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::Blob>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::Blob>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubPeer>::append(&inner, request).await };
+                            let fut = async move {
+                                <T as HubPeer>::append(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2361,8 +3056,14 @@ pub mod hub_peer_server {
                         let method = AppendSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2371,12 +3072,21 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/Vote" => {
                     #[allow(non_camel_case_types)]
                     struct VoteSvc<T: HubPeer>(pub Arc<T>);
-                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob> for VoteSvc<T> {
+                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob>
+                    for VoteSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::Blob>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::Blob>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubPeer>::vote(&inner, request).await };
+                            let fut = async move {
+                                <T as HubPeer>::vote(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2389,8 +3099,14 @@ pub mod hub_peer_server {
                         let method = VoteSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -2399,15 +3115,25 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/InstallSnapshot" => {
                     #[allow(non_camel_case_types)]
                     struct InstallSnapshotSvc<T: HubPeer>(pub Arc<T>);
-                    impl<T: HubPeer> tonic::server::ClientStreamingService<super::SnapshotChunk> for InstallSnapshotSvc<T> {
+                    impl<
+                        T: HubPeer,
+                    > tonic::server::ClientStreamingService<super::SnapshotChunk>
+                    for InstallSnapshotSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
                         fn call(
                             &mut self,
-                            request: tonic::Request<tonic::Streaming<super::SnapshotChunk>>,
+                            request: tonic::Request<
+                                tonic::Streaming<super::SnapshotChunk>,
+                            >,
                         ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubPeer>::install_snapshot(&inner, request).await };
+                            let fut = async move {
+                                <T as HubPeer>::install_snapshot(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2420,8 +3146,14 @@ pub mod hub_peer_server {
                         let method = InstallSnapshotSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.client_streaming(method, req).await;
                         Ok(res)
                     };
@@ -2430,12 +3162,21 @@ pub mod hub_peer_server {
                 "/isthmus.hub.v1.HubPeer/Forward" => {
                     #[allow(non_camel_case_types)]
                     struct ForwardSvc<T: HubPeer>(pub Arc<T>);
-                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob> for ForwardSvc<T> {
+                    impl<T: HubPeer> tonic::server::UnaryService<super::Blob>
+                    for ForwardSvc<T> {
                         type Response = super::Blob;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::Blob>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::Blob>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubPeer>::forward(&inner, request).await };
+                            let fut = async move {
+                                <T as HubPeer>::forward(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2448,20 +3189,38 @@ pub mod hub_peer_server {
                         let method = ForwardSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
-                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -2497,9 +3256,15 @@ pub struct BackupChunk {
 }
 /// Generated client implementations.
 pub mod hub_backup_client {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
-    use tonic::codegen::http::Uri;
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Served on the API listener, for operators only.
     #[derive(Debug, Clone)]
     pub struct HubBackupClient<T> {
@@ -2531,16 +3296,22 @@ pub mod hub_backup_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubBackupClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HubBackupClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubBackupClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -2579,28 +3350,46 @@ pub mod hub_backup_client {
         pub async fn backup(
             &mut self,
             request: impl tonic::IntoRequest<super::BackupRequest>,
-        ) -> std::result::Result<tonic::Response<tonic::codec::Streaming<super::BackupChunk>>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::BackupChunk>>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubBackup/Backup");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubBackup/Backup",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubBackup", "Backup"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubBackup", "Backup"));
             self.inner.server_streaming(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_backup_server {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubBackupServer.
     #[async_trait]
     pub trait HubBackup: std::marker::Send + std::marker::Sync + 'static {
         /// Server streaming response type for the Backup method.
-        type BackupStream: tonic::codegen::tokio_stream::Stream<Item = std::result::Result<super::BackupChunk, tonic::Status>>
+        type BackupStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::BackupChunk, tonic::Status>,
+            >
             + std::marker::Send
             + 'static;
         /// The whole state as a backup file, in parts. The file has its own version, length and checksum.
@@ -2631,7 +3420,10 @@ pub mod hub_backup_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -2675,7 +3467,10 @@ pub mod hub_backup_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -2683,13 +3478,24 @@ pub mod hub_backup_server {
                 "/isthmus.hub.v1.HubBackup/Backup" => {
                     #[allow(non_camel_case_types)]
                     struct BackupSvc<T: HubBackup>(pub Arc<T>);
-                    impl<T: HubBackup> tonic::server::ServerStreamingService<super::BackupRequest> for BackupSvc<T> {
+                    impl<
+                        T: HubBackup,
+                    > tonic::server::ServerStreamingService<super::BackupRequest>
+                    for BackupSvc<T> {
                         type Response = super::BackupChunk;
                         type ResponseStream = T::BackupStream;
-                        type Future = BoxFuture<tonic::Response<Self::ResponseStream>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::BackupRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::BackupRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubBackup>::backup(&inner, request).await };
+                            let fut = async move {
+                                <T as HubBackup>::backup(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -2702,20 +3508,38 @@ pub mod hub_backup_server {
                         let method = BackupSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.server_streaming(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
-                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -2847,9 +3671,15 @@ pub struct ReportCertificatesResponse {
 }
 /// Generated client implementations.
 pub mod hub_certificates_client {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
-    use tonic::codegen::http::Uri;
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// Served on the API listener. No call returns a private key.
     #[derive(Debug, Clone)]
     pub struct HubCertificatesClient<T> {
@@ -2881,16 +3711,22 @@ pub mod hub_certificates_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubCertificatesClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HubCertificatesClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubCertificatesClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -2929,82 +3765,147 @@ pub mod hub_certificates_client {
         pub async fn sync_roots(
             &mut self,
             request: impl tonic::IntoRequest<super::SyncRootsRequest>,
-        ) -> std::result::Result<tonic::Response<super::SyncRootsResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::SyncRootsResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/SyncRoots");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCertificates/SyncRoots",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SyncRoots"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SyncRoots"));
             self.inner.unary(req, path, codec).await
         }
         /// For operators: issues a new certificate, but only from the root that issued the caller's certificate.
         pub async fn renew_operator(
             &mut self,
             request: impl tonic::IntoRequest<super::RenewOperatorRequest>,
-        ) -> std::result::Result<tonic::Response<super::RenewOperatorResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::RenewOperatorResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/RenewOperator");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCertificates/RenewOperator",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "RenewOperator"));
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubCertificates", "RenewOperator"),
+                );
             self.inner.unary(req, path, codec).await
         }
         /// For operators: lists the roots and certificates of all nodes and clusters.
         pub async fn list_certificates(
             &mut self,
             request: impl tonic::IntoRequest<super::ListCertificatesRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListCertificatesResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::ListCertificatesResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/ListCertificates");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCertificates/ListCertificates",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "ListCertificates"));
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubCertificates", "ListCertificates"),
+                );
             self.inner.unary(req, path, codec).await
         }
         /// For operators and nodes: replaces the node's roots. The key in the request authorizes the call.
         pub async fn set_roots(
             &mut self,
             request: impl tonic::IntoRequest<super::SetRootsRequest>,
-        ) -> std::result::Result<tonic::Response<super::SetRootsResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::SetRootsResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/SetRoots");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCertificates/SetRoots",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SetRoots"));
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "SetRoots"));
             self.inner.unary(req, path, codec).await
         }
         /// For nodes: reports this node's roots and certificate.
         pub async fn report_certificates(
             &mut self,
             request: impl tonic::IntoRequest<super::ReportCertificatesRequest>,
-        ) -> std::result::Result<tonic::Response<super::ReportCertificatesResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::ReportCertificatesResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCertificates/ReportCertificates");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCertificates/ReportCertificates",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCertificates", "ReportCertificates"));
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new(
+                        "isthmus.hub.v1.HubCertificates",
+                        "ReportCertificates",
+                    ),
+                );
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_certificates_server {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubCertificatesServer.
     #[async_trait]
@@ -3013,27 +3914,42 @@ pub mod hub_certificates_server {
         async fn sync_roots(
             &self,
             request: tonic::Request<super::SyncRootsRequest>,
-        ) -> std::result::Result<tonic::Response<super::SyncRootsResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::SyncRootsResponse>,
+            tonic::Status,
+        >;
         /// For operators: issues a new certificate, but only from the root that issued the caller's certificate.
         async fn renew_operator(
             &self,
             request: tonic::Request<super::RenewOperatorRequest>,
-        ) -> std::result::Result<tonic::Response<super::RenewOperatorResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::RenewOperatorResponse>,
+            tonic::Status,
+        >;
         /// For operators: lists the roots and certificates of all nodes and clusters.
         async fn list_certificates(
             &self,
             request: tonic::Request<super::ListCertificatesRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListCertificatesResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::ListCertificatesResponse>,
+            tonic::Status,
+        >;
         /// For operators and nodes: replaces the node's roots. The key in the request authorizes the call.
         async fn set_roots(
             &self,
             request: tonic::Request<super::SetRootsRequest>,
-        ) -> std::result::Result<tonic::Response<super::SetRootsResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::SetRootsResponse>,
+            tonic::Status,
+        >;
         /// For nodes: reports this node's roots and certificate.
         async fn report_certificates(
             &self,
             request: tonic::Request<super::ReportCertificatesRequest>,
-        ) -> std::result::Result<tonic::Response<super::ReportCertificatesResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::ReportCertificatesResponse>,
+            tonic::Status,
+        >;
     }
     /// Served on the API listener. No call returns a private key.
     #[derive(Debug)]
@@ -3057,7 +3973,10 @@ pub mod hub_certificates_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -3101,7 +4020,10 @@ pub mod hub_certificates_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -3109,12 +4031,23 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/SyncRoots" => {
                     #[allow(non_camel_case_types)]
                     struct SyncRootsSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<T: HubCertificates> tonic::server::UnaryService<super::SyncRootsRequest> for SyncRootsSvc<T> {
+                    impl<
+                        T: HubCertificates,
+                    > tonic::server::UnaryService<super::SyncRootsRequest>
+                    for SyncRootsSvc<T> {
                         type Response = super::SyncRootsResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::SyncRootsRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SyncRootsRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCertificates>::sync_roots(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCertificates>::sync_roots(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3127,8 +4060,14 @@ pub mod hub_certificates_server {
                         let method = SyncRootsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3137,12 +4076,24 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/RenewOperator" => {
                     #[allow(non_camel_case_types)]
                     struct RenewOperatorSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<T: HubCertificates> tonic::server::UnaryService<super::RenewOperatorRequest> for RenewOperatorSvc<T> {
+                    impl<
+                        T: HubCertificates,
+                    > tonic::server::UnaryService<super::RenewOperatorRequest>
+                    for RenewOperatorSvc<T> {
                         type Response = super::RenewOperatorResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::RenewOperatorRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RenewOperatorRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCertificates>::renew_operator(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCertificates>::renew_operator(&inner, request)
+                                    .await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3155,8 +4106,14 @@ pub mod hub_certificates_server {
                         let method = RenewOperatorSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3165,12 +4122,24 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/ListCertificates" => {
                     #[allow(non_camel_case_types)]
                     struct ListCertificatesSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<T: HubCertificates> tonic::server::UnaryService<super::ListCertificatesRequest> for ListCertificatesSvc<T> {
+                    impl<
+                        T: HubCertificates,
+                    > tonic::server::UnaryService<super::ListCertificatesRequest>
+                    for ListCertificatesSvc<T> {
                         type Response = super::ListCertificatesResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ListCertificatesRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListCertificatesRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCertificates>::list_certificates(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCertificates>::list_certificates(&inner, request)
+                                    .await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3183,8 +4152,14 @@ pub mod hub_certificates_server {
                         let method = ListCertificatesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3193,12 +4168,23 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/SetRoots" => {
                     #[allow(non_camel_case_types)]
                     struct SetRootsSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<T: HubCertificates> tonic::server::UnaryService<super::SetRootsRequest> for SetRootsSvc<T> {
+                    impl<
+                        T: HubCertificates,
+                    > tonic::server::UnaryService<super::SetRootsRequest>
+                    for SetRootsSvc<T> {
                         type Response = super::SetRootsResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::SetRootsRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetRootsRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCertificates>::set_roots(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCertificates>::set_roots(&inner, request).await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3211,8 +4197,14 @@ pub mod hub_certificates_server {
                         let method = SetRootsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3221,12 +4213,24 @@ pub mod hub_certificates_server {
                 "/isthmus.hub.v1.HubCertificates/ReportCertificates" => {
                     #[allow(non_camel_case_types)]
                     struct ReportCertificatesSvc<T: HubCertificates>(pub Arc<T>);
-                    impl<T: HubCertificates> tonic::server::UnaryService<super::ReportCertificatesRequest> for ReportCertificatesSvc<T> {
+                    impl<
+                        T: HubCertificates,
+                    > tonic::server::UnaryService<super::ReportCertificatesRequest>
+                    for ReportCertificatesSvc<T> {
                         type Response = super::ReportCertificatesResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ReportCertificatesRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReportCertificatesRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCertificates>::report_certificates(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCertificates>::report_certificates(&inner, request)
+                                    .await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3239,20 +4243,38 @@ pub mod hub_certificates_server {
                         let method = ReportCertificatesSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
-                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }
@@ -3333,9 +4355,15 @@ pub struct RevokeCredentialRequest {
 pub struct RevokeCredentialResponse {}
 /// Generated client implementations.
 pub mod hub_credentials_client {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
-    use tonic::codegen::http::Uri;
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
     /// The credentials of operators. Served on the API listener. Changes need feature level 3.
     #[derive(Debug, Clone)]
     pub struct HubCredentialsClient<T> {
@@ -3367,16 +4395,22 @@ pub mod hub_credentials_client {
             let inner = tonic::client::Grpc::with_origin(inner, origin);
             Self { inner }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> HubCredentialsClient<InterceptedService<T, F>>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HubCredentialsClient<InterceptedService<T, F>>
         where
             F: tonic::service::Interceptor,
             T::ResponseBody: Default,
             T: tonic::codegen::Service<
-                    http::Request<tonic::body::Body>,
-                    Response = http::Response<<T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody>,
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
                 >,
-            <T as tonic::codegen::Service<http::Request<tonic::body::Body>>>::Error:
-                Into<StdError> + std::marker::Send + std::marker::Sync,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
         {
             HubCredentialsClient::new(InterceptedService::new(inner, interceptor))
         }
@@ -3415,52 +4449,94 @@ pub mod hub_credentials_client {
         pub async fn create_credential(
             &mut self,
             request: impl tonic::IntoRequest<super::CreateCredentialRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateCredentialResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::CreateCredentialResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCredentials/CreateCredential");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCredentials/CreateCredential",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCredentials", "CreateCredential"));
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubCredentials", "CreateCredential"),
+                );
             self.inner.unary(req, path, codec).await
         }
         /// For administrators and readers.
         pub async fn list_credentials(
             &mut self,
             request: impl tonic::IntoRequest<super::ListCredentialsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListCredentialsResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::ListCredentialsResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCredentials/ListCredentials");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCredentials/ListCredentials",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCredentials", "ListCredentials"));
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubCredentials", "ListCredentials"),
+                );
             self.inner.unary(req, path, codec).await
         }
         /// For administrators. It fails for the last one.
         pub async fn revoke_credential(
             &mut self,
             request: impl tonic::IntoRequest<super::RevokeCredentialRequest>,
-        ) -> std::result::Result<tonic::Response<super::RevokeCredentialResponse>, tonic::Status> {
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeCredentialResponse>,
+            tonic::Status,
+        > {
             self.inner
                 .ready()
                 .await
-                .map_err(|e| tonic::Status::unknown(format!("Service was not ready: {}", e.into())))?;
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
             let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static("/isthmus.hub.v1.HubCredentials/RevokeCredential");
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.HubCredentials/RevokeCredential",
+            );
             let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("isthmus.hub.v1.HubCredentials", "RevokeCredential"));
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("isthmus.hub.v1.HubCredentials", "RevokeCredential"),
+                );
             self.inner.unary(req, path, codec).await
         }
     }
 }
 /// Generated server implementations.
 pub mod hub_credentials_server {
-    #![allow(unused_variables, dead_code, missing_docs, clippy::wildcard_imports, clippy::let_unit_value)]
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
     use tonic::codegen::*;
     /// Generated trait containing gRPC methods that should be implemented for use with HubCredentialsServer.
     #[async_trait]
@@ -3469,17 +4545,26 @@ pub mod hub_credentials_server {
         async fn create_credential(
             &self,
             request: tonic::Request<super::CreateCredentialRequest>,
-        ) -> std::result::Result<tonic::Response<super::CreateCredentialResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::CreateCredentialResponse>,
+            tonic::Status,
+        >;
         /// For administrators and readers.
         async fn list_credentials(
             &self,
             request: tonic::Request<super::ListCredentialsRequest>,
-        ) -> std::result::Result<tonic::Response<super::ListCredentialsResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::ListCredentialsResponse>,
+            tonic::Status,
+        >;
         /// For administrators. It fails for the last one.
         async fn revoke_credential(
             &self,
             request: tonic::Request<super::RevokeCredentialRequest>,
-        ) -> std::result::Result<tonic::Response<super::RevokeCredentialResponse>, tonic::Status>;
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeCredentialResponse>,
+            tonic::Status,
+        >;
     }
     /// The credentials of operators. Served on the API listener. Changes need feature level 3.
     #[derive(Debug)]
@@ -3503,7 +4588,10 @@ pub mod hub_credentials_server {
                 max_encoding_message_size: None,
             }
         }
-        pub fn with_interceptor<F>(inner: T, interceptor: F) -> InterceptedService<Self, F>
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
         where
             F: tonic::service::Interceptor,
         {
@@ -3547,7 +4635,10 @@ pub mod hub_credentials_server {
         type Response = http::Response<tonic::body::Body>;
         type Error = std::convert::Infallible;
         type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<std::result::Result<(), Self::Error>> {
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
             Poll::Ready(Ok(()))
         }
         fn call(&mut self, req: http::Request<B>) -> Self::Future {
@@ -3555,12 +4646,24 @@ pub mod hub_credentials_server {
                 "/isthmus.hub.v1.HubCredentials/CreateCredential" => {
                     #[allow(non_camel_case_types)]
                     struct CreateCredentialSvc<T: HubCredentials>(pub Arc<T>);
-                    impl<T: HubCredentials> tonic::server::UnaryService<super::CreateCredentialRequest> for CreateCredentialSvc<T> {
+                    impl<
+                        T: HubCredentials,
+                    > tonic::server::UnaryService<super::CreateCredentialRequest>
+                    for CreateCredentialSvc<T> {
                         type Response = super::CreateCredentialResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::CreateCredentialRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CreateCredentialRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCredentials>::create_credential(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCredentials>::create_credential(&inner, request)
+                                    .await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3573,8 +4676,14 @@ pub mod hub_credentials_server {
                         let method = CreateCredentialSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3583,12 +4692,24 @@ pub mod hub_credentials_server {
                 "/isthmus.hub.v1.HubCredentials/ListCredentials" => {
                     #[allow(non_camel_case_types)]
                     struct ListCredentialsSvc<T: HubCredentials>(pub Arc<T>);
-                    impl<T: HubCredentials> tonic::server::UnaryService<super::ListCredentialsRequest> for ListCredentialsSvc<T> {
+                    impl<
+                        T: HubCredentials,
+                    > tonic::server::UnaryService<super::ListCredentialsRequest>
+                    for ListCredentialsSvc<T> {
                         type Response = super::ListCredentialsResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::ListCredentialsRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListCredentialsRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCredentials>::list_credentials(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCredentials>::list_credentials(&inner, request)
+                                    .await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3601,8 +4722,14 @@ pub mod hub_credentials_server {
                         let method = ListCredentialsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
@@ -3611,12 +4738,24 @@ pub mod hub_credentials_server {
                 "/isthmus.hub.v1.HubCredentials/RevokeCredential" => {
                     #[allow(non_camel_case_types)]
                     struct RevokeCredentialSvc<T: HubCredentials>(pub Arc<T>);
-                    impl<T: HubCredentials> tonic::server::UnaryService<super::RevokeCredentialRequest> for RevokeCredentialSvc<T> {
+                    impl<
+                        T: HubCredentials,
+                    > tonic::server::UnaryService<super::RevokeCredentialRequest>
+                    for RevokeCredentialSvc<T> {
                         type Response = super::RevokeCredentialResponse;
-                        type Future = BoxFuture<tonic::Response<Self::Response>, tonic::Status>;
-                        fn call(&mut self, request: tonic::Request<super::RevokeCredentialRequest>) -> Self::Future {
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RevokeCredentialRequest>,
+                        ) -> Self::Future {
                             let inner = Arc::clone(&self.0);
-                            let fut = async move { <T as HubCredentials>::revoke_credential(&inner, request).await };
+                            let fut = async move {
+                                <T as HubCredentials>::revoke_credential(&inner, request)
+                                    .await
+                            };
                             Box::pin(fut)
                         }
                     }
@@ -3629,20 +4768,38 @@ pub mod hub_credentials_server {
                         let method = RevokeCredentialSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(accept_compression_encodings, send_compression_encodings)
-                            .apply_max_message_size_config(max_decoding_message_size, max_encoding_message_size);
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
                         let res = grpc.unary(method, req).await;
                         Ok(res)
                     };
                     Box::pin(fut)
                 }
-                _ => Box::pin(async move {
-                    let mut response = http::Response::new(tonic::body::Body::default());
-                    let headers = response.headers_mut();
-                    headers.insert(tonic::Status::GRPC_STATUS, (tonic::Code::Unimplemented as i32).into());
-                    headers.insert(http::header::CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
-                    Ok(response)
-                }),
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
             }
         }
     }

@@ -78,7 +78,10 @@ pub struct GroupSelector {
     #[prost(string, tag = "1")]
     pub service_account: ::prost::alloc::string::String,
     #[prost(btree_map = "string, string", tag = "2")]
-    pub labels: ::prost::alloc::collections::BTreeMap<::prost::alloc::string::String, ::prost::alloc::string::String>,
+    pub labels: ::prost::alloc::collections::BTreeMap<
+        ::prost::alloc::string::String,
+        ::prost::alloc::string::String,
+    >,
     #[prost(string, tag = "3")]
     pub locality: ::prost::alloc::string::String,
     /// Pods that have one of these labels, each "key=value", are not in the group.
