@@ -116,9 +116,7 @@ impl DebugState {
         let listed = record.fenced.iter().find(|it| it.instance.as_ref().is_some_and(|it| it.id == own.instance.id));
         let facts = Arc::clone(&self.facts.borrow());
         let scopes = facts.accepted.members.iter().filter_map(|(name, it)| Some((name.clone(), it.scope.clone()?)));
-        let sees = facts.accepted.members.iter().map(|(name, it)| (name.clone(), it.bundle.present));
         Membership {
-            sees: sees.chain((!record.name.is_empty()).then(|| (cluster.clone(), true))).collect_tree(),
             scopes_in_effect: scopes.chain(record.scope_record().map(|it| (cluster, it))).collect_tree(),
             witness: listed.and_then(|it| it.witness.clone()),
             instance: own.instance.id,

@@ -16,7 +16,7 @@ use identity::{Credentials, Svid, TrustBundles};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::facts::HubMirror;
+use crate::facts::{HubMirror, RemoteFacts};
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 pub(crate) use cadence::Cadence;
@@ -36,6 +36,7 @@ pub(crate) struct HubConnector {
     pub(crate) svid: watch::Receiver<Option<Arc<Svid>>>,
     pub(crate) lease: LeaseKeeper,
     pub(crate) mirror: watch::Sender<Option<Arc<HubMirror>>>,
+    pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
     pub(crate) metrics: Metrics,
     pub(crate) leadership: Leadership,
     pub(crate) shutdown: CancellationToken,
@@ -118,7 +119,7 @@ impl HubConnector {
         mirror: &mut HubMirror,
         backoff: &mut Backoff,
     ) -> Result<(), HubError> {
-        let position = hub_client::WatchPosition { revision: mirror.revision, history_id: mirror.history_id.clone() };
+        let position = self.facts.borrow().history.position(mirror);
         let mut watch = client.resume(position).await?;
         loop {
             let message = watch.next().await?;

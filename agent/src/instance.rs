@@ -10,7 +10,7 @@ use mesh::timers::HANDOVER_GRACE;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-/// How often the holder marks its stored state. A younger snapshot is recognized at the next mark.
+/// How often the holder marks its stored state, unless the hub asks for a mark earlier.
 pub(crate) const MARK_INTERVAL: Duration = Duration::from_secs(60);
 
 const OUTDATED: &str = "the hub has seen newer state of this member than this agent has\n\
@@ -53,6 +53,10 @@ pub(crate) struct OwnInstance {
     pub(crate) lineage: Lineage,
     /// Whether the hub has found the lineage outdated, once it has seen it.
     is_outdated: Option<bool>,
+    /// See [`RenewLeaseResponse::is_mark_due`].
+    is_mark_due: bool,
+    /// See [`RenewLeaseResponse::awaits_mark`].
+    awaits_mark: bool,
     pub(crate) standing: Standing,
     pub(crate) verdict: Option<Verdict>,
     /// Why the last renewal of the lease failed.
@@ -81,8 +85,13 @@ impl OwnInstance {
             let branch = now_ns.max(branched_at_ns.unwrap_or(0).saturating_add(1));
             return Some(Lineage { branched_at_ns: Some(branch), ..self.lineage });
         }
-        let is_due = self.standing == Standing::Serving && (mark_count == 0 || age >= MARK_INTERVAL);
-        is_due.then(|| Lineage { mark_count: mark_count.saturating_add(1), marked_at_ns: now_ns, branched_at_ns })
+        let is_due = self.is_mark_due || mark_count == 0 || age >= MARK_INTERVAL;
+        let may_mark = self.standing == Standing::Serving && !self.awaits_mark;
+        (is_due && may_mark).then(|| Lineage {
+            mark_count: mark_count.saturating_add(1),
+            marked_at_ns: now_ns,
+            branched_at_ns,
+        })
     }
 
     /// Adopts a stored lineage, unless the store has gone back beneath a running agent. Returns whether it did.
@@ -122,6 +131,8 @@ impl OwnInstance {
         if answer.is_outdated {
             return;
         }
+        self.is_mark_due = answer.is_mark_due;
+        self.awaits_mark = answer.awaits_mark;
         let known_ms = self.verdict.as_ref().map_or(0, |it| it.held_since_ms);
         let standing = match answer.standing() {
             hub::Standing::Serving => Standing::Serving,
@@ -147,7 +158,9 @@ impl OwnInstance {
     }
 
     pub(crate) fn may_publish(&self) -> bool {
-        matches!(self.standing, Standing::Serving | Standing::Untracked) && self.is_outdated != Some(true)
+        matches!(self.standing, Standing::Serving | Standing::Untracked)
+            && self.is_outdated != Some(true)
+            && !self.awaits_mark
     }
 
     /// A waiting instance stays open, because it may be the original after a reboot. The callers' gateways decide.
@@ -202,6 +215,21 @@ mod tests {
         assert!(own.follow(own.next_lineage(MARK_INTERVAL, 2).unwrap()));
         assert!(!own.follow(Lineage::default()), "etcd is restored beneath it");
         assert_eq!((own.instance.id.as_str(), own.lineage.mark_count, own.may_publish()), ("a", 2, true));
+    }
+
+    #[test]
+    fn the_leader_marks_for_a_new_agent_which_neither_publishes_nor_marks_meanwhile() {
+        let now = Instant::now();
+        let mut leader = serving();
+        assert!(leader.follow(leader.next_lineage(Duration::ZERO, 1).unwrap()));
+        let mut new = start("a", &leader);
+        new.handle_answer(&RenewLeaseResponse { awaits_mark: true, ..answer(hub::Standing::Serving, 7) }, now);
+        assert_eq!((new.may_publish(), new.next_lineage(MARK_INTERVAL, 2)), (false, None));
+        assert_eq!(new.fence(now), leader.fence(now), "it may be a replica, so its proxies serve");
+
+        leader.handle_answer(&RenewLeaseResponse { is_mark_due: true, ..answer(hub::Standing::Serving, 7) }, now);
+        assert!(leader.follow(leader.next_lineage(Duration::ZERO, 2).unwrap()));
+        assert_eq!(leader.next_lineage(Duration::ZERO, 3), None);
     }
 
     #[test]

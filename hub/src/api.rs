@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
 use crate::node::Node;
-use crate::peer::{NodeRequest, NodeResponse};
+use crate::peer::NodeRequest;
 use crate::signed_facts;
 use crate::trust::NodeTrust;
 use crate::watch::{self, Feed, WatchStream};
@@ -91,25 +91,18 @@ impl Hub for HubService {
             Some(claim) => NodeRequest::Claim {
                 cluster: cluster.clone(),
                 reach: wire::members::reach(&claim),
-                mark: hub_state::Mark { count: claim.mark_count, at_ns: claim.marked_at_ns },
+                claimant: wire::members::claimant(&claim),
                 claim: wire::members::claim(claim)?,
             },
             None => NodeRequest::RenewLease { cluster: cluster.clone() },
         };
         let answer = self.node.consensus().execute(renewal).await?;
-        let (standing, held_since_ms) = match answer {
-            NodeResponse::Claimed { standing, held_since_ms } => (wire::members::to_standing(standing), held_since_ms),
-            NodeResponse::Outdated => (pb::Standing::Waiting, 0),
-            _ => (pb::Standing::Unspecified, 0),
-        };
         Ok(Response::new(pb::RenewLeaseResponse {
-            standing: standing.into(),
-            is_outdated: matches!(answer, NodeResponse::Outdated),
-            held_since_ms,
             ttl_ms: u64::try_from(self.node.consensus().settings.lease_ttl.as_millis()).unwrap_or(u64::MAX),
             hub_addresses: self.node.api_addresses(),
             version,
             quota: Some(self.node.replica().read(|state| wire::to_quota(state, &cluster))),
+            ..wire::members::to_verdict(&answer)
         }))
     }
 

@@ -105,12 +105,13 @@ async fn assert_holds(scenario: &Scenario) {
 }
 
 /// The clusters that answer the partner's calls. A failure is an empty name.
-async fn servers(scenario: &Scenario, calls: usize) -> Vec<String> {
+pub async fn servers(scenario: &Scenario, calls: usize) -> Vec<String> {
     let outcomes = call_many(&scenario.call_from("partner/web", API), calls, 8).await;
     count_by(&outcomes, |it| it.answer.whoami.cluster.clone()).into_keys().collect()
 }
 
-async fn until_served_by(scenario: &Scenario, expected: &[&str]) {
+/// Waits until exactly these clusters answer the partner's calls.
+pub async fn until_served_by(scenario: &Scenario, expected: &[&str]) {
     eventually(&format!("{expected:?} serve"), PATIENCE, async || {
         let found = servers(scenario, 40).await;
         (found == expected).then_some(()).ok_or(format!("{found:?}"))

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use api::hub::{Key, Kind, Lease, Resource};
 use api::trust::{Bundle, Export, GatewaySet, Signed};
+use hub_client::WatchPosition;
 use mesh::CollectTree as _;
 use mesh::model::ClusterName;
 use prost::Message;
@@ -24,6 +25,9 @@ const UNLISTED_WAIT_MS: u64 = 600_000;
 pub(crate) struct History {
     /// The hub's history id, hexadecimal; empty at feature level 1. `None` before the first contact.
     id: Option<String>,
+    /// How often the hub has restricted a member in that history.
+    #[serde(default)]
+    restriction_count: u64,
     /// Clusters about which the hub is behind.
     pub(crate) awaited: BTreeMap<ClusterName, AwaitedCluster>,
 }
@@ -88,7 +92,18 @@ impl History {
             let next = if is_restored { found } else { self.awaited.get(cluster)?.narrowed_to(found)? };
             (!next.facts.is_empty() && !next.is_overdue(now_ms)).then(|| (cluster.clone(), next))
         });
-        Self { awaited: awaited.collect_tree(), id: Some(id) }
+        Self { awaited: awaited.collect_tree(), id: Some(id), restriction_count: mirror.restriction_count }
+    }
+
+    /// Where to resume the watch. An empty mirror needs a snapshot, but the hub must learn what the agent has stored.
+    pub(crate) fn position(&self, mirror: &HubMirror) -> WatchPosition {
+        let HubMirror { revision, restriction_count, .. } = *mirror;
+        if revision > 0 || self.restriction_count == 0 {
+            return WatchPosition { revision, history_id: mirror.history_id.clone(), restriction_count };
+        }
+        let history_id =
+            self.id.as_deref().and_then(|id| u128::from_str_radix(id, 16).ok()).unwrap_or(0).to_be_bytes().to_vec();
+        WatchPosition { revision, history_id, restriction_count: self.restriction_count }
     }
 
     /// Whether the accepted fact stays as it is, whatever the hub has under the key.

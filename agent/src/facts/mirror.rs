@@ -13,6 +13,8 @@ pub(crate) struct HubMirror {
     pub(crate) revision: u64,
     /// The history that the revision belongs to; empty at feature level 1.
     pub(crate) history_id: Vec<u8>,
+    /// See [`WatchResponse::restriction_count`].
+    pub(crate) restriction_count: u64,
     /// By kind, cluster and name: bundles come before what depends on them.
     pub(crate) resources: BTreeMap<(i32, String, String), Resource>,
 }
@@ -33,6 +35,7 @@ impl HubMirror {
         }
         self.revision = message.revision;
         self.history_id = message.history_id;
+        self.restriction_count = message.restriction_count;
     }
 
     /// One resource of a cluster.

@@ -45,6 +45,8 @@ pub(crate) struct LeaseKeeper {
     pub(crate) shortfall: Shortfall,
     pub(crate) reach: watch::Receiver<GatewayReach>,
     pub(crate) leadership: Leadership,
+    /// False for an agent with a data directory. It never runs beside its successor, so that one must not wait for it.
+    pub(crate) has_replicas: bool,
     pub(crate) metrics: Metrics,
 }
 
@@ -59,6 +61,7 @@ impl LeaseKeeper {
         let mut backoff = BACKOFF;
         let mut is_late = false;
         let agent = rand::random();
+        let started_at = Instant::now();
         loop {
             let mirror = self.mirror.borrow().clone();
             let own = self.own.borrow().clone();
@@ -70,7 +73,13 @@ impl LeaseKeeper {
             let is_prompt = !is_late && matches!(own.standing, Standing::Unknown | Standing::Waiting);
             let caller = if is_prompt { client.clone().with_deadline(PROMPT_DEADLINE) } else { client.clone() };
             let reached_tenures = self.reach.borrow().tenures(Instant::now().into_std());
-            let claim = InstanceClaim { reached_tenures, agent, ..own.claim(shortfall, is_late) };
+            let claim = InstanceClaim {
+                reached_tenures,
+                agent,
+                uptime_ms: started_at.elapsed().as_millis() as u64,
+                leads: self.has_replicas && self.leadership.leads(),
+                ..own.claim(shortfall, is_late)
+            };
             let renewed = caller.claim_lease(Some(claim)).await;
             self.answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
             match renewed {
@@ -116,7 +125,7 @@ impl LeaseKeeper {
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));
         self.metrics.renewed(record.map_or(0, |it| it.copies().count()));
         let ttl = if response.ttl_ms > 0 { Duration::from_millis(response.ttl_ms) } else { DEFAULT_TTL };
-        if response.standing() == api::hub::Standing::Waiting {
+        if response.standing() == api::hub::Standing::Waiting || response.awaits_mark || response.is_mark_due {
             SHORT_INTERVAL.min(ttl / 3)
         } else {
             self.cadence.renewal(ttl)

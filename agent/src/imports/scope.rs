@@ -7,11 +7,12 @@ use super::{AcceptancePolicy, AcceptedMember, Reason};
 /// The scope with which to compare an offered one. A member gets no rights from a scope that may have been narrowed unseen.
 pub(crate) fn last_known(member: Option<&AcceptedMember>, offered: Option<&ScopeRecord>) -> Option<ScopeRecord> {
     let is_visible = member.is_some_and(|it| it.bundle.present);
-    let Some(mut known) = member.and_then(|it| it.scope.clone()) else {
-        let is_restored = offered.is_some_and(|it| it.set_at_ms == ScopeRecord::RESTORED_MS);
-        return (is_restored && !is_visible)
-            .then(|| ScopeRecord { scope: Scope::default(), set_at_ms: ScopeRecord::WITHHELD_MS });
-    };
+    let known = member.and_then(|it| it.scope.clone());
+    let is_restored = |record: &ScopeRecord| record.set_at_ms == ScopeRecord::RESTORED_MS;
+    if !is_visible && offered.is_some_and(is_restored) && known.as_ref().is_none_or(is_restored) {
+        return Some(ScopeRecord { scope: Scope::default(), set_at_ms: ScopeRecord::WITHHELD_MS });
+    }
+    let mut known = known?;
     // A narrower scope can hide its member, and then never arrives.
     if !is_visible && offered.is_none_or(|it| it.set_at_ms < known.set_at_ms) {
         known.scope = Scope::default();
@@ -49,7 +50,9 @@ pub(crate) fn follow(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::imports::tests::policy;
+    use crate::facts::tests::{mirror, resource};
+    use crate::facts::{RemoteFacts, import};
+    use crate::imports::tests::{Signer, policy};
 
     fn record(may_import: &str, set_at_ms: u64) -> Option<ScopeRecord> {
         Some(ScopeRecord { scope: Scope { may_import: may_import.parse().unwrap(), ..Scope::default() }, set_at_ms })
@@ -63,6 +66,23 @@ mod tests {
         assert_eq!((&withheld, reason), (&record("", ScopeRecord::WITHHELD_MS), Some(Reason::RestoredScope)));
         assert_eq!(follow(&policy(), &west, withheld.as_ref(), record("a", 9)), (record("a", 9), None));
         assert_eq!(last_known(None, record("a", 9).as_ref()), None);
+    }
+
+    #[test]
+    fn a_member_that_was_out_of_sight_gets_no_right_from_a_second_restore() {
+        let west = Signer::new("west");
+        let scope = Some((&Scope::unrestricted()).into());
+        let record = api::hub::Cluster { scope, scope_set_at_ms: ScopeRecord::RESTORED_MS, ..Default::default() };
+        let known = vec![west.bundle(1), west.export(1)];
+        let restored = [known.clone(), vec![resource(api::hub::Kind::Cluster, "west", "", &record)]].concat();
+        let mut facts = RemoteFacts::default();
+        for (revision, (resources, expected)) in
+            [(known, 1), (restored.clone(), 1), (Vec::new(), 0), (restored, 0)].into_iter().enumerate()
+        {
+            facts = import(&facts, &policy(), &mirror(revision as u64 + 1, resources), 0);
+            let member = facts.accepted.members.values().next().unwrap();
+            assert_eq!(member.offered_to(&policy().own).count(), expected, "step {revision}");
+        }
     }
 
     #[test]

@@ -69,6 +69,7 @@ pub(super) fn start(
             shortfall(&own, hub)
         }),
         leadership: leadership.clone(),
+        has_replicas: wiring.cluster.is_some(),
         metrics: metrics.clone(),
     };
     let connector = HubConnector {
@@ -77,6 +78,7 @@ pub(super) fn start(
         svid: wiring.svid.clone(),
         lease,
         mirror: senders.mirror,
+        facts: receivers.facts.clone(),
         metrics: metrics.clone(),
         leadership: leadership.clone(),
         shutdown: stop.clone(),

@@ -203,6 +203,9 @@ pub struct WatchRequest {
     /// The client understands `WatchResponse.more`.
     #[prost(bool, tag = "3")]
     pub paged: bool,
+    /// The last `WatchResponse.restriction_count` of that history. It shows a restored hub that its backup lacks a scope.
+    #[prost(uint64, tag = "4")]
+    pub restriction_count: u64,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WatchResponse {
@@ -225,6 +228,9 @@ pub struct WatchResponse {
     /// The next message continues `put` and `deleted`. Apply nothing before the last page.
     #[prost(bool, tag = "7")]
     pub more: bool,
+    /// How often a member with all rights has been restricted.
+    #[prost(uint64, tag = "8")]
+    pub restriction_count: u64,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RenewLeaseRequest {
@@ -268,6 +274,11 @@ pub struct InstanceClaim {
     pub mark_count: u64,
     #[prost(fixed64, tag = "10")]
     pub marked_at_ns: u64,
+    /// How long the agent has run, and whether it holds the Lease on Kubernetes.
+    #[prost(uint64, tag = "11")]
+    pub uptime_ms: u64,
+    #[prost(bool, tag = "12")]
+    pub leads: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewLeaseResponse {
@@ -289,6 +300,12 @@ pub struct RenewLeaseResponse {
     /// The claim was ignored, because the instance has shown a later mark.
     #[prost(bool, tag = "7")]
     pub is_outdated: bool,
+    /// A new agent has the instance's id. The leading agent stores a mark now, which the agent of a snapshot cannot read.
+    #[prost(bool, tag = "8")]
+    pub is_mark_due: bool,
+    /// This is that new agent. It publishes nothing until it has read the mark.
+    #[prost(bool, tag = "9")]
+    pub awaits_mark: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateTokenRequest {

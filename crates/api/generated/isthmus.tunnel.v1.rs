@@ -72,6 +72,9 @@ pub struct ReverseHello {
     /// How long the process has run. A clone of its memory reports less than the original.
     #[prost(uint64, optional, tag = "5")]
     pub uptime_ms: ::core::option::Option<u64>,
+    /// A digest of its boot id and network namespace, which a restart keeps.
+    #[prost(fixed64, tag = "6")]
+    pub place: u64,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupSelector {

@@ -15,6 +15,8 @@ pub struct WatchPosition {
     pub revision: u64,
     /// The history that it belongs to; empty = not known.
     pub history_id: Vec<u8>,
+    /// See [`WatchRequest::restriction_count`].
+    pub restriction_count: u64,
 }
 
 /// A running watch. When [`next`](Watch::next) fails, resume from its [`position`](Watch::position): the client
@@ -30,13 +32,13 @@ pub struct Watch {
 impl HubClient {
     /// Watches from a revision (0: from the beginning). The caller resumes when the watch ends.
     pub async fn watch(&self, revision: u64) -> Result<Watch, HubError> {
-        self.resume(WatchPosition { revision, history_id: Vec::new() }).await
+        self.resume(WatchPosition { revision, ..WatchPosition::default() }).await
     }
 
     /// Watches from where an earlier watch ended. If the hub was restored meanwhile, a snapshot comes first.
     pub async fn resume(&self, position: WatchPosition) -> Result<Watch, HubError> {
-        let request =
-            WatchRequest { revision: position.revision, history_id: position.history_id.clone(), paged: true };
+        let WatchPosition { revision, history_id, restriction_count } = position.clone();
+        let request = WatchRequest { revision, history_id, paged: true, restriction_count };
         let watching = |channel, request| async move { rpc(channel).watch(request).await };
         let (node, stream) = self.call_with_failover(request, watching).await?;
         Ok(Watch { client: self.clone(), node, stream, pages: WatchPages::default(), position })
@@ -61,7 +63,11 @@ impl Watch {
             let page = self.next_page().await?;
             if let Some(message) = self.pages.push(page).map_err(|status| HubError::refused(&status))? {
                 self.client.update_addresses(&message.hub_addresses);
-                self.position = WatchPosition { revision: message.revision, history_id: message.history_id.clone() };
+                self.position = WatchPosition {
+                    revision: message.revision,
+                    history_id: message.history_id.clone(),
+                    restriction_count: message.restriction_count,
+                };
                 return Ok(message);
             }
         }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use api::tunnel::ReverseHello;
 use mesh::model::TrustDomain;
 use mesh::timers::HOLDER_WAIT;
-use mesh::transport::Rivals;
+use mesh::transport::{Greeting, Rivals};
 
 /// A trust domain from TLS, and the name that a gateway claims.
 type GatewayName = (TrustDomain, String);
@@ -15,6 +15,8 @@ type GatewayName = (TrustDomain, String);
 #[derive(Debug)]
 pub(crate) struct Holders {
     started_at: Instant,
+    /// See [`Greeting::place`].
+    pub(crate) place: u64,
     state: Mutex<State>,
 }
 
@@ -33,8 +35,15 @@ pub(super) struct Candidate<'a> {
 
 impl Default for Holders {
     fn default() -> Self {
-        Self { started_at: Instant::now(), state: Mutex::default() }
+        Self { started_at: Instant::now(), place: own_place(), state: Mutex::default() }
     }
+}
+
+fn own_place() -> u64 {
+    let boot = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
+    let namespace = std::fs::read_link("/proc/self/ns/net").unwrap_or_default();
+    let digest = identity::sha256(format!("{boot}{}", namespace.display()).as_bytes());
+    digest.first_chunk().copied().map_or(0, u64::from_be_bytes)
 }
 
 impl Holders {
@@ -63,9 +72,10 @@ impl Holders {
         self.observe(cluster, hello.tenure);
         let name = (cluster.clone(), hello.gateway.clone());
         let uptime = hello.uptime_ms.map(Duration::from_millis);
+        let greeting = Greeting { process: hello.instance, tenure: hello.tenure, uptime, place: hello.place };
         let mut state = self.state();
         let rivals = state.rivals.entry(name.clone()).or_default();
-        Candidate { holders: self, name, process: rivals.arrive(hello.instance, hello.tenure, uptime, Instant::now()) }
+        Candidate { holders: self, name, process: rivals.arrive(greeting, Instant::now()) }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, Mark, Reach, Standing};
+use hub_state::{Action, Claim, Claimant, Proof, Reach, Standing};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -19,8 +19,8 @@ impl Consensus {
             NodeRequest::Propose { actor, action } => self.handle_propose(actor, *action).await,
             NodeRequest::ReadIndex => self.handle_read_index().await,
             NodeRequest::RenewLease { cluster } => self.handle_renew_lease(cluster).await,
-            NodeRequest::Claim { cluster, claim, reach, mark } => {
-                self.handle_marked_claim(cluster, claim, reach, mark).await
+            NodeRequest::Claim { cluster, claim, reach, claimant } => {
+                self.handle_marked_claim(cluster, claim, reach, claimant).await
             }
             NodeRequest::AddMember { id, node } => self.handle_change(id, MemberChange::AddVoter(node)).await,
             NodeRequest::AddLearner { id, node } => self.handle_change(id, MemberChange::AddLearner(node)).await,
@@ -59,20 +59,25 @@ impl Consensus {
         cluster: ClusterName,
         claim: Claim,
         reach: Reach,
-        mark: Mark,
+        claimant: Claimant,
     ) -> Option<NodeResponse> {
+        let mark = claimant.mark;
         let instance = claim.instance.id.clone();
         let latest = self.replica.read(|state| state.mark(&cluster, &instance));
         if mark.is_behind(latest) {
             return self.confirmed_leadership().map(|_| NodeResponse::Outdated);
         }
         let answer = self.handle_claim(cluster.clone(), claim, reach).await?;
-        if mark != latest && matches!(answer, NodeResponse::Claimed { standing: Standing::Serving, .. }) {
+        let NodeResponse::Claimed { standing: standing @ Standing::Serving, held_since_ms, .. } = answer else {
+            return Some(answer);
+        };
+        let proof = self.leases.proof(self.confirmed_leadership(), &cluster, &instance, claimant)?;
+        if mark != latest {
             // A slow or full disk must cost no lease. The next renewal brings the mark again.
             let note = self.propose_own(Action::NoteMark { cluster, instance, mark });
             let _unrecorded = tokio::time::timeout(self.leases.check_interval(), note).await;
         }
-        Some(answer)
+        Some(NodeResponse::Claimed { standing, held_since_ms, proof })
     }
 
     /// Tries the claim on a copy of the instances, so that only a change goes through the log.
@@ -92,12 +97,20 @@ impl Consensus {
             } else if standing == Standing::Serving && !is_live {
                 Action::ReviveLease { cluster: cluster.clone() }
             } else {
-                return Some(NodeResponse::Claimed { standing, held_since_ms: after.held_since_ms });
+                return Some(NodeResponse::Claimed {
+                    standing,
+                    held_since_ms: after.held_since_ms,
+                    proof: Proof::None,
+                });
             };
             match self.propose_own(action).await? {
                 // Two agents of a copy may report different shortfalls, and must not overwrite each other for ever.
                 NodeResponse::Done if standing != Standing::Serving => {
-                    return Some(NodeResponse::Claimed { standing, held_since_ms: after.held_since_ms });
+                    return Some(NodeResponse::Claimed {
+                        standing,
+                        held_since_ms: after.held_since_ms,
+                        proof: Proof::None,
+                    });
                 }
                 NodeResponse::Done => {}
                 failure => return Some(failure),

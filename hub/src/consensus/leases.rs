@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use hub_state::{Claim, HolderSign, Instances, LeaseClock, Reach};
+use hub_state::{Claim, Claimant, HolderSign, Instances, LeaseClock, Proof, Reach};
 use mesh::model::ClusterName;
 use tokio::time::Instant;
 
@@ -55,6 +55,17 @@ impl Leases {
         instances: &Instances,
     ) -> Option<HolderSign> {
         self.with_clock(leadership, |clock, now| clock.handle_claim(cluster, claim, instances, now))
+    }
+
+    /// Records an agent of the holder; `None` without a leadership.
+    pub(super) fn proof(
+        &self,
+        leadership: Option<Vote>,
+        cluster: &ClusterName,
+        id: &str,
+        claimant: Claimant,
+    ) -> Option<Proof> {
+        self.with_clock(leadership, |clock, now| clock.handle_claimant(cluster, id, claimant, now))
     }
 
     /// Records what the gateways of a member reach.

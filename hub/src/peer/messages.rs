@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hub_state::{Action, Claim, FeatureLevel, HistoryId, Mark, Outcome, Reach, Refusal, Standing};
+use hub_state::{Action, Claim, Claimant, FeatureLevel, HistoryId, Outcome, Proof, Reach, Refusal, Standing};
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
@@ -56,8 +56,8 @@ pub(crate) enum NodeRequest {
         claim: Claim,
         /// What its gateways reach.
         reach: Reach,
-        /// The mark in its stored state.
-        mark: Mark,
+        /// Which of its agents calls.
+        claimant: Claimant,
     },
 }
 
@@ -79,7 +79,7 @@ pub(crate) enum NodeResponse {
     /// The leader has no space to write.
     DiskFull(String),
     /// The response to `Claim`.
-    Claimed { standing: Standing, held_since_ms: u64 },
+    Claimed { standing: Standing, held_since_ms: u64, proof: Proof },
     /// The response to a `Claim` whose mark is not the holder's latest.
     Outdated,
 }

@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, FactContent, Instance, Mark, Operation, Reach, Role, SignedFact, Standing, Statement};
+use hub_state::{
+    Action, Claim, Claimant, FactContent, Instance, Operation, Reach, Role, SignedFact, Standing, Statement,
+};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -20,7 +22,7 @@ pub(super) async fn claim(world: &World, cluster: &ClusterName, id: &str) -> Opt
         cluster: cluster.clone(),
         claim: Claim { instance, ..Claim::default() },
         reach: Reach::default(),
-        mark: Mark::default(),
+        claimant: Claimant::default(),
     };
     let listener = world.network.connect(world.dice.pick(&world.ids())).ok()?;
     match listener.serve(listener.node.execute(request)).await {

@@ -93,7 +93,12 @@ fn requests(level: FeatureLevel) -> Samples {
             cluster: "east".parse().unwrap(),
             claim: hub_state::Claim::default(),
             reach: hub_state::Reach::default(),
-            mark: hub_state::Mark { count: 2, at_ns: 3 },
+            claimant: hub_state::Claimant {
+                agent: 1,
+                mark: hub_state::Mark { count: 2, at_ns: 3 },
+                uptime_ms: 4,
+                leads: true,
+            },
         };
         samples.push(("Forward", envelope.wrap(&claim)));
     }
@@ -119,7 +124,11 @@ fn answers(level: FeatureLevel) -> Samples {
     ];
     samples.extend(forwarded.map(|answer| ("to Forward", format::encode(level, &answer))));
     if level >= FeatureLevel::MEMBER_CONTROLS {
-        let answer = NodeResponse::Claimed { standing: hub_state::Standing::Fenced, held_since_ms: 5 };
+        let answer = NodeResponse::Claimed {
+            standing: hub_state::Standing::Fenced,
+            held_since_ms: 5,
+            proof: hub_state::Proof::Wait,
+        };
         samples.extend([answer, NodeResponse::Outdated].map(|answer| ("to Forward", format::encode(level, &answer))));
     }
     samples

@@ -1,10 +1,12 @@
 //! The scopes and instances of members.
 
 use api::hub as pb;
-use hub_state::{Claim, FencedInstance, Instance, MemberDetails, Reach, Standing};
+use hub_state::{Claim, Claimant, FencedInstance, Instance, Mark, MemberDetails, Proof, Reach, Standing};
 use mesh::CollectTree as _;
 use mesh::model::Scope;
 use tonic::Status;
+
+use crate::peer::NodeResponse;
 
 const ID_MAX: usize = 64;
 const TEXT_MAX: usize = 200;
@@ -31,6 +33,11 @@ pub(crate) fn claim(claim: pb::InstanceClaim) -> Result<Claim, Status> {
     })
 }
 
+pub(crate) fn claimant(claim: &pb::InstanceClaim) -> Claimant {
+    let mark = Mark { count: claim.mark_count, at_ns: claim.marked_at_ns };
+    Claimant { agent: claim.agent, mark, uptime_ms: claim.uptime_ms, leads: claim.leads }
+}
+
 /// An invalid name is skipped, so that it costs no lease.
 pub(crate) fn reach(claim: &pb::InstanceClaim) -> Reach {
     let tenures = claim.reached_tenures.iter().filter_map(|(name, tenure)| Some((name.parse().ok()?, *tenure)));
@@ -42,7 +49,24 @@ fn printable(text: &str) -> String {
     text.chars().take(TEXT_MAX).map(|it| if it == ' ' || it.is_ascii_graphic() { it } else { '?' }).collect()
 }
 
-pub(crate) fn to_standing(standing: Standing) -> pb::Standing {
+/// The part of the response to a renewal that is about the instance.
+pub(crate) fn to_verdict(answer: &NodeResponse) -> pb::RenewLeaseResponse {
+    match *answer {
+        NodeResponse::Claimed { standing, held_since_ms, proof } => pb::RenewLeaseResponse {
+            standing: to_standing(standing).into(),
+            held_since_ms,
+            is_mark_due: proof == Proof::Mark,
+            awaits_mark: proof == Proof::Wait,
+            ..Default::default()
+        },
+        NodeResponse::Outdated => {
+            pb::RenewLeaseResponse { standing: pb::Standing::Waiting.into(), is_outdated: true, ..Default::default() }
+        }
+        _ => pb::RenewLeaseResponse::default(),
+    }
+}
+
+fn to_standing(standing: Standing) -> pb::Standing {
     match standing {
         Standing::Serving => pb::Standing::Serving,
         Standing::Waiting => pb::Standing::Waiting,

@@ -211,6 +211,11 @@ pub enum Action {
         /// Ignored unless it is later than the known one.
         mark: Mark,
     },
+    /// A member knows of more restrictions than the backup from which the hub was restored.
+    DoubtScopes {
+        /// Its [`crate::State::restriction_count`] from before the restore.
+        count: u64,
+    },
 }
 
 impl Action {
@@ -247,6 +252,7 @@ impl Action {
             | Self::ClaimName { .. }
             | Self::NoteStoppedInstance { .. }
             | Self::NoteMark { .. }
+            | Self::DoubtScopes { .. }
             | Self::HandOver { .. }
             | Self::OfInstance { .. } => FeatureLevel::MEMBER_CONTROLS,
         }
@@ -277,6 +283,7 @@ impl Action {
             Self::ClaimName { .. } => "claim-name",
             Self::NoteStoppedInstance { .. } => "note-stopped-instance",
             Self::NoteMark { .. } => "note-mark",
+            Self::DoubtScopes { .. } => "doubt-scopes",
             Self::HandOver { .. } => "hand-over",
             Self::OfInstance { action, .. } => action.name(),
         }

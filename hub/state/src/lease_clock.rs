@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use mesh::model::{ClusterName, Scope};
 use serde::{Deserialize, Serialize};
 
+use crate::agents::{Agents, Claimant, Proof};
 use crate::instances::{Claim, HolderSign, Instances};
 use crate::key::{Key, Kind};
 use crate::key_range;
@@ -23,6 +24,7 @@ pub struct LeaseClock {
     claims: BTreeMap<(ClusterName, String), Claimed>,
     /// The last report of each agent and its time, by cluster and [`Reach::agent`].
     reaches: BTreeMap<(ClusterName, u64), (Reach, u64)>,
+    agents: Agents,
 }
 
 /// The instances of other members that answer the gateways of one agent.
@@ -49,6 +51,7 @@ impl LeaseClock {
             renewed: BTreeMap::new(),
             claims: BTreeMap::new(),
             reaches: BTreeMap::new(),
+            agents: Agents::default(),
         }
     }
 
@@ -100,6 +103,12 @@ impl LeaseClock {
         }
     }
 
+    /// Records that an agent of the holder runs. An agent that runs calls within half of the time-to-live.
+    pub fn handle_claimant(&mut self, cluster: &ClusterName, id: &str, claimant: Claimant, now_ms: u64) -> Proof {
+        let alive_since_ms = now_ms.saturating_sub(self.ttl_ms / 2);
+        self.agents.handle_claim((cluster.clone(), id.to_owned()), claimant, alive_since_ms, now_ms)
+    }
+
     /// A member that reaches the gateways of the holder.
     fn witness(&self, cluster: &ClusterName, instances: &Instances, now_ms: u64) -> Option<&ClusterName> {
         self.reaches.iter().find_map(|((witness, _), (reach, at_ms))| {
@@ -113,6 +122,7 @@ impl LeaseClock {
     pub fn stopped(&mut self, resources: &Resources, now_ms: u64) -> Vec<(ClusterName, String)> {
         self.claims.retain(|_, claimed| now_ms <= claimed.last_ms + self.ttl_ms);
         self.reaches.retain(|_, (_, at_ms)| now_ms <= *at_ms + self.ttl_ms);
+        self.agents.forget_before(now_ms.saturating_sub(self.ttl_ms));
         if now_ms <= self.leading_since_ms + self.ttl_ms {
             return Vec::new();
         }

@@ -19,6 +19,7 @@
 
 mod access;
 mod address;
+mod agents;
 mod audit;
 mod authorize;
 pub mod backup;
@@ -49,6 +50,7 @@ mod visibility;
 
 pub use access::{AccessDenied, Permission};
 pub use address::{AddressRecord, SWEEP_INTERVAL, SWEEPS_UNTIL_RELEASE};
+pub use agents::{Claimant, Proof};
 pub use authorize::{Role, Verb, authorize};
 pub use command::{
     Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, NewToken, Operation, Outcome,
@@ -74,5 +76,6 @@ pub use resource::{ClusterRecord, FactContent, MemberDetails, Resource, Resource
 pub use row::RowError;
 pub use state::State;
 pub use state::former_members::Lineage;
+pub use state::restrictions::RestrictionCheck;
 pub use token::{PresentedToken, Token, TokenState, TokenUse};
 pub use validate::InvariantViolation;

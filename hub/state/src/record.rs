@@ -41,6 +41,7 @@ pub(crate) enum RecordKey {
     TokenScope(String),
     FormerScope(ClusterName),
     Marks(ClusterName),
+    Restrictions,
 }
 
 /// One record.
@@ -76,6 +77,8 @@ pub(crate) enum Record {
     FormerScope { cluster: ClusterName, scope: ScopeRecord },
     /// The latest marks of the instances that have held a member's name, by id and newest first.
     Marks { cluster: ClusterName, marks: Vec<(String, Mark)> },
+    /// How often a member with all rights has been restricted, and how often before the last restore.
+    Restrictions { count: u64, inherited: u64 },
 }
 
 impl Record {
@@ -96,6 +99,7 @@ impl Record {
             Self::TokenScope { token_id, .. } => RecordKey::TokenScope(token_id.clone()),
             Self::FormerScope { cluster, .. } => RecordKey::FormerScope(cluster.clone()),
             Self::Marks { cluster, .. } => RecordKey::Marks(cluster.clone()),
+            Self::Restrictions { .. } => RecordKey::Restrictions,
         }
     }
 }

@@ -13,6 +13,7 @@ mod nodes;
 mod quotas;
 mod raise;
 mod restore;
+pub(crate) mod restrictions;
 mod scopes;
 mod serials;
 mod tokens;

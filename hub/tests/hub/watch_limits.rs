@@ -32,7 +32,7 @@ async fn a_client_of_another_history_or_ahead_of_the_hub_gets_a_snapshot() {
     assert!(!first(position.clone()).await.snapshot);
     for foreign in [
         WatchPosition { history_id: vec![0; 16], ..position },
-        WatchPosition { revision: position.revision + 1000, history_id: Vec::new() },
+        WatchPosition { revision: position.revision + 1000, ..WatchPosition::default() },
     ] {
         let message = first(foreign).await;
         assert_eq!((message.snapshot, message.put.len(), &message.history_id), (true, 3, &position.history_id));

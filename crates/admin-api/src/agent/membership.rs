@@ -25,9 +25,6 @@ pub struct Membership {
     /// The scopes that this agent enforces, and its own.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub scopes_in_effect: BTreeMap<ClusterName, ScopeRecord>,
-    /// The members that the hub has shown to this agent, and whether it still does.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub sees: BTreeMap<ClusterName, bool>,
     /// Why the last call to the hub failed.
     pub hub_error: Option<String>,
 }

@@ -12,10 +12,23 @@ pub struct Rivals {
     chosen: Option<u64>,
 }
 
+/// What a process says about itself on each connection.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Greeting {
+    /// A random number.
+    pub process: u64,
+    /// See [`crate::model::MeshInfo::tenure`].
+    pub tenure: Option<u64>,
+    /// How long it has run.
+    pub uptime: Option<Duration>,
+    /// Stands for its kernel and network namespace. A restart keeps them, unlike a copy of a cluster.
+    pub place: u64,
+}
+
 #[derive(Debug, Clone, Copy)]
 struct Process {
-    /// See [`crate::model::MeshInfo::tenure`].
     tenure: Option<u64>,
+    place: u64,
     arrived_at: Instant,
     /// How long it had run when it arrived.
     uptime: Option<Duration>,
@@ -26,6 +39,12 @@ struct Process {
 }
 
 impl Process {
+    /// A copy from a snapshot of etcd has the tenure of its original until the hub has fenced it, but has started later.
+    fn may_displace(&self, running: &Self, now: Instant) -> bool {
+        let age = |it: &Self| it.uptime.map(|uptime| uptime.saturating_add(now - it.arrived_at));
+        self.tenure != running.tenure || self.place == running.place || age(self) > age(running)
+    }
+
     /// Its uptime when it was last heard, with a margin for a delayed greeting and for the drift of clocks.
     fn least_uptime(&self) -> Option<Duration> {
         let heard_for = self.heard_at - self.arrived_at;
@@ -35,13 +54,14 @@ impl Process {
 
 impl Rivals {
     /// A connection has sent its name. Returns the number under which its process is listed.
-    pub fn arrive(&mut self, mut id: u64, mut tenure: Option<u64>, uptime: Option<Duration>, now: Instant) -> u64 {
+    pub fn arrive(&mut self, greeting: Greeting, now: Instant) -> u64 {
+        let Greeting { process: mut id, mut tenure, uptime, place } = greeting;
         // A clone of the memory has the number and the tenure of its original, but has missed some time.
         if self.processes.get(&id).is_some_and(|known| uptime < known.least_uptime()) {
             id = !id;
             tenure = None;
         }
-        let new = Process { tenure, arrived_at: now, uptime, heard_at: now, connections: 0, is_copy: false };
+        let new = Process { tenure, place, arrived_at: now, uptime, heard_at: now, connections: 0, is_copy: false };
         let process = self.processes.entry(id).or_insert(new);
         process.tenure = tenure;
         process.heard_at = now;
@@ -73,7 +93,7 @@ impl Rivals {
         let running = chosen.filter(|it| now < it.heard_at + VACANT_SILENCE);
         let Some(process) = self.processes.get_mut(&id) else { return false };
         let is_entitled = match process.tenure {
-            Some(tenure @ 1..) => tenure >= newest_tenure,
+            Some(tenure @ 1..) => tenure >= newest_tenure && running.is_none_or(|it| process.may_displace(&it, now)),
             _ if self.chosen == Some(id) => true,
             Some(0) => {
                 process.is_copy |= running.is_some_and(|it| it.heard_at > process.arrived_at + HEARTBEAT_INTERVAL);
@@ -93,14 +113,18 @@ impl Rivals {
 mod tests {
     use super::*;
 
+    fn greeting(process: u64, tenure: Option<u64>, uptime: u64) -> Greeting {
+        Greeting { process, tenure, uptime: Some(Duration::from_secs(uptime)), place: 0 }
+    }
+
     /// The second in which a process is chosen that arrives after one with tenure 5, which falls silent at some time.
     fn chosen_at(tenure: Option<u64>, silent_from: u64, settled_at: u64) -> Option<u64> {
         let start = Instant::now();
         let at = |second| start + Duration::from_secs(second);
         let mut rivals = Rivals::default();
-        rivals.arrive(1, Some(5), None, start);
+        rivals.arrive(greeting(1, Some(5), 0), start);
         assert!(rivals.try_choose(1, 5, at(settled_at), start));
-        rivals.arrive(2, tenure, None, start);
+        rivals.arrive(greeting(2, tenure, 0), start);
         (0..60).find(|second| {
             rivals.hear(1, at(silent_from.min(*second)));
             rivals.try_choose(2, tenure.unwrap_or(0).max(5), at(settled_at), at(*second))
@@ -113,12 +137,28 @@ mod tests {
         let now = start + Duration::from_secs(100);
         for (name, uptime, expected) in [("it dials again", 109, true), ("a clone", 50, false)] {
             let mut rivals = Rivals::default();
-            rivals.arrive(1, Some(5), Some(Duration::from_secs(10)), start);
+            rivals.arrive(greeting(1, Some(5), 10), start);
             assert!(rivals.try_choose(1, 5, start, start));
             rivals.hear(1, now);
-            let id = rivals.arrive(1, Some(5), Some(Duration::from_secs(uptime)), now);
+            let id = rivals.arrive(greeting(1, Some(5), uptime), now);
             assert_eq!(rivals.try_choose(id, 5, start, now), expected, "{name}");
             assert!(rivals.is_chosen(1), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_copy_with_the_tenure_of_its_original_does_not_take_turns_with_it() {
+        let now = Instant::now();
+        let original = greeting(1, Some(5), 100);
+        let copy = Greeting { place: 9, ..greeting(2, Some(5), 10) };
+        for arrivals in [[original, copy], [copy, original]] {
+            let mut rivals = Rivals::default();
+            for greeting in arrivals {
+                let id = rivals.arrive(greeting, now);
+                rivals.try_choose(id, 5, now, now);
+            }
+            assert!(!rivals.try_choose(2, 5, now, now) && rivals.is_chosen(1), "{arrivals:?}");
+            assert!(rivals.try_choose(2, 5, now, now + VACANT_SILENCE), "it may be the original in a new sandbox");
         }
     }
 

@@ -2,7 +2,8 @@
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::{
-    addresses, credentials, instances, join, leases, membership, nodes, quotas, raise, scopes, tokens, transact,
+    addresses, credentials, instances, join, leases, membership, nodes, quotas, raise, restrictions, scopes, tokens,
+    transact,
 };
 use crate::command::{Action, ApplyResult, Command};
 use crate::drain::DrainOptions;
@@ -79,6 +80,7 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
         }
         Action::NoteStoppedInstance { cluster, instance } => instances::note_stopped(context, cluster, instance),
         Action::NoteMark { cluster, instance, mark } => instances::note_mark(context, cluster, instance, *mark),
+        Action::DoubtScopes { count } => restrictions::doubt(context, *count),
         Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
         Action::OfInstance { cluster, instance, action } => {
             context.state().check_instance(cluster, instance)?;

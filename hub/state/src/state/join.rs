@@ -34,6 +34,7 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
     check_bundle(join)?;
     check_members(context, join)?;
     serials::accept(context, &Key::Bundle(join.cluster.clone()), join.bundle.content.serial)?;
+    scopes::count_join(context, join);
     if context.state().is_versioned() {
         check_second_join(context.state(), join)?;
         former_members::claim_names(context, join)?;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use mesh::model::{ClusterName, Scope};
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::{raise, scopes};
+use super::{raise, restrictions, scopes};
 use crate::address::ADDRESSES_MAX;
 use crate::command::{Action, Command};
 use crate::feature_level::{FeatureLevel, HistoryId};
@@ -14,6 +14,8 @@ use crate::state::State;
 
 /// More than any hub writes in a millisecond, and few enough for revisions to stay exact in JSON.
 const REVISIONS_PER_MS: u64 = 1000;
+/// More than any hub writes in its life.
+const REVISIONS_UNREACHED: u64 = 1 << 32;
 /// More addresses than are allocated between a backup and its restore.
 const ADDRESSES_SKIPPED_MIN: u32 = 1 << 20;
 /// Up to this many more are skipped at random, so that two restores of one backup continue at different addresses.
@@ -44,8 +46,14 @@ impl State {
         nodes.into_iter().for_each(|id| context.delete_record(RecordKey::Node(id)));
         raise::migrate(&mut context, level, history_id);
         scopes::mark_restored(&mut context, narrowed);
+        restrictions::inherit(&mut context);
         context.end(&command, Ok(CommandEffect::Changed(description)));
         self
+    }
+
+    /// Whether this history, or an earlier one, began with a backup. No hub reaches such a revision by itself.
+    pub(super) fn is_restored(&self) -> bool {
+        self.meta.revision > REVISIONS_UNREACHED
     }
 }
 
@@ -55,6 +63,6 @@ fn revision_after_restore(revision: u64, now_ms: u64) -> u64 {
     match now_ms.saturating_mul(REVISIONS_PER_MS) {
         by_clock if by_clock > revision => by_clock,
         // The clock is behind that of an earlier restore.
-        by_clock => revision.saturating_add(by_clock).saturating_add(1 << 32),
+        by_clock => revision.saturating_add(by_clock).saturating_add(REVISIONS_UNREACHED),
     }
 }

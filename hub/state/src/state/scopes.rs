@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord};
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::serials;
+use super::{restrictions, serials};
 use crate::command::Join;
 use crate::key::{Key, Kind};
 use crate::key_range;
@@ -15,6 +15,10 @@ use crate::state::State;
 
 /// Any scope may have been narrowed since the backup, beyond the `narrowed` ones that are known.
 pub(super) fn mark_restored(context: &mut ApplyContext<'_>, narrowed: &BTreeMap<ClusterName, Scope>) {
+    let first = narrowed.keys().filter(|name| !context.state().is_restricted(name)).count();
+    if first > 0 {
+        restrictions::count(context, first as u64);
+    }
     let state = context.state();
     let members = state.of_kind(Kind::Cluster).filter_map(|(key, _)| key.cluster());
     let former = state.records.values().filter_map(|record| match record {
@@ -47,6 +51,9 @@ pub(super) fn set(
             Err(Refusal::Invalid { why: "the scope has changed meanwhile\nhint: run the command again".to_owned() })
         }
         None => {
+            if scope.restricts() && !context.state().is_restricted(cluster) {
+                restrictions::count(context, 1);
+            }
             replace(
                 context,
                 cluster,
@@ -78,6 +85,16 @@ pub(super) fn check_join(state: &State, Join { cluster, token_id, .. }: &Join) -
     Err(Refusal::Invalid {
         why: format!("the token would take {lost} from the running member {cluster}\nhint: {hint}"),
     })
+}
+
+/// Counts the join of a name that had all rights. No backup gives rights to a new name.
+pub(super) fn count_join(context: &mut ApplyContext<'_>, Join { cluster, token_id, .. }: &Join) {
+    let state = context.state();
+    let is_known =
+        state.cluster(cluster).is_some() || state.records.contains_key(&RecordKey::FormerMember(cluster.clone()));
+    if is_known && !state.is_restricted(cluster) && state.token_scope(token_id).is_some_and(Scope::restricts) {
+        restrictions::count(context, 1);
+    }
 }
 
 /// A join only narrows the scope that its name has. Returns the result.

@@ -6,6 +6,7 @@ use std::future::ready;
 use admin_api::agent::GetMembership;
 use api::hub::Cluster as Record;
 use mesh::CollectTree as _;
+use mesh::model::ScopeRecord;
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::commands::mesh::standing::copies_problem;
@@ -31,6 +32,15 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Chec
     for (cluster, answer) in clusters.iter().zip(futures_util::future::join_all(asked).await) {
         let problem = answer.ok().and_then(|it| it.problem(&cluster.name));
         checks.extend(problem.map(|it| row(format!("{}: instance", cluster.name), Verdict::Fail, it)));
+    }
+    let restored = records.iter().filter(|it| it.scope_set_at_ms == ScopeRecord::RESTORED_MS);
+    let restored = enforcement::some_of(&Vec::from_iter(restored.map(|it| it.name.clone())));
+    if !restored.is_empty() {
+        let seen = format!(
+            "the rights of {restored} come from a backup of the hub, so they gain no peers; hint: run `hubctl cluster \
+             scope` for each, with all four lists or --unrestricted"
+        );
+        checks.push(row("clusters: restored scopes".to_owned(), Verdict::Warn, seen));
     }
     let peers = records.iter().filter_map(|it| Some(enforcement::peers(&it.name, &it.restriction()?, records)));
     let peers: BTreeMap<_, _> = peers.flatten().map(|it| (&it.name, it)).collect_tree();

@@ -97,7 +97,7 @@ fn is_disconnected(answer: anyhow::Result<Membership>) -> bool {
     }
 }
 
-pub(super) fn some_of(names: &[String]) -> String {
+pub(in crate::commands) fn some_of(names: &[String]) -> String {
     let (named, others) = names.split_at(names.len().min(NAMED_MAX));
     named.join(", ") + &if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) }
 }

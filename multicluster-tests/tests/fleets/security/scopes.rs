@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use fleet::load::summarize;
-use multicluster_tests::scopes::{FLEET, assert_enforced};
+use multicluster_tests::scopes::{FLEET, assert_enforced, servers, until_served_by};
 use multicluster_tests::{REVIEWS, SMALL, Scenario, check_latency, require_postgresql, step};
 use rustix::process::Signal;
 
@@ -105,7 +105,7 @@ async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
     assert!(run("cluster scope west").await.contains("may-export (none)"));
 
     step("restores that can ask fewer and fewer members");
-    for (agent, expected) in [("west/agent", "west gets no rights"), ("east/agent", "cannot ask east, west")] {
+    for (agent, expected) in [("west/agent", "cannot ask west"), ("east/agent", "cannot ask east, west")] {
         for process in ["hub-1", agent] {
             scenario.fleet.signal(process, Signal::KILL).await.unwrap();
         }
@@ -126,4 +126,34 @@ async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
     assert!(run("cluster scope east --may-import=*").await.contains("may not be in effect in west"));
     let explain = format!("explain --from east/web --to {REVIEWS}:9080");
     until("explain says why", async || run(&explain).await.contains("outside may-call-as")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restore_returns_no_right_even_if_only_an_absent_member_has_seen_the_scope() {
+    let scenario = &Scenario::up(FLEET).await;
+    until_served_by(scenario, &["acme", "vendor"]).await;
+    let backup = scenario.test_file("backup").display().to_string();
+    scenario.ok(&["hub", "backup", &backup]).await;
+    scenario.ok(&["cluster", "scope", "acme", "--may-export=acme", "--peers=vendor"]).await;
+    until_served_by(scenario, &["vendor"]).await;
+
+    step("the restore can ask nobody, and the only peer of acme stays away");
+    for process in ["hub-1", "vendor/agent", "acme/agent", "partner/agent"] {
+        scenario.fleet.signal(process, Signal::KILL).await.unwrap();
+    }
+    scenario.ok(&["hub", "restore", &backup]).await;
+    for agent in ["acme/agent", "partner/agent"] {
+        scenario.fleet.start(agent, PATIENCE).await.unwrap();
+    }
+    let checked = async || String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
+    until("partner withholds the rights", async || checked().await.contains("has no rights here")).await;
+    assert!(checked().await.contains("the rights of acme, partner, vendor come from a backup"));
+    assert_eq!(servers(scenario, 200).await, ["vendor"]);
+
+    step("the operator decides");
+    for member in ["acme", "partner", "vendor"] {
+        scenario.ok(&["cluster", "scope", member, "--unrestricted"]).await;
+    }
+    until_served_by(scenario, &["acme", "vendor"]).await;
+    assert!(!checked().await.contains("come from a backup"));
 }

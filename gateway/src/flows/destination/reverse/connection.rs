@@ -50,8 +50,14 @@ impl ReverseConnection {
         let is_proxied = paths.proxy_to(target).is_some();
         let tenure = context.current_view().tenure();
         let uptime_ms = Some(paths.holders.uptime().as_millis() as u64);
-        let hello =
-            ReverseHello { gateway: context.name.clone(), is_proxied, instance: context.instance, tenure, uptime_ms };
+        let hello = ReverseHello {
+            gateway: context.name.clone(),
+            is_proxied,
+            instance: context.instance,
+            tenure,
+            uptime_ms,
+            place: paths.holders.place,
+        };
         heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
 
         let echoes = Arc::new(Echoes::default());

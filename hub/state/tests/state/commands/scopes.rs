@@ -1,6 +1,6 @@
 //! Scopes of members, and ceilings of token creators.
 
-use hub_state::{Action, ApplyResult, Command, Join, Key, Role, State, Viewer, projection};
+use hub_state::{Action, ApplyResult, Command, Join, Key, RestrictionCheck, Role, State, Viewer, projection};
 use mesh::model::{Scope, ScopeRecord};
 
 use super::support::*;
@@ -114,4 +114,68 @@ fn a_restore_takes_away_what_agents_have_seen_taken_away_and_adds_nothing() {
     let state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &narrowed);
     assert_eq!(["east", "west2"].map(|it| scope_of(&state, it).may_export.to_string()), ["b,c", "a"]);
     assert!(!state.resources().contains_key(&Key::Export(cluster("east"), "a/a".parse().unwrap())));
+}
+
+const EARLIER: [u8; 16] = [7; 16];
+
+fn restored(backup: &State, narrowed: &[(&str, Scope)]) -> State {
+    let narrowed = narrowed.iter().map(|(name, scope)| (cluster(name), scope.clone())).collect();
+    backup.clone().restored(hub_state::HistoryId([8; 16]), 1_800_000_000_000, "operator", &narrowed)
+}
+
+#[test]
+fn only_a_name_that_loses_all_rights_is_counted() {
+    let mut state = latest();
+    let join_with_scope = |state: &mut State, id: &str, serial| {
+        revision(apply(state, with_scope(token(id, "site", "site.demo"), scope(["a", "", "", "*"]))));
+        revision(apply(state, Action::Join(Join { bundle: bundle("site", "site.demo", serial), ..join(id, "site") })));
+    };
+    join_with_scope(&mut state, "1", 1);
+    revision(set(&mut state, "site", ["", "", "", "*"]));
+    revision(set(&mut state, "site", ["*"; 4]));
+    assert_eq!(state.restriction_count(), 0);
+    for step in departure("site") {
+        revision(apply(&mut state, step));
+    }
+    join_with_scope(&mut state, "2", 2);
+    revision(set(&mut state, "east", ["a", "", "", "*"]));
+    assert_eq!(state.restriction_count(), 2);
+}
+
+#[test]
+fn a_restored_hub_doubts_all_rights_once_a_member_knows_of_more_restrictions() {
+    let mut state = restored(&latest(), &[]);
+    let check = |state: &State, count| state.check_restrictions(&cluster("east"), &EARLIER, count);
+    assert_eq!([0, 1].map(|count| check(&state, count)), [RestrictionCheck::Complete, RestrictionCheck::Lost]);
+    revision(set(&mut state, "east", ["a", "", "", "*"]));
+    revision(set(&mut state, "east", ["*"; 4]));
+    assert_eq!(check(&state, 1), RestrictionCheck::Lost, "a later restriction does not make up for it");
+    assert_eq!(state.check_restrictions(&cluster("east"), &[8; 16], 1), RestrictionCheck::Complete);
+
+    revision(apply(&mut state, Action::DoubtScopes { count: 1 }));
+    let is_doubted = |name| state.scope_of_name(&cluster(name)).unwrap().set_at_ms == ScopeRecord::RESTORED_MS;
+    assert_eq!(["east", "west2"].map(is_doubted), [false, true]);
+    assert_eq!((check(&state, 1), state.restriction_count()), (RestrictionCheck::Complete, 2));
+}
+
+#[test]
+fn a_count_changes_nothing_if_it_is_accounted_for_or_may_be_a_lie() {
+    let limited = || scope(["a", "", "", "*"]);
+    let narrowed = restored(&latest(), &[("west2", limited())]);
+    for (name, state, member, count, expected) in [
+        ("hubctl has found the scope", &narrowed, "east", 1, RestrictionCheck::Complete),
+        ("hubctl has found one of two", &narrowed, "east", 2, RestrictionCheck::Lost),
+        ("a restricted member", &narrowed, "west2", 2, RestrictionCheck::Unconfirmed),
+        ("a hub that was never restored", &latest(), "east", 9, RestrictionCheck::Complete),
+        ("a backup of an older level", &restored(&versioned(), &[]), "east", 1, RestrictionCheck::Unconfirmed),
+        (
+            "no member has all rights",
+            &restored(&latest(), &[("east", limited()), ("west2", limited())]),
+            "west2",
+            9,
+            RestrictionCheck::Complete,
+        ),
+    ] {
+        assert_eq!(state.check_restrictions(&cluster(member), &EARLIER, count), expected, "{name}");
+    }
 }

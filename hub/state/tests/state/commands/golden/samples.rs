@@ -86,6 +86,7 @@ fn member_actions() -> Vec<Action> {
         Action::NoteMark { cluster: site(), instance: green(), mark: Mark { count: 1, at_ns: 2 } },
         Action::OfInstance { cluster: site(), instance: green(), action: Box::new(withdraw) },
         remove,
+        Action::DoubtScopes { count: 3 },
     ]
 }
 
