@@ -6,6 +6,7 @@
 pub(crate) mod conditions;
 mod groups;
 mod outbox;
+mod planned;
 mod quota;
 pub(crate) mod reconcile;
 mod refused;
@@ -62,36 +63,9 @@ pub fn plan_exports(
     let mut steps = Vec::new();
     // A new export waits for its routes, or a canary would get requests meanwhile.
     for (name, config) in configs {
-        let Some(service) = local.services.get(name) else { continue };
-        let Some(requested) = &service.export else { continue };
-        let routing = config::exported_routing(cluster, local, name, config);
         let previous = signed.get(name);
-        let created_at = requested.created_at.or(previous.map(|previous| previous.created_at)).unwrap_or(now);
-        let endpoints: Vec<_> = service.endpoints.iter().filter(|it| it.belongs_to(name.namespace())).collect();
-        let groups = groups::groups(&endpoints, labels, &routing);
-        let network = local.network.as_ref().filter(|_| service.headless && requested.unmeshed != Unmeshed::Deny);
-        let export = Export {
-            cluster: cluster.to_string(),
-            serial: 0,
-            namespace: name.namespace().to_string(),
-            name: name.name().to_owned(),
-            ports: service.ports.iter().map(Port::from).collect(),
-            pods: pods(name, service, &groups),
-            groups,
-            routes: routing.routes.iter().map(Into::into).collect(),
-            to_clusters: requested.to_clusters.iter().map(ToString::to_string).collect(),
-            created_at,
-            headless: service.headless,
-            session_affinity_seconds: service.session_affinity.unwrap_or(0),
-            labels: requested.labels.clone(),
-            annotations: requested.annotations.clone(),
-            node_local: service.node_local,
-            traffic_distribution: service.traffic_distribution.clone().unwrap_or_default(),
-            sctp_ports: sctp_ports(service),
-            target_ports: target_ports(service),
-            network: network.cloned().unwrap_or_default(),
-            unmeshed_pods: network.map(|_| unmeshed_pods(service)).unwrap_or_default(),
-        };
+        let created_at = previous.map_or(now, |previous| previous.created_at);
+        let Some(export) = requested_export((cluster, labels), local, (name, config), created_at) else { continue };
         match previous.map(|previous| Export { serial: 0, ..previous.clone() }) {
             Some(previous) if previous == export => {}
             previous => {
@@ -103,6 +77,44 @@ pub fn plan_exports(
     let wanted = |name: &ServiceName| local.services.get(name).is_some_and(|service| service.export.is_some());
     steps.extend(signed.keys().filter(|name| !wanted(name)).cloned().map(ExportChange::Withdraw));
     steps
+}
+
+/// The export of a service, without a serial. `created_at` applies if its ServiceExport has no time.
+fn requested_export(
+    (cluster, labels): (&ClusterName, &BTreeSet<String>),
+    local: &LocalCluster,
+    (name, config): (&ServiceName, &ServiceConfig),
+    created_at: u64,
+) -> Option<Export> {
+    let service = local.services.get(name)?;
+    let requested = service.export.as_ref()?;
+    let routing = config::exported_routing(cluster, &|name| local.services.get(name), name, config);
+    let created_at = requested.created_at.unwrap_or(created_at);
+    let endpoints: Vec<_> = service.endpoints.iter().filter(|it| it.belongs_to(name.namespace())).collect();
+    let groups = groups::groups(&endpoints, labels, &routing);
+    let network = local.network.as_ref().filter(|_| service.headless && requested.unmeshed != Unmeshed::Deny);
+    Some(Export {
+        cluster: cluster.to_string(),
+        serial: 0,
+        namespace: name.namespace().to_string(),
+        name: name.name().to_owned(),
+        ports: service.ports.iter().map(Port::from).collect(),
+        pods: pods(name, service, &groups),
+        groups,
+        routes: routing.routes.iter().map(Into::into).collect(),
+        to_clusters: requested.to_clusters.iter().map(ToString::to_string).collect(),
+        created_at,
+        headless: service.headless,
+        session_affinity_seconds: service.session_affinity.unwrap_or(0),
+        labels: requested.labels.clone(),
+        annotations: requested.annotations.clone(),
+        node_local: service.node_local,
+        traffic_distribution: service.traffic_distribution.clone().unwrap_or_default(),
+        sctp_ports: sctp_ports(service),
+        target_ports: target_ports(service),
+        network: network.cloned().unwrap_or_default(),
+        unmeshed_pods: network.map(|_| unmeshed_pods(service)).unwrap_or_default(),
+    })
 }
 
 /// Leaves exports as they are signed where a lost object may be why they differ: the gateways keep those services too.

@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::outbox::{Outbox, Subject};
+use super::planned::Planned;
 use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
 use super::saver::Saver;
@@ -30,7 +31,6 @@ use crate::source::Content;
 use crate::state;
 use crate::trust::authority::LiveAuthority;
 use crate::trust::peer_trust::PeerTrust;
-use config::local::LocalCluster;
 
 /// At most one publication of counts per export in this time, and the period of the timer.
 const COUNT_UPDATE_INTERVAL: Duration = Duration::from_secs(1);
@@ -47,7 +47,6 @@ pub(crate) struct Exporter {
     pub(crate) group_labels: BTreeSet<String>,
     /// For the revoked identities, which are announced with the gateways.
     pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
-    pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
     pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     pub(crate) client: watch::Receiver<Option<HubClient>>,
     pub(crate) own: watch::Receiver<OwnInstance>,
@@ -68,13 +67,28 @@ impl Exporter {
         let mut is_settled = false;
         let mut was_copy = false;
         let mut signed_under = None;
+        let mut planned = Planned::new(&self.cluster, Arc::default(), Arc::default());
+        let mut compared = None;
         loop {
+            let hub_resources = |mirror: &Option<Arc<HubMirror>>| mirror.as_ref().map(|it| Arc::clone(&it.resources));
             tokio::select! {
                 () = shutdown.cancelled() => return,
                 _ = timer.tick(), if !is_settled => {}
-                changed = self.content.changed() => if changed.is_err() { return },
-                changed = self.local.changed() => if changed.is_err() { return },
-                changed = self.mirror.changed() => if changed.is_err() { return },
+                changed = self.content.changed() => {
+                    let Ok(()) = changed else { return };
+                    let content = Arc::clone(&self.content.borrow_and_update());
+                    if is_settled && planned.follow(&self.cluster, &self.group_labels, &content) {
+                        continue;
+                    }
+                }
+                changed = self.mirror.changed() => {
+                    let Ok(()) = changed else { return };
+                    // The hub also announces revisions that change nothing for this cluster.
+                    let resources = hub_resources(&self.mirror.borrow_and_update());
+                    if is_settled && resources.zip(compared.as_ref()).is_some_and(|(new, old)| Arc::ptr_eq(&new, old)) {
+                        continue;
+                    }
+                }
                 Ok(()) = self.authority.changed() => {}
                 Ok(()) = self.client.changed() => {}
                 Ok(()) = self.own.changed() => {}
@@ -82,9 +96,12 @@ impl Exporter {
                 Ok(()) = self.trust.changed() => {}
                 () = self.leadership.changed() => {}
             }
-            self.content.mark_unchanged();
-            self.local.mark_unchanged();
-            self.mirror.mark_unchanged();
+            let content = Arc::clone(&self.content.borrow_and_update());
+            let configs = Arc::clone(&self.configs.borrow_and_update());
+            if !Arc::ptr_eq(&content, &planned.content) || !Arc::ptr_eq(&configs, &planned.configs) {
+                planned = Planned::new(&self.cluster, content, configs);
+            }
+            compared = hub_resources(&self.mirror.borrow_and_update());
             let is_copy = matches!(self.own.borrow().standing, Standing::Waiting | Standing::Fenced);
             was_copy |= is_copy;
             let record = self.mirror.borrow().as_ref().and_then(|it| it.member(self.signed_exports.borrow().cluster()));
@@ -98,7 +115,7 @@ impl Exporter {
                 // After a restore of the hub, importers expect a new serial for an export that a scope had withdrawn.
                 let has_new_scope = signed_under.zip(scope_time).is_some_and(|(old, new)| old != new);
                 let renews_all = has_new_scope || (was_copy && !is_copy);
-                let unsigned = self.sign(&mut published, quota.as_ref(), &mut saver, renews_all).await?;
+                let unsigned = self.sign(&planned, &mut published, quota.as_ref(), &mut saver, renews_all).await?;
                 was_copy = is_copy;
                 signed_under = scope_time.or(signed_under);
                 if is_copy {
@@ -138,12 +155,12 @@ impl Exporter {
     /// Signs what the manifests request and is not signed yet. Returns what it left out.
     async fn sign(
         &self,
+        Planned { content, configs, .. }: &Planned,
         published: &mut BTreeMap<ServiceName, Instant>,
         quota: Option<&ClusterQuota>,
         saver: &mut Saver,
         renews_all: bool,
     ) -> Result<Reasons, ReconcileError> {
-        let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
         let ca = Arc::clone(&self.authority.borrow().ca);
         let mut signed_exports = SignedExports::clone(&self.signed_exports.borrow());
@@ -154,8 +171,7 @@ impl Exporter {
         let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let now = Instant::now();
         let signed = signed_exports.exports();
-        let configs = Arc::clone(&self.configs.borrow());
-        let mut steps = plan_exports(&self.cluster, &self.group_labels, &content.local, &configs, &signed, unix);
+        let mut steps = plan_exports(&self.cluster, &self.group_labels, &content.local, configs, &signed, unix);
         super::keep_while_lost(&mut steps, &signed, &content.losses());
         let unsigned = quota::hold_back_signing(&mut steps, &signed, quota);
         steps.retain(|step| !is_rate_limited(step, published, now));

@@ -1,10 +1,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use mesh::model::{Namespace, Protocol, ServicePort, SpiffeId, TrustDomain};
+use mesh::model::{MeshInfo, Namespace, Protocol, ServicePort, SpiffeId, TrustDomain};
 use proptest::prelude::*;
 
 use super::*;
+use crate::compile::{Compiler, Sources};
+use crate::source::{Content, Files};
 use config::local::LocalExport;
 
 fn endpoint(pod: usize, account: &str, version: &str, ready: bool) -> Endpoint {
@@ -259,5 +261,69 @@ fn an_export_neither_appears_nor_disappears_before_its_routes_are_compiled() {
     let local = local(Vec::new(), true);
     for signed in [BTreeMap::new(), apply_changes(plan(&local, &BTreeMap::new()), BTreeMap::new())] {
         assert_eq!(plan_exports(&"east".parse().unwrap(), &by_default(), &local, &BTreeMap::new(), &signed, 0), []);
+    }
+}
+
+/// The exported Service `web` sends a part of its requests to `canary`. Nothing refers to `other`.
+fn cluster_with(change: impl FnOnce(String) -> String) -> (Arc<Content>, Arc<ExportedConfigs>) {
+    let service = |name: &str, selector: &str, address: &str| {
+        format!(
+            "---
+{{apiVersion: v1, kind: Service, metadata: {{name: {name}}}, spec: {{selector: {selector}, ports: [{{name: http, port: 80}}]}}}}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {{name: {name}, labels: {{kubernetes.io/service-name: {name}}}}}
+addressType: IPv4
+ports: [{{name: http, port: 80}}]
+endpoints: [{{addresses: [{address}]}}]
+"
+        )
+    };
+    let text = "
+{apiVersion: multicluster.x-k8s.io/v1beta1, kind: ServiceExport, metadata: {name: web}}
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: {name: web}
+spec: {hosts: [web], http: [{route: [{destination: {host: web}, weight: 90}, {destination: {host: canary}, weight: 10}]}]}
+"
+    .to_owned()
+        + &service("web", "{app: web}", "10.0.0.1")
+        + &service("canary", "{app: web, track: canary}", "10.0.0.2")
+        + &service("other", "{app: other}", "10.0.0.3");
+    let mut files = Files::default();
+    files.handle_scan(Ok([("all.yaml".to_owned(), change(text).into_bytes())].into()));
+    let mesh = MeshInfo {
+        mesh_id: "demo".parse().unwrap(),
+        cluster: "east".parse().unwrap(),
+        trust_domain: "east.demo".parse().unwrap(),
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: None,
+    };
+    let content = Arc::new(Content::of(&files, &mesh.trust_domain));
+    let compiler = Compiler::new(Sources::new(mesh, Arc::clone(&content)), &mut |_| BTreeMap::new());
+    (content, Arc::clone(compiler.exported_configs()))
+}
+
+#[test]
+fn only_a_change_that_can_alter_an_export_needs_a_round() {
+    let east = ClusterName::new("east").unwrap();
+    for (old, new, needs_round) in [
+        ("10.0.0.3", "10.0.0.9", false),
+        ("10.0.0.1", "10.0.0.9", false),
+        ("[10.0.0.1]}", "[10.0.0.1], conditions: {ready: false}}", true),
+        ("track: canary", "track: beta", true),
+        ("ServiceExport, metadata: {name: web}", "ServiceExport, metadata: {name: other}", true),
+    ] {
+        let (content, configs) = cluster_with(|text| text);
+        let exports = |it: &Content| plan_exports(&east, &by_default(), &it.local, &configs, &BTreeMap::new(), 0);
+        let (next, _) = cluster_with(|text| text.replace(old, new));
+        assert_ne!(content.local, next.local, "{new}");
+        assert_eq!(exports(&content) != exports(&next), needs_round, "{new}");
+        let mut planned = planned::Planned::new(&east, content, Arc::clone(&configs));
+        assert_eq!(!planned.follow(&east, &by_default(), &next), needs_round, "{new}");
     }
 }

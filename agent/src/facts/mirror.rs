@@ -1,6 +1,7 @@
 //! What the hub's watch has said so far.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use api::hub::{Cluster, Key, Kind, Resource, WatchResponse};
 use mesh::model::ClusterName;
@@ -15,22 +16,22 @@ pub(crate) struct HubMirror {
     pub(crate) history_id: Vec<u8>,
     /// See [`WatchResponse::restriction_count`].
     pub(crate) restriction_count: u64,
-    /// By kind, cluster and name: bundles come before what depends on them.
-    pub(crate) resources: BTreeMap<(i32, String, String), Resource>,
+    /// By kind, cluster and name: bundles come before what depends on them. The same `Arc` until one changes.
+    pub(crate) resources: Arc<BTreeMap<(i32, String, String), Resource>>,
 }
 
 impl HubMirror {
     /// Applies a message of the watch.
     pub(crate) fn handle_message(&mut self, message: WatchResponse) {
         if message.snapshot {
-            self.resources.clear();
+            self.resources = Arc::default();
         }
         for key in &message.deleted {
-            self.resources.remove(&index(key));
+            Arc::make_mut(&mut self.resources).remove(&index(key));
         }
         for resource in message.put {
             if let Some(key) = &resource.key {
-                self.resources.insert(index(key), resource);
+                Arc::make_mut(&mut self.resources).insert(index(key), resource);
             }
         }
         self.revision = message.revision;

@@ -44,7 +44,6 @@ pub(super) fn start(
         connectivity: config.connectivity.clone(),
         group_labels: config.group_labels.clone(),
         trust: receivers.trust.clone(),
-        local: receivers.local.clone(),
         mirror,
         client,
         own: receivers.own.clone(),

@@ -63,7 +63,6 @@ impl Agent {
         let gateways =
             vec![GatewayConfig { name: gateway.to_owned(), hbone, quic: "127.0.0.1:2".to_owned(), tcp: None }];
         let content = watch::Sender::new(Arc::new(Content { gateways, ..Content::default() }));
-        let local = watch::Sender::new(Arc::default());
         let exporter = Exporter {
             own: watch::channel(Default::default()).1,
             connectivity: Default::default(),
@@ -73,7 +72,6 @@ impl Agent {
             content: content.subscribe(),
             configs: watch::channel(Arc::default()).1,
             group_labels: BTreeSet::new(),
-            local: local.subscribe(),
             mirror: self.mirror.subscribe(),
             client: watch::channel(None).1,
             signed_exports,
@@ -82,7 +80,7 @@ impl Agent {
         };
         telemetry::spawn(async move {
             exporter.run(CancellationToken::new()).await;
-            drop((content, local));
+            drop(content);
         });
         signed
     }

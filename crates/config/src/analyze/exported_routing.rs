@@ -7,7 +7,7 @@ use mesh::model::{ClusterName, HASHED_PODS_MAX, ObjectRef, ServiceConfig, Servic
 
 use super::findings::Findings;
 use crate::compile::configured::Configured;
-use crate::compile::exported::{exported_routing, has_hash, routing_among};
+use crate::compile::exported::{exported_routing, has_hash};
 use crate::finding::codes;
 use crate::resolve::input::Input;
 use crate::resolve::store::Store;
@@ -22,7 +22,8 @@ pub(super) struct Hashing {
 }
 
 pub(super) fn check(store: &Store, name: &ServiceName, config: &ServiceConfig, found: &mut Findings) {
-    let routing = routing_among(&store.mesh.cluster, &|name| store.services_with_endpoints().get(name), name, config);
+    let routing =
+        exported_routing(&store.mesh.cluster, &|name| store.services_with_endpoints().get(name), name, config);
     found.0.extend(routing.findings);
     if routing.lists_pods && store.endpoints(name).iter().filter(|it| it.ready).count() > HASHED_PODS_MAX {
         let message = format!("sticky sessions from other clusters use only {HASHED_PODS_MAX} of the pods of {name}");
@@ -37,7 +38,9 @@ impl Hashing {
         let config = |name: &ServiceName| configured.services.get(name).unwrap_or(&unconfigured);
         let mut hashing = Self::default();
         for (name, _) in input.local.services.iter().filter(|(_, it)| it.export.is_some() && !it.headless) {
-            if !exported_routing(&input.mesh.cluster, input.local, name, config(name)).lists_pods {
+            if !exported_routing(&input.mesh.cluster, &|name| input.local.services.get(name), name, config(name))
+                .lists_pods
+            {
                 hashing.without_pods.insert(name.clone());
             }
         }

@@ -11,7 +11,7 @@ use mesh::model::{
 };
 
 use crate::finding::Finding;
-use crate::resolve::local::{LocalCluster, LocalService};
+use crate::resolve::local::LocalService;
 use splits::ExportedService;
 
 /// How clients in other clusters choose among the pods of one exported service.
@@ -28,17 +28,8 @@ pub struct ExportedRouting {
 }
 
 /// The routing of a service's export. It is empty if the service is not exported, or if its export has opted out.
-pub fn exported_routing(
-    cluster: &ClusterName,
-    local: &LocalCluster,
-    name: &ServiceName,
-    config: &ServiceConfig,
-) -> ExportedRouting {
-    routing_among(cluster, &|name| local.services.get(name), name, config)
-}
-
-/// The same, with a function that finds the local services.
-pub(crate) fn routing_among<'a>(
+/// `services` finds the local services.
+pub fn exported_routing<'a>(
     cluster: &'a ClusterName,
     services: &'a dyn Fn(&ServiceName) -> Option<&'a LocalService>,
     name: &'a ServiceName,

@@ -11,6 +11,7 @@ pub(super) const NAMESPACE: &str = "load";
 /// Callers subscribe to this many Services, beginning with `s0`.
 pub(super) const CALLED: usize = 21;
 const REPLICAS: usize = 5;
+const MCS: &str = "multicluster.x-k8s.io/v1beta1";
 const NETWORKING: &str = "networking.istio.io";
 const ROUTE: Kind = Kind { group: NETWORKING, name: "VirtualService" };
 const RULE: Kind = Kind { group: NETWORKING, name: "DestinationRule" };
@@ -76,6 +77,17 @@ impl Cluster {
         let scope = json!({"workloadSelector": {"labels": {"role": "caller"}}, "egress": [{"hosts": hosts}]});
         let all = (0..self.configured()).flat_map(objects).chain([self.object(SIDECAR, 0, scope)]);
         server.send(all.map(|object| object.create()));
+    }
+
+    /// The requests that export every Service.
+    pub(super) fn exports(self) -> impl Iterator<Item = Request> {
+        (0..self.services).map(move |service| {
+            let path = format!("/apis/{MCS}/namespaces/{}/serviceexports", self.namespace_of(service));
+            create(
+                &path,
+                &json!({"apiVersion": MCS, "kind": "ServiceExport", "metadata": {"name": format!("s{service}")}}),
+            )
+        })
     }
 
     /// How many Services have a route, a DestinationRule and a policy.

@@ -15,6 +15,7 @@ use crate::usage::{self, Profile};
 
 const CASES: [&str; 6] = ["start", "endpoint", "route", "policy", "webhook", "bulk apply"];
 const LONG_RUN: &str = "memory over 10,000 changes";
+const EXPORTED: &str = "every Service exported";
 /// Longer than either control plane waits for further changes, so that each change is handled alone.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
 /// Longer than the agent defers analysis and status after a change of configuration, with up to 1,000 Services.
@@ -66,6 +67,9 @@ pub(super) async fn measure(arguments: &Arguments) -> Vec<Table> {
     }
     if arguments.wants(LONG_RUN) {
         Box::pin(layouts[0].run(arguments, async |it| it.long_run(&mut tables.long_run).await)).await;
+    }
+    if arguments.wants(EXPORTED) {
+        Box::pin(layouts[0].run(arguments, async |it| it.exported(&mut tables.details).await)).await;
     }
     vec![tables.cpu, tables.footprint, tables.long_run, tables.details]
 }
@@ -131,13 +135,7 @@ impl Measurement<'_> {
             }
             let _profile = self.begin(change.name(), round);
             let before = self.read();
-            let count = 2 * self.arguments.seconds as usize;
-            for _ in 0..count {
-                tokio::join!(self.change_for_all(change), sleep(CHANGE_INTERVAL));
-            }
-            // The agent's pauses grow with the duration of its work.
-            let is_late = self.layout.cluster.services > 1000;
-            self.settle(if is_late { ANALYSIS_DELAY } else { STATUS_DELAY }).await;
+            let count = self.repeat(change).await;
             let after = self.read();
             self.note(&mut tables.cpu, change.name(), &after.cost_since(&before, &idle, count));
             let with_idle = after.cost_since(&before, &self.each(|_| 0.0), count);
@@ -146,6 +144,37 @@ impl Measurement<'_> {
         if self.wants("webhook") {
             let _profile = self.begin("webhook", round);
             self.webhook(&idle, tables).await;
+        }
+    }
+
+    /// Makes single changes, and waits for the deferred work. Returns their number.
+    async fn repeat(&mut self, change: Change) -> usize {
+        let count = 2 * self.arguments.seconds as usize;
+        for _ in 0..count {
+            tokio::join!(self.change_for_all(change), sleep(CHANGE_INTERVAL));
+        }
+        // The agent's pauses grow with the duration of its work.
+        let is_late = self.layout.cluster.services > 1000;
+        self.settle(if is_late { ANALYSIS_DELAY } else { STATUS_DELAY }).await;
+        count
+    }
+
+    /// Only the agent reads ServiceExports, so istiod is left out.
+    async fn exported(&mut self, table: &mut Table) {
+        for request in self.layout.cluster.exports() {
+            self.api.send(request).await;
+        }
+        self.settle(ANALYSIS_DELAY).await;
+        for round in 1..=self.arguments.rounds {
+            let idle = self.idle_ms_per_second(round).await;
+            let _profile = self.begin(EXPORTED, round);
+            let before = self.read();
+            let count = self.repeat(Change::Endpoint).await;
+            self.note(
+                table,
+                &format!("endpoint with {EXPORTED}, CPU ms"),
+                &self.read().cost_since(&before, &idle, count)[..1],
+            );
         }
     }
 

@@ -52,7 +52,8 @@ fn routing(objects: &[&str]) -> ExportedRouting {
     let local = local::build(&Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     let mut compiled = compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &[].into() });
     let name = "default/app".parse().unwrap();
-    exported_routing(&mesh.cluster, &local, &name, &compiled.services.remove(&name).unwrap_or_default())
+    let config = compiled.services.remove(&name).unwrap_or_default();
+    exported_routing(&mesh.cluster, &|name| local.services.get(name), &name, &config)
 }
 
 /// Ports, then the labels and the weight of each split, then the findings.
