@@ -173,7 +173,7 @@ pub enum Reason {
     },
     /// The hub has an older scope than the one in effect, which is given.
     #[error(
-        "the hub has an older and wider one than {0}, as after a restore; hint: set it again with `hubctl cluster scope`"
+        "the hub has an older and wider one than the rights in effect ({0}), as after a restore; hint: set it again with `hubctl cluster scope`"
     )]
     OlderScope(String),
     /// The only scope that this agent has seen comes from a backup of the hub.

@@ -13,6 +13,9 @@ use tokio::time::Instant;
 /// How often the holder marks its stored state, unless the hub asks for a mark earlier.
 pub(crate) const MARK_INTERVAL: Duration = Duration::from_secs(60);
 
+/// Replicas share a mark within a few renewals of the lease.
+const SHARED_MARK_DEADLINE: Duration = Duration::from_secs(20);
+
 const OUTDATED: &str = "the hub has seen newer state of this member than this agent has\n\
     hint: if this is a copy from a snapshot, stop it; otherwise, check that the agent can read and store its state";
 
@@ -55,8 +58,8 @@ pub(crate) struct OwnInstance {
     is_outdated: Option<bool>,
     /// See [`RenewLeaseResponse::is_mark_due`].
     is_mark_due: bool,
-    /// See [`RenewLeaseResponse::awaits_mark`].
-    awaits_mark: bool,
+    /// Since when the hub has answered with [`RenewLeaseResponse::awaits_mark`].
+    awaits_mark_since: Option<Instant>,
     pub(crate) standing: Standing,
     pub(crate) verdict: Option<Verdict>,
     /// Why the last renewal of the lease failed.
@@ -85,13 +88,9 @@ impl OwnInstance {
             let branch = now_ns.max(branched_at_ns.unwrap_or(0).saturating_add(1));
             return Some(Lineage { branched_at_ns: Some(branch), ..self.lineage });
         }
-        let is_due = self.is_mark_due || mark_count == 0 || age >= MARK_INTERVAL;
-        let may_mark = self.standing == Standing::Serving && !self.awaits_mark;
-        (is_due && may_mark).then(|| Lineage {
-            mark_count: mark_count.saturating_add(1),
-            marked_at_ns: now_ns,
-            branched_at_ns,
-        })
+        let is_time = (mark_count == 0 || age >= MARK_INTERVAL) && self.awaits_mark_since.is_none();
+        let is_due = self.standing == Standing::Serving && (is_time || self.is_mark_due);
+        is_due.then(|| Lineage { mark_count: mark_count.saturating_add(1), marked_at_ns: now_ns, branched_at_ns })
     }
 
     /// Adopts a stored lineage, unless the store has gone back beneath a running agent. Returns whether it did.
@@ -132,7 +131,7 @@ impl OwnInstance {
             return;
         }
         self.is_mark_due = answer.is_mark_due;
-        self.awaits_mark = answer.awaits_mark;
+        self.awaits_mark_since = answer.awaits_mark.then(|| self.awaits_mark_since.unwrap_or(now));
         let known_ms = self.verdict.as_ref().map_or(0, |it| it.held_since_ms);
         let standing = match answer.standing() {
             hub::Standing::Serving => Standing::Serving,
@@ -160,7 +159,12 @@ impl OwnInstance {
     pub(crate) fn may_publish(&self) -> bool {
         matches!(self.standing, Standing::Serving | Standing::Untracked)
             && self.is_outdated != Some(true)
-            && !self.awaits_mark
+            && self.awaits_mark_since.is_none()
+    }
+
+    /// Whether an older agent with this id has not shared a mark with this one, for longer than a replica needs.
+    pub(crate) fn is_contested(&self, now: Instant) -> bool {
+        self.awaits_mark_since.is_some_and(|since| now >= since + SHARED_MARK_DEADLINE)
     }
 
     /// A waiting instance stays open, because it may be the original after a reboot. The callers' gateways decide.
@@ -226,6 +230,7 @@ mod tests {
         new.handle_answer(&RenewLeaseResponse { awaits_mark: true, ..answer(hub::Standing::Serving, 7) }, now);
         assert_eq!((new.may_publish(), new.next_lineage(MARK_INTERVAL, 2)), (false, None));
         assert_eq!(new.fence(now), leader.fence(now), "it may be a replica, so its proxies serve");
+        assert_eq!([now, now + SHARED_MARK_DEADLINE].map(|at| new.is_contested(at)), [false, true]);
 
         leader.handle_answer(&RenewLeaseResponse { is_mark_due: true, ..answer(hub::Standing::Serving, 7) }, now);
         assert!(leader.follow(leader.next_lineage(Duration::ZERO, 2).unwrap()));

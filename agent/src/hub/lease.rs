@@ -9,7 +9,7 @@ use api::hub::{InstanceClaim, RenewLeaseResponse};
 use hub_client::HubClient;
 use mesh::model::ClusterName;
 use tokio::sync::watch;
-use tokio::time::{Instant, timeout};
+use tokio::time::Instant;
 
 use super::retry::{BACKOFF, reset_backoff_if_unreachable, wait_for_retry};
 use super::{Cadence, lineage};
@@ -76,8 +76,8 @@ impl LeaseKeeper {
             let claim = InstanceClaim {
                 reached_tenures,
                 agent,
-                uptime_ms: started_at.elapsed().as_millis() as u64,
-                leads: self.has_replicas && self.leadership.leads(),
+                uptime_ms: if self.has_replicas { started_at.elapsed().as_millis() as u64 + 1 } else { 0 },
+                leads: self.leadership.leads(),
                 ..own.claim(shortfall, is_late)
             };
             let renewed = caller.claim_lease(Some(claim)).await;
@@ -92,7 +92,13 @@ impl LeaseKeeper {
                     let holder = |mirror: &Option<Arc<HubMirror>>| mirror.as_ref()?.member(&self.cluster)?.holder;
                     let known = holder(&mirror);
                     let mut mirrors = self.mirror.clone();
-                    let _unchanged = timeout(interval, mirrors.wait_for(|it| holder(it) != known)).await.is_err();
+                    let mut changes = self.own.subscribe();
+                    tokio::select! {
+                        _ = mirrors.wait_for(|it| holder(it) != known) => {}
+                        // Another agent may wait until the hub has seen the new mark here.
+                        _ = changes.wait_for(|it| self.has_replicas && it.lineage != own.lineage) => {}
+                        () = tokio::time::sleep(interval) => {}
+                    }
                 }
                 Err(error) => {
                     is_late = true;
@@ -119,13 +125,17 @@ impl LeaseKeeper {
                 "this instance is fenced, because another has the cluster's name"
             );
         }
+        if next.is_contested(Instant::now()) && !self.own.borrow().is_contested(Instant::now() - 2 * SHORT_INTERVAL) {
+            let hint = "if this is a copy from a snapshot, stop it; otherwise, stop the older agent";
+            tracing::error!(hint, "an older agent of this cluster does not share this agent's stored state");
+        }
         let writer = next.may_publish().then(|| client.clone().with_instance(&next.instance.id));
         self.own.send_if_modified(|own| std::mem::replace(own, next) != *own);
         self.writer.send_if_modified(|known| std::mem::replace(known, writer).is_some() != known.is_some());
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));
         self.metrics.renewed(record.map_or(0, |it| it.copies().count()));
         let ttl = if response.ttl_ms > 0 { Duration::from_millis(response.ttl_ms) } else { DEFAULT_TTL };
-        if response.standing() == api::hub::Standing::Waiting || response.awaits_mark || response.is_mark_due {
+        if response.standing() == api::hub::Standing::Waiting || response.awaits_mark {
             SHORT_INTERVAL.min(ttl / 3)
         } else {
             self.cadence.renewal(ttl)

@@ -71,8 +71,9 @@ impl Consensus {
         let NodeResponse::Claimed { standing: standing @ Standing::Serving, held_since_ms, .. } = answer else {
             return Some(answer);
         };
-        let proof = self.leases.proof(self.confirmed_leadership(), &cluster, &instance, claimant)?;
-        if mark != latest {
+        let proof =
+            self.leases.proof(self.confirmed_leadership(), (cluster.clone(), instance.clone()), claimant, latest)?;
+        if mark != latest && !proof.must_wait {
             // A slow or full disk must cost no lease. The next renewal brings the mark again.
             let note = self.propose_own(Action::NoteMark { cluster, instance, mark });
             let _unrecorded = tokio::time::timeout(self.leases.check_interval(), note).await;
@@ -100,7 +101,7 @@ impl Consensus {
                 return Some(NodeResponse::Claimed {
                     standing,
                     held_since_ms: after.held_since_ms,
-                    proof: Proof::None,
+                    proof: Proof::default(),
                 });
             };
             match self.propose_own(action).await? {
@@ -109,7 +110,7 @@ impl Consensus {
                     return Some(NodeResponse::Claimed {
                         standing,
                         held_since_ms: after.held_since_ms,
-                        proof: Proof::None,
+                        proof: Proof::default(),
                     });
                 }
                 NodeResponse::Done => {}

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use hub_state::{Claim, Claimant, HolderSign, Instances, LeaseClock, Proof, Reach};
+use hub_state::{Claim, Claimant, HolderSign, Instances, LeaseClock, Mark, Proof, Reach};
 use mesh::model::ClusterName;
 use tokio::time::Instant;
 
@@ -61,11 +61,11 @@ impl Leases {
     pub(super) fn proof(
         &self,
         leadership: Option<Vote>,
-        cluster: &ClusterName,
-        id: &str,
+        instance: (ClusterName, String),
         claimant: Claimant,
+        recorded: Mark,
     ) -> Option<Proof> {
-        self.with_clock(leadership, |clock, now| clock.handle_claimant(cluster, id, claimant, now))
+        self.with_clock(leadership, |clock, now| clock.handle_claimant(instance, claimant, recorded, now))
     }
 
     /// Records what the gateways of a member reach.

@@ -127,7 +127,7 @@ fn answers(level: FeatureLevel) -> Samples {
         let answer = NodeResponse::Claimed {
             standing: hub_state::Standing::Fenced,
             held_since_ms: 5,
-            proof: hub_state::Proof::Wait,
+            proof: hub_state::Proof { is_mark_due: false, must_wait: true },
         };
         samples.extend([answer, NodeResponse::Outdated].map(|answer| ("to Forward", format::encode(level, &answer))));
     }

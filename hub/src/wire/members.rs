@@ -1,7 +1,7 @@
 //! The scopes and instances of members.
 
 use api::hub as pb;
-use hub_state::{Claim, Claimant, FencedInstance, Instance, Mark, MemberDetails, Proof, Reach, Standing};
+use hub_state::{Claim, Claimant, FencedInstance, Instance, Mark, MemberDetails, Reach, Standing};
 use mesh::CollectTree as _;
 use mesh::model::Scope;
 use tonic::Status;
@@ -55,8 +55,8 @@ pub(crate) fn to_verdict(answer: &NodeResponse) -> pb::RenewLeaseResponse {
         NodeResponse::Claimed { standing, held_since_ms, proof } => pb::RenewLeaseResponse {
             standing: to_standing(standing).into(),
             held_since_ms,
-            is_mark_due: proof == Proof::Mark,
-            awaits_mark: proof == Proof::Wait,
+            is_mark_due: proof.is_mark_due,
+            awaits_mark: proof.must_wait,
             ..Default::default()
         },
         NodeResponse::Outdated => {

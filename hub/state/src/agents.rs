@@ -1,6 +1,6 @@
 //! Tells a new replica of an agent from the agent of a snapshot that has not fallen behind yet (ADR 42).
 //!
-//! Both have the id and the mark of their instance. Only the replica reads the mark that the leading agent stores next.
+//! Both have the id and the mark of their instance. Only the replica shares the next mark with the older agents.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub struct Claimant {
     pub agent: u64,
     /// The mark in its stored state.
     pub mark: Mark,
-    /// How long it has run.
+    /// How long it has run. It is 0 outside Kubernetes, where an agent never runs beside its successor.
     pub uptime_ms: u64,
     /// It holds the Lease of its cluster's agents.
     pub leads: bool,
@@ -27,14 +27,11 @@ pub struct Claimant {
 
 /// What an agent must do to show that it shares its stored state with the other agents of its instance.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Proof {
-    /// Nothing.
-    #[default]
-    None,
-    /// Store a new mark now, for a younger agent to read.
-    Mark,
-    /// Publish nothing until it has read a new mark.
-    Wait,
+pub struct Proof {
+    /// It stores a new mark now, for the others to read.
+    pub is_mark_due: bool,
+    /// It publishes nothing, and its mark is not recorded.
+    pub must_wait: bool,
 }
 
 /// The agents that have claimed a name recently, by member, instance and [`Claimant::agent`].
@@ -51,40 +48,36 @@ struct Agent {
     mark_count: u64,
 }
 
-impl Agent {
-    fn must_wait_for(&self, leader: &Self) -> bool {
-        leader.started_ms < self.started_ms && self.mark_count == self.first_mark_count
-    }
-}
-
 impl Agents {
-    /// Records a claim. An agent that was last heard before `alive_since_ms` has stopped.
+    /// Records a claim that is not behind the `recorded` mark. An agent that was last heard before `alive_since_ms` has
+    /// stopped.
     pub(crate) fn handle_claim(
         &mut self,
         instance: (ClusterName, String),
-        claimant: Claimant,
+        (claimant, recorded): (Claimant, Mark),
         alive_since_ms: u64,
         now_ms: u64,
     ) -> Proof {
         let agents = self.0.entry(instance).or_default();
         agents.retain(|id, it| *id == claimant.agent || it.heard_ms >= alive_since_ms);
-        let mark_count = claimant.mark.count;
+        let Claimant { leads, mark: Mark { count: mark_count, .. }, .. } = claimant;
         let started_ms = (now_ms as i64).saturating_sub_unsigned(claimant.uptime_ms);
         let first = agents.remove(&claimant.agent).map(|it| (it.started_ms, it.first_mark_count));
         let (started_ms, first_mark_count) = first.unwrap_or((started_ms, mark_count));
-        let own = Agent { started_ms, heard_ms: now_ms, leads: claimant.leads, first_mark_count, mark_count };
-        let is_awaited = |other: &Agent| other.must_wait_for(&own) && other.mark_count >= mark_count;
-        let proof = if agents.values().any(|other| other.leads && own.must_wait_for(other)) {
-            Proof::Wait
-        } else if own.leads && agents.values().any(is_awaited) {
-            Proof::Mark
+        let elders = || agents.values().filter(|it| it.started_ms < started_ms);
+        let is_unproven = |first_mark_count| first_mark_count >= recorded.count;
+        let must_wait = is_unproven(first_mark_count) && elders().next().is_some();
+        let is_mark_due = if must_wait {
+            // Only one, or a snapshot would overtake an original whose API server hangs.
+            mark_count == first_mark_count && !elders().any(|it| it.leads)
         } else {
-            Proof::None
+            let is_waiting = |it: &&Agent| it.started_ms > started_ms && is_unproven(it.first_mark_count);
+            agents.values().filter(is_waiting).any(|it| it.mark_count >= mark_count)
         };
         if agents.len() < AGENTS_MAX {
-            agents.insert(claimant.agent, own);
+            agents.insert(claimant.agent, Agent { started_ms, heard_ms: now_ms, leads, first_mark_count, mark_count });
         }
-        proof
+        Proof { is_mark_due: is_mark_due && leads, must_wait }
     }
 
     /// Forgets the instances of which no agent has called since a time.
@@ -95,46 +88,70 @@ impl Agents {
 
 #[cfg(test)]
 mod tests {
-    use super::Proof::{Mark as Marks, None as Continues, Wait as Waits};
     use super::*;
 
+    const CONTINUES: Proof = Proof { is_mark_due: false, must_wait: false };
+    const MARKS: Proof = Proof { is_mark_due: true, must_wait: false };
+    const WAITS: Proof = Proof { is_mark_due: false, must_wait: true };
+    const MARKS_AND_WAITS: Proof = Proof { is_mark_due: true, must_wait: true };
+
     /// Each step has the second, the agent, whether it leads, and its mark. An agent's number is the second of its start.
-    fn check(steps: &[(u64, u64, bool, u64, Proof)]) {
+    /// Returns the recorded mark, which is 4 at first.
+    fn check(steps: &[(u64, u64, bool, u64, Proof)]) -> u64 {
         let mut agents = Agents::default();
+        let mut recorded = Mark { count: 4, at_ns: 0 };
         for &(second, agent, leads, count, expected) in steps {
-            let claimant =
-                Claimant { agent, mark: Mark { count, at_ns: 0 }, uptime_ms: (second - agent) * 1000, leads };
+            let mark = Mark { count, at_ns: 0 };
+            let claimant = Claimant { agent, mark, uptime_ms: (second - agent) * 1000, leads };
             let instance = ("east".parse().unwrap(), "blue".to_owned());
-            let proof = agents.handle_claim(instance, claimant, second.saturating_sub(5) * 1000, second * 1000);
+            let proof = agents.handle_claim(instance, (claimant, recorded), (second - 5) * 1000, second * 1000);
             assert_eq!(proof, expected, "agent {agent} in second {second}");
+            recorded = if proof.must_wait { recorded } else { mark };
         }
+        recorded.count
     }
 
     #[test]
     fn a_replica_reads_the_mark_that_its_arrival_causes() {
         check(&[
-            (9, 0, true, 4, Continues),
-            (10, 10, false, 4, Waits),
-            (12, 0, true, 4, Marks),
-            (13, 0, true, 5, Continues),
-            (13, 10, false, 5, Continues),
-            (14, 10, true, 5, Continues),
+            (9, 0, true, 4, CONTINUES),
+            (10, 10, false, 4, WAITS),
+            (12, 0, true, 4, MARKS),
+            (13, 0, true, 5, CONTINUES),
+            (13, 10, false, 5, CONTINUES),
+            (14, 10, true, 6, CONTINUES),
+        ]);
+    }
+
+    #[test]
+    fn a_new_leader_continues_once_an_older_agent_has_read_its_mark() {
+        check(&[
+            (9, 0, false, 4, CONTINUES),
+            (10, 10, true, 4, MARKS_AND_WAITS),
+            (11, 10, true, 5, WAITS),
+            (12, 0, false, 5, CONTINUES),
+            (13, 10, true, 5, CONTINUES),
         ]);
     }
 
     #[test]
     fn the_agent_of_a_snapshot_waits_even_if_it_leads_and_calls_first() {
-        check(&[(10, 10, true, 4, Continues), (11, 0, true, 4, Marks), (12, 10, true, 4, Waits)]);
+        check(&[(10, 10, true, 4, CONTINUES), (11, 0, true, 4, MARKS), (12, 10, true, 4, WAITS)]);
     }
 
     #[test]
-    fn nobody_waits_for_an_agent_that_has_stopped_or_no_longer_leads() {
-        check(&[(9, 0, true, 4, Continues), (10, 10, true, 4, Waits), (15, 10, true, 4, Continues)]);
-        check(&[
-            (9, 0, true, 4, Continues),
-            (10, 10, true, 4, Waits),
-            (11, 0, false, 4, Continues),
-            (11, 10, true, 4, Continues),
-        ]);
+    fn a_snapshot_does_not_overtake_an_original_whose_api_server_hangs() {
+        let mut steps = vec![(9, 0, false, 4, CONTINUES), (10, 10, true, 4, MARKS_AND_WAITS)];
+        for second in 11..200 {
+            steps.extend([(second, 10, true, 5, WAITS), (second, 0, false, 4, CONTINUES)]);
+        }
+        assert_eq!(check(&steps), 4);
+        steps.push((200, 0, true, 4, MARKS));
+        check(&steps);
+    }
+
+    #[test]
+    fn nobody_waits_for_an_agent_that_has_stopped() {
+        check(&[(9, 0, true, 4, CONTINUES), (10, 10, true, 4, WAITS), (15, 10, true, 4, CONTINUES)]);
     }
 }

@@ -9,7 +9,7 @@ use mesh::model::{ClusterName, Scope};
 use serde::{Deserialize, Serialize};
 
 use crate::agents::{Agents, Claimant, Proof};
-use crate::instances::{Claim, HolderSign, Instances};
+use crate::instances::{Claim, HolderSign, Instances, Mark};
 use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::resource::{Resources, Value};
@@ -103,10 +103,26 @@ impl LeaseClock {
         }
     }
 
-    /// Records that an agent of the holder runs. An agent that runs calls within half of the time-to-live.
-    pub fn handle_claimant(&mut self, cluster: &ClusterName, id: &str, claimant: Claimant, now_ms: u64) -> Proof {
-        let alive_since_ms = now_ms.saturating_sub(self.ttl_ms / 2);
-        self.agents.handle_claim((cluster.clone(), id.to_owned()), claimant, alive_since_ms, now_ms)
+    /// Records that an agent of the holder runs, given the holder's `recorded` mark.
+    pub fn handle_claimant(
+        &mut self,
+        instance: (ClusterName, String),
+        claimant: Claimant,
+        recorded: Mark,
+        now_ms: u64,
+    ) -> Proof {
+        if claimant.uptime_ms == 0 {
+            return Proof::default();
+        }
+        // Every agent that runs calls within this time.
+        let patience_ms = self.ttl_ms / 2;
+        let proof =
+            self.agents.handle_claim(instance, (claimant, recorded), now_ms.saturating_sub(patience_ms), now_ms);
+        if now_ms >= self.leading_since_ms + patience_ms {
+            return proof;
+        }
+        // A new leader has yet to hear from the older agents, so it believes no new mark, and asks for none.
+        Proof { is_mark_due: false, must_wait: claimant.mark != recorded || (proof.must_wait && !proof.is_mark_due) }
     }
 
     /// A member that reaches the gateways of the holder.
@@ -173,6 +189,22 @@ mod tests {
         let clock = LeaseClock::new(100, 1000);
         assert!(clock.expired(&resources(true), 1100).is_empty());
         assert_eq!(clock.expired(&resources(true), 1101).len(), 1);
+    }
+
+    #[test]
+    fn a_new_leader_believes_a_new_mark_only_once_the_older_agents_could_call() {
+        let mut clock = LeaseClock::new(100, 1000);
+        let recorded = Mark { count: 4, at_ns: 0 };
+        for (name, uptime_ms, count, now_ms, must_wait) in [
+            ("the recorded mark", 1, 4, 1000, false),
+            ("a new mark", 1, 5, 1000, true),
+            ("an agent outside Kubernetes", 0, 5, 1000, false),
+            ("a new mark, later", 1, 5, 1050, false),
+        ] {
+            let claimant = Claimant { agent: 1, mark: Mark { count, at_ns: 0 }, uptime_ms, leads: true };
+            let instance = (ClusterName::new("east").unwrap(), "blue".to_owned());
+            assert_eq!(clock.handle_claimant(instance, claimant, recorded, now_ms).must_wait, must_wait, "{name}");
+        }
     }
 
     #[test]

@@ -31,11 +31,16 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
     let name = &options.name;
     let records = records(&hub).await?;
     let record = record_of(&records, name)?;
-    if record.scope_set_at_ms == ScopeRecord::RESTORED_MS && options.scope.is_partial() {
-        return Err(Hint::error(
-            format!("the scope of {name} comes from a backup of the hub, and may have rights that were removed since"),
-            "pass all of --may-export, --may-import, --may-call-as and --peers this time",
-        ));
+    if record.scope_set_at_ms == ScopeRecord::RESTORED_MS {
+        let doubt =
+            format!("the scope of {name} comes from a backup of the hub, and may have rights that were removed since");
+        if options.scope.is_partial() {
+            return Err(Hint::error(
+                doubt,
+                "pass all of --may-export, --may-import, --may-call-as and --peers this time",
+            ));
+        }
+        note(&format!("warning: {doubt}"));
     }
     let wanted =
         if options.unrestricted { Some(Scope::unrestricted()) } else { options.scope.over(record.restriction())? };

@@ -18,6 +18,8 @@ pub struct Membership {
     /// While this instance waits, a member that still reaches the holder's gateways.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub witness: Option<String>,
+    /// An older agent has the id of this instance, but not its stored state.
+    pub is_contested: bool,
     /// The fenced or waiting instances that are running.
     pub copies: Vec<String>,
     /// The cluster's scope, if it has one.
@@ -59,6 +61,10 @@ impl Membership {
             ));
         }
         match self.standing {
+            Standing::Serving if self.is_contested => Some(format!(
+                "this agent publishes nothing, because an older agent of {cluster} does not share its stored state; hint: if \
+                 this is a copy from a snapshot, stop it; otherwise, stop the agent that cannot reach the API server"
+            )),
             Standing::Waiting => Some(format!(
                 "instance {id} waits for the name {cluster}, which {holder} has; hint: if that has stopped, this takes a \
                  few seconds once the hub is reachable"

@@ -37,7 +37,7 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Chec
     let restored = enforcement::some_of(&Vec::from_iter(restored.map(|it| it.name.clone())));
     if !restored.is_empty() {
         let seen = format!(
-            "the rights of {restored} come from a backup of the hub, so they gain no peers; hint: run `hubctl cluster \
+            "the rights of {restored} come from a backup of the hub and may have been narrowed since, so they gain no peers; hint: run `hubctl cluster \
              scope` for each, with all four lists or --unrestricted"
         );
         checks.push(row("clusters: restored scopes".to_owned(), Verdict::Warn, seen));

@@ -39,7 +39,7 @@ impl Gaps {
         let [unchecked, disconnected] = [&self.unchecked, &self.disconnected].map(|names| some_of(names));
         let mut doubts = Vec::new();
         if !disconnected.is_empty() {
-            let why = "an agent does not answer, or does not reach the hub; hint: run `hubctl check`";
+            let why = "an agent does not answer, or does not reach the hub; hint: see the logs of those agents";
             doubts.push(format!("changes of scopes may not be in effect in {disconnected}: {why}"));
         }
         if !unchecked.is_empty() {

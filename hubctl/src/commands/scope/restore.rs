@@ -34,7 +34,7 @@ pub(in crate::commands) async fn narrowed(
     if !members.is_empty() {
         note(&format!(
             "warning: cannot ask {} for scopes that are newer than the backup\n\
-             hint: if you changed a scope since, `hubctl check` names the members whose scopes you must set again",
+             hint: if you changed a scope since, wait until the agents have reconnected, and run `hubctl check`",
             some_of(&members)
         ));
     }

@@ -63,6 +63,7 @@ async fn a_copy_gets_no_call_until_a_handover_which_fences_the_original() {
     let checked = String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
     assert!(checked.contains("vm: copies"), "{checked}");
     assert!(copy.hubctl(&["leave"]).await.unwrap_err().contains("another instance"));
+    copy.until_status_shows("this instance of the cluster is fenced").await;
 
     step("a crash of the original does not move the name");
     original.kill();
