@@ -85,6 +85,16 @@ impl SignedExports {
         self.exports.iter().map(|(name, entry)| (name.clone(), entry.value.clone())).collect_tree()
     }
 
+    /// One export as signed.
+    pub(crate) fn export(&self, name: &ServiceName) -> Option<&Export> {
+        self.exports.get(name).map(|entry| &entry.value)
+    }
+
+    /// The exports that were signed or withdrawn since an earlier version.
+    pub(crate) fn changed_since<'a>(&'a self, before: &'a Self) -> Vec<&'a ServiceName> {
+        mesh::model::changed_keys(&before.exports, &self.exports)
+    }
+
     /// The exports that every importer would reject, and why.
     pub(crate) fn beyond_limits(&self) -> BTreeMap<ServiceName, String> {
         let broken = self.exports.iter().filter_map(|(name, entry)| Some((name, check_export(&entry.value).err()?)));

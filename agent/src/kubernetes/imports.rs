@@ -8,12 +8,13 @@
 //! * The derived objects belong to the ServiceImport: the garbage collector deletes them with it.
 //! * Lost contact deletes nothing: before the hub was heard since the start, no object is deleted.
 //!
-//! [`desired()`] and [`diff()`] are pure; [`run`] executes their difference whenever something changed.
+//! [`desired()`] and [`diff()`] are pure; [`run`] executes their difference for the services that have changed.
 
 mod desired;
 mod diff;
 mod objects;
 mod observed;
+mod outdated;
 mod services;
 mod slices;
 mod writer;
@@ -25,7 +26,8 @@ use backoff::Backoff;
 use discovery::server::Snapshot;
 use futures_util::StreamExt;
 use k8s_openapi::jiff::Timestamp;
-use kube::Client;
+use kube::runtime::watcher::Event;
+use kube::{Client, ResourceExt as _};
 use mesh::model::ClusterName;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -37,10 +39,11 @@ use crate::kubernetes::retries::Retries;
 use desired::{Inputs, desired, foreign_imports};
 use diff::{Change, diff, postpone_statuses};
 pub(crate) use objects::{FIELD_MANAGER, MANAGED_BY, labels};
-use objects::{Part, PartKey};
+use objects::{Part, PartKey, SERVICE_NAME, service_of};
 pub(crate) use observed::ClustersetAddresses;
 use observed::Observed;
-use services::Clusterset;
+use outdated::Outdated;
+use services::ClustersetSources;
 use writer::{Resources, WatchEvent, Writer, watches};
 
 /// Changes that come at once are written together.
@@ -88,7 +91,9 @@ pub(crate) async fn run(
             addresses,
             observed: Observed::default(),
             retries: Retries::default(),
-            in_sync: None,
+            compared: None,
+            outdated: Outdated::All,
+            are_addresses_outdated: true,
             reported: Vec::new(),
         };
         let mut resync_at = Instant::now() + RESYNC_INTERVAL;
@@ -176,33 +181,44 @@ struct Reconciler {
     addresses: AddressOutput,
     observed: Observed,
     retries: Retries<PartKey, Option<Change>>,
-    /// The services whose objects are all in effect. Pods of other services come and go without a comparison.
-    in_sync: Option<Clusterset>,
+    /// The sources of the last comparison.
+    compared: Option<ClustersetSources>,
+    outdated: Outdated,
+    are_addresses_outdated: bool,
     /// ServiceImports of others that were reported.
     reported: Vec<PartKey>,
 }
 
 impl Reconciler {
     fn handle_watch_event(&mut self, event: WatchEvent) {
-        self.in_sync = None;
         match event {
-            WatchEvent::Object(part, event) => self.observed.handle_event(part, event),
-            WatchEvent::Namespace(event) => self.observed.handle_namespace(event),
+            WatchEvent::Object(part, event) => {
+                let service = match &event {
+                    Event::Apply(object) | Event::Delete(object) => {
+                        let key = PartKey::new(part, &object.namespace().unwrap_or_default(), &object.name_any());
+                        service_of(&key, object.labels().get(SERVICE_NAME).map(String::as_str))
+                    }
+                    Event::Init | Event::InitApply(_) | Event::InitDone => None,
+                };
+                self.outdated.extend([service]);
+                self.are_addresses_outdated |= part == Part::Service;
+                self.observed.handle_event(part, event);
+            }
+            WatchEvent::Namespace(event) => {
+                self.outdated = Outdated::All;
+                self.observed.handle_namespace(event);
+            }
         }
     }
 
     /// Writes what differs. Returns when to try again, if nothing happens before.
     async fn reconcile(&mut self) -> Option<Instant> {
         self.publish_addresses();
-        let clusterset = self.clusterset()?;
-        if self.in_sync.as_ref() == Some(&clusterset) {
-            return None;
-        }
-        let may_delete = self.sources.facts.borrow().hub_revision > 0;
+        let sources = self.follow_sources()?;
+        let may_delete = sources.facts.hub_revision > 0;
         for _ in 0..MAX_ROUNDS {
-            let mut changes = self.changes(&clusterset);
+            let mut changes = self.changes(&sources);
             if changes.is_empty() {
-                self.in_sync = Some(clusterset);
                 return None;
             }
             let now = Instant::now();
@@ -220,36 +236,50 @@ impl Reconciler {
         Some(Instant::now() + PAUSE)
     }
 
-    /// What differs, whether it may be written now or not.
-    fn changes(&mut self, clusterset: &Clusterset) -> Vec<(PartKey, Change)> {
+    /// What differs, whether it may be written now or not. Only the services of these changes stay outdated.
+    fn changes(&mut self, sources: &ClustersetSources) -> Vec<(PartKey, Change)> {
+        let outdated = std::mem::replace(&mut self.outdated, Outdated::NOTHING);
+        let observed = match &outdated {
+            Outdated::All => &self.observed,
+            Outdated::Services(services) => &self.observed.of_services(services),
+        };
         let inputs = Inputs {
             cluster: &self.sources.cluster,
-            clusterset,
-            observed: &self.observed,
+            clusterset: &sources.read(&outdated),
+            observed,
             import_version: &self.import_version,
             reports_slices: self.reports_slices,
             now: Timestamp::now(),
         };
         let foreign = foreign_imports(&inputs);
-        let changes = diff(&desired(&inputs), &self.observed);
-        self.report_foreign(foreign);
+        let changes = diff(&desired(&inputs), observed);
+        self.outdated.extend(changes.iter().map(|(key, change)| {
+            let object = if let Change::Apply { fields, .. } = change { fields } else { observed.get(key)? };
+            service_of(key, object["metadata"]["labels"][SERVICE_NAME].as_str())
+        }));
+        self.report_foreign(foreign, &outdated);
         self.retries.retain(|key| changes.iter().any(|(changed, _)| changed == key));
         changes
     }
 
-    /// The services; `None` while nothing can or may be written.
-    fn clusterset(&mut self) -> Option<Clusterset> {
-        let may_write = *self.sources.may_write.borrow_and_update();
-        let snapshot = self.sources.snapshots.borrow_and_update().clone();
+    /// Notes what has changed in the sources, and returns them; `None` while nothing can or may be written.
+    fn follow_sources(&mut self) -> Option<ClustersetSources> {
+        let is_ready = *self.sources.may_write.borrow_and_update() && self.observed.is_complete();
+        let snapshot = self.sources.snapshots.borrow_and_update().clone().filter(|_| is_ready);
         let facts = Arc::clone(&self.sources.facts.borrow_and_update());
-        let own_exports = self.sources.signed_exports.borrow_and_update().exports();
-        let ready = may_write && self.observed.is_complete();
-        snapshot.filter(|_| ready).map(|snapshot| Clusterset::of(&snapshot, &facts.accepted, &own_exports))
+        let own_exports = Arc::clone(&self.sources.signed_exports.borrow_and_update());
+        let sources = snapshot.map(|snapshot| ClustersetSources { snapshot, facts, own_exports });
+        match (std::mem::replace(&mut self.compared, sources.clone()), &sources) {
+            (Some(before), Some(sources)) => sources.add_changes_since(&before, &mut self.outdated),
+            _ => self.outdated = Outdated::All,
+        }
+        sources
     }
 
     async fn write(&mut self, changes: Vec<(PartKey, Change)>) {
         let mut outcomes = self.writer.write_all(changes);
         while let Some((key, change, outcome)) = outcomes.next().await {
+            self.are_addresses_outdated |= key.part == Part::Service;
             match outcome {
                 Ok(object) => self.observed.handle_written(&key, object),
                 Err(error) => {
@@ -263,12 +293,15 @@ impl Reconciler {
     }
 
     fn publish_addresses(&mut self) {
-        if let Some(known) = self.observed.addresses() {
+        if self.are_addresses_outdated
+            && let Some(known) = self.observed.addresses()
+        {
+            self.are_addresses_outdated = false;
             self.addresses.publish(known);
         }
     }
 
-    fn report_foreign(&mut self, foreign: Vec<PartKey>) {
+    fn report_foreign(&mut self, foreign: Vec<PartKey>, compared: &Outdated) {
         for key in foreign.iter().filter(|key| !self.reported.contains(key)) {
             tracing::warn!(
                 object = %key,
@@ -276,7 +309,8 @@ impl Reconciler {
                  stop the controller that created it"
             );
         }
-        self.reported = foreign;
+        self.reported.retain(|key| !compared.contains(&key.namespace, &key.name));
+        self.reported.extend(foreign);
     }
 }
 

@@ -77,6 +77,15 @@ pub(crate) fn derived_name(service: &ServiceName) -> String {
     format!("derived-{}", (0..10).rev().map(digit).collect::<String>())
 }
 
+/// The service to which an object belongs. `None` unless it has the name and the label that the agent gives it.
+pub(crate) fn service_of(key: &PartKey, label: Option<&str>) -> Option<ServiceName> {
+    if key.object().part == Part::Import {
+        return format!("{}/{}", key.namespace, key.name).parse().ok();
+    }
+    let service = format!("{}/{}", key.namespace, label?).parse().ok()?;
+    key.name.starts_with(&derived_name(&service)).then_some(service)
+}
+
 /// The labels of all objects that the agent makes.
 pub(crate) fn labels() -> BTreeMap<String, String> {
     [(MANAGED_BY, FIELD_MANAGER), (PART_OF, "isthmus")].map(|(key, value)| (key.to_owned(), value.to_owned())).into()

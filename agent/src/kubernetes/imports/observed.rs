@@ -1,6 +1,6 @@
 //! What the API server has: a mirror that watches fill, and that answers of writes bring up to date.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use k8s_openapi::api::core::v1::Namespace;
@@ -10,7 +10,7 @@ use mesh::CollectTree as _;
 use mesh::model::ServiceName;
 use serde_json::Value;
 
-use super::objects::{FIELD_MANAGER, Part, PartKey, SERVICE_NAME, is_ours};
+use super::objects::{FIELD_MANAGER, Part, PartKey, SERVICE_NAME, derived_name, is_ours};
 
 /// The clusterset addresses of services.
 pub(crate) type ClustersetAddresses = BTreeMap<ServiceName, Vec<IpAddr>>;
@@ -47,6 +47,15 @@ impl<T> Mirror<T> {
             Event::Apply(object) => self.objects.extend([entry(object)]),
             Event::Delete(object) => drop(self.objects.remove(&entry(object).0)),
         }
+    }
+}
+
+impl<T: Clone> Mirror<T> {
+    /// Copies the objects of a namespace from a name on, for as long as their names match.
+    fn copy_to(&self, part: &mut Self, namespace: &str, first: &str, matches: impl Fn(&str) -> bool) {
+        let following = self.objects.range((namespace.to_owned(), first.to_owned())..);
+        let found = following.take_while(|((other, name), _)| other == namespace && matches(name));
+        part.objects.extend(found.map(|(at, object)| (at.clone(), object.clone())));
     }
 }
 
@@ -90,6 +99,20 @@ impl Observed {
             Some(object) => drop(objects.insert(at, read_object(object).2)),
             None => drop(objects.remove(&at)),
         }
+    }
+
+    /// The objects that belong to some services, and their namespaces.
+    pub(crate) fn of_services(&self, services: &BTreeSet<ServiceName>) -> Self {
+        let mut part = Self::default();
+        for service in services {
+            let namespace = service.namespace().as_str();
+            let derived = derived_name(service);
+            self.namespaces.copy_to(&mut part.namespaces, "", namespace, |name| name == namespace);
+            self.imports.copy_to(&mut part.imports, namespace, service.name(), |name| name == service.name());
+            self.services.copy_to(&mut part.services, namespace, &derived, |name| name.starts_with(&derived));
+            self.slices.copy_to(&mut part.slices, namespace, &derived, |name| name.starts_with(&derived));
+        }
+        part
     }
 
     /// Whether a namespace exists and is not being deleted.

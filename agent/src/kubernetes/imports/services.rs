@@ -1,18 +1,22 @@
 //! The services of the clusterset, read from what proxies get: policy is decided once, by the compiler.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
+use std::sync::Arc;
 
-use api::trust::Export;
 use discovery::Kind;
 use discovery::server::Snapshot;
+use imbl::OrdMap;
 use mesh::CollectTree as _;
 use mesh::model::{
-    ClusterExport, ClusterName, HostEntry, HostPod, LocalGateway, MergedExport, Service, ServiceName, merge_exports,
+    ClusterExport, ClusterName, HostEntry, HostPod, LocalGateway, MergedExport, Service, changed_keys,
+    changed_shared_keys, merge_exports,
 };
 use prost::Message;
 
-use crate::imports::AcceptedFacts;
+use super::outdated::Outdated;
+use crate::exports::signed_exports::SignedExports;
+use crate::facts::RemoteFacts;
 
 /// A service of the clusterset.
 #[derive(Debug, Clone, PartialEq)]
@@ -36,31 +40,70 @@ pub(crate) struct Clusterset {
     pub(crate) gateways: BTreeSet<IpAddr>,
 }
 
-impl Clusterset {
-    /// Reads a snapshot. `own_exports` are this cluster's, `accepted` has those of the others.
-    pub(crate) fn of(
-        snapshot: &Snapshot,
-        accepted: &AcceptedFacts,
-        own_exports: &BTreeMap<ServiceName, Export>,
-    ) -> Self {
+/// What a [`Clusterset`] is read from.
+#[derive(Debug, Clone)]
+pub(crate) struct ClustersetSources {
+    pub(crate) snapshot: Arc<Snapshot>,
+    /// The exports of other clusters.
+    pub(crate) facts: Arc<RemoteFacts>,
+    pub(crate) own_exports: Arc<SignedExports>,
+}
+
+impl ClustersetSources {
+    /// Adds the services that may differ from those of earlier sources.
+    pub(crate) fn add_changes_since(&self, before: &Self, outdated: &mut Outdated) {
+        let [old, new] = [&before.snapshot, &self.snapshot];
+        if !old.of_kind(Kind::LocalGateway).eq(new.of_kind(Kind::LocalGateway)) {
+            *outdated = Outdated::All;
+            return;
+        }
+        let none = OrdMap::new();
+        let changed = [Kind::Service, Kind::HostEntry].into_iter().flat_map(|kind| {
+            let [old, new] = [old, new].map(|it| it.resources.get(&kind).unwrap_or(&none));
+            changed_shared_keys(old, new)
+        });
+        let changed = changed.filter(|name| new.shared_services.contains(*name));
+        outdated.extend(
+            changed.chain(old.shared_services.symmetric_difference(&new.shared_services)).map(|it| it.parse().ok()),
+        );
+        outdated.extend(self.own_exports.changed_since(&before.own_exports).into_iter().cloned().map(Some));
+        // The services of a member that has gone differ in the snapshot.
+        for (cluster, member) in &self.facts.accepted.members {
+            let earlier = before.facts.accepted.members.get(cluster).map(|it| &it.exports);
+            let changed =
+                earlier.map_or_else(|| member.exports.keys().collect(), |it| changed_keys(it, &member.exports));
+            outdated.extend(changed.into_iter().cloned().map(Some));
+        }
+    }
+
+    /// The clusterset, with only the outdated services.
+    pub(crate) fn read(&self, outdated: &Outdated) -> Clusterset {
+        let Self { snapshot, facts, own_exports } = self;
+        let accepted = &facts.accepted;
+        let names = match outdated {
+            Outdated::All => Vec::from_iter(snapshot.shared_services.iter()),
+            Outdated::Services(names) => {
+                names.iter().filter_map(|it| snapshot.shared_services.get(&it.to_string())).collect()
+            }
+        };
         let gateways = snapshot.of_kind(Kind::LocalGateway).filter_map(|(_, entry)| {
             let gateway = api::discovery::LocalGateway::decode(entry.bytes.as_slice()).ok()?;
             Some(LocalGateway::try_from(&gateway).ok()?.hbone_address.ip())
         });
-        let services = snapshot.shared_services.iter().filter_map(|name| {
+        let services = names.into_iter().filter_map(|name| {
             let entry = snapshot.get(Kind::Service, name)?;
             let service = api::discovery::Service::decode(entry.bytes.as_slice()).ok()?;
             let service = Service::try_from(&service).ok()?;
             let of = |cluster: &ClusterName| accepted.members.get(cluster)?.exports.get(&service.name);
             let imported = service.imports.keys().filter_map(of).map(|fact| &fact.value);
-            let exported = service.export.as_ref().and_then(|_| own_exports.get(&service.name));
+            let exported = service.export.as_ref().and_then(|_| own_exports.export(&service.name));
             let exports = imported.chain(exported).filter_map(|export| ClusterExport::try_from(export).ok());
             let exports: Vec<ClusterExport> = exports.collect();
             let clusters = exports.iter().map(|export| export.cluster.clone()).collect_tree();
             let pods = if service.headless { pods(snapshot, name).unwrap_or_default() } else { Vec::new() };
             Some(ClustersetService { merged: merge_exports(&exports)?, clusters, service, pods })
         });
-        Self { services: services.collect(), gateways: gateways.collect_tree() }
+        Clusterset { services: services.collect(), gateways: gateways.collect_tree() }
     }
 }
 

@@ -15,7 +15,7 @@ use mesh::model::{
 use serde_json::{Value, json};
 
 use super::objects::{Part, derived_name};
-use super::services::ClustersetService;
+use super::services::{Clusterset, ClustersetService};
 use super::*;
 
 fn cluster(name: &str) -> ClusterName {

@@ -113,6 +113,45 @@ async fn an_export_becomes_reachable_and_its_withdrawal_removes_everything() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_change_of_any_single_input_is_written_without_a_new_list() {
+    let began = Instant::now();
+    let running = Running::start(cluster_with_namespace());
+    running.facts.send_replace(Arc::new(facts(1)));
+    running.import(true);
+    running.server.wait_for("an import", is_imported).await;
+    let slice = |state: &State| state.get("endpointslices", &format!("{}-west-ipv4-0", derived())).clone();
+    let edit_snapshot = |edit: &dyn Fn(&mut Snapshot)| {
+        running.snapshots.send_modify(|snapshot| edit(Arc::make_mut(snapshot.as_mut().expect("a snapshot"))));
+    };
+    let until = async |what, holds: &dyn Fn(&State) -> bool| {
+        running.server.wait_for(what, holds).await;
+        // The events of that write must not hide that the next change is missed.
+        tokio::time::sleep(10 * PAUSE).await;
+    };
+    until("quiet", &is_imported).await;
+
+    let mut labelled = facts(1);
+    let west = Arc::make_mut(labelled.accepted.members.get_mut(&cluster("west")).expect("west"));
+    west.exports.values_mut().for_each(|it| it.value.labels = [("team".into(), "a".into())].into());
+    running.facts.send_replace(Arc::new(labelled));
+    until("the label", &|state| state.get("serviceimports", "reviews")["metadata"]["labels"]["team"] == "a").await;
+
+    let mut service = reviews(&[export("west", http())]).service;
+    service.listeners.insert(9080, 20_001);
+    edit_snapshot(&|it| it.insert(Kind::Service, service.name.to_string(), &api::discovery::Service::from(&service)));
+    until("the port", &|state| slice(state)["ports"][0]["port"] == 20_001).await;
+
+    let mut tampered = slice(&running.server.state());
+    tampered["ports"][0]["port"] = 1.into();
+    running.server.put("endpointslices", tampered);
+    until("the repair", &|state| slice(state)["ports"][0]["port"] == 20_001).await;
+
+    edit_snapshot(&|it| it.remove(Kind::LocalGateway, "gateway-1"));
+    until("the end of the gateway", &|state| slice(state)["endpoints"][0].is_null()).await;
+    assert!(began.elapsed() < RESYNC_INTERVAL / 10);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_new_import_writes_its_status_once() {
     let running = Running::start(cluster_with_namespace());
     running.facts.send_replace(Arc::new(facts(1)));
