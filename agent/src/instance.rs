@@ -16,6 +16,10 @@ pub(crate) const MARK_INTERVAL: Duration = Duration::from_secs(60);
 /// Replicas share a mark within a few renewals of the lease.
 const SHARED_MARK_DEADLINE: Duration = Duration::from_secs(20);
 
+const FENCED: &str =
+    "this instance of the cluster is fenced, because another has its name; hint: see `hubctl cluster instances`";
+const CONTESTED: &str = "an older agent of this cluster does not share this agent's stored state; hint: if this is a copy \
+    from a snapshot, stop it or the original's agents; otherwise, stop the agent that cannot reach the API server";
 const OUTDATED: &str = "the hub has seen newer state of this member than this agent has\n\
     hint: if this is a copy from a snapshot, stop it; otherwise, check that the agent can read and store its state";
 
@@ -60,6 +64,8 @@ pub(crate) struct OwnInstance {
     is_mark_due: bool,
     /// Since when the hub has answered with [`RenewLeaseResponse::awaits_mark`].
     awaits_mark_since: Option<Instant>,
+    /// An older agent with this id has not shared a mark with this one, for longer than a replica needs.
+    pub(crate) is_contested: bool,
     pub(crate) standing: Standing,
     pub(crate) verdict: Option<Verdict>,
     /// Why the last renewal of the lease failed.
@@ -132,6 +138,7 @@ impl OwnInstance {
         }
         self.is_mark_due = answer.is_mark_due;
         self.awaits_mark_since = answer.awaits_mark.then(|| self.awaits_mark_since.unwrap_or(now));
+        self.is_contested = self.awaits_mark_since.is_some_and(|since| now >= since + SHARED_MARK_DEADLINE);
         let known_ms = self.verdict.as_ref().map_or(0, |it| it.held_since_ms);
         let standing = match answer.standing() {
             hub::Standing::Serving => Standing::Serving,
@@ -162,9 +169,12 @@ impl OwnInstance {
             && self.awaits_mark_since.is_none()
     }
 
-    /// Whether an older agent with this id has not shared a mark with this one, for longer than a replica needs.
-    pub(crate) fn is_contested(&self, now: Instant) -> bool {
-        self.awaits_mark_since.is_some_and(|since| now >= since + SHARED_MARK_DEADLINE)
+    /// Why it publishes nothing, if that lasts until an operator acts.
+    pub(crate) fn why_unpublished(&self) -> Option<&'static str> {
+        match self.standing {
+            Standing::Fenced => Some(FENCED),
+            _ => self.is_contested.then_some(CONTESTED),
+        }
     }
 
     /// A waiting instance stays open, because it may be the original after a reboot. The callers' gateways decide.
@@ -227,10 +237,12 @@ mod tests {
         let mut leader = serving();
         assert!(leader.follow(leader.next_lineage(Duration::ZERO, 1).unwrap()));
         let mut new = start("a", &leader);
-        new.handle_answer(&RenewLeaseResponse { awaits_mark: true, ..answer(hub::Standing::Serving, 7) }, now);
+        for (at, is_contested) in [(now, false), (now + SHARED_MARK_DEADLINE, true)] {
+            new.handle_answer(&RenewLeaseResponse { awaits_mark: true, ..answer(hub::Standing::Serving, 7) }, at);
+            assert_eq!(new.why_unpublished().is_some(), is_contested);
+        }
         assert_eq!((new.may_publish(), new.next_lineage(MARK_INTERVAL, 2)), (false, None));
         assert_eq!(new.fence(now), leader.fence(now), "it may be a replica, so its proxies serve");
-        assert_eq!([now, now + SHARED_MARK_DEADLINE].map(|at| new.is_contested(at)), [false, true]);
 
         leader.handle_answer(&RenewLeaseResponse { is_mark_due: true, ..answer(hub::Standing::Serving, 7) }, now);
         assert!(leader.follow(leader.next_lineage(Duration::ZERO, 2).unwrap()));

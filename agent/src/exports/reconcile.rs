@@ -34,8 +34,6 @@ use crate::trust::peer_trust::PeerTrust;
 
 /// At most one publication of counts per export in this time, and the period of the timer.
 const COUNT_UPDATE_INTERVAL: Duration = Duration::from_secs(1);
-const FENCED: &str =
-    "this instance of the cluster is fenced, because another has its name; hint: see `hubctl cluster instances`";
 /// How long the hub's watch may take to contain a transaction before the state is compared again.
 const WATCH_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -120,8 +118,9 @@ impl Exporter {
                 let unsigned = self.sign(&planned, &mut published, quota.as_ref(), &mut saver, renews_all).await?;
                 was_copy = is_copy;
                 signed_under = scope_time.or(signed_under);
-                if self.own.borrow().standing == Standing::Fenced {
-                    let reasons = planned.configs.keys().map(|name| (name.clone(), FENCED.to_owned()));
+                let why_unpublished = self.own.borrow().why_unpublished();
+                if let Some(why) = why_unpublished {
+                    let reasons = planned.configs.keys().map(|name| (name.clone(), why.to_owned()));
                     self.report(RefusedExports { reasons: reasons.collect_tree() }).await?;
                 }
                 if is_copy {

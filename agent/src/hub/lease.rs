@@ -125,9 +125,8 @@ impl LeaseKeeper {
                 "this instance is fenced, because another has the cluster's name"
             );
         }
-        if next.is_contested(Instant::now()) && !self.own.borrow().is_contested(Instant::now() - 2 * SHORT_INTERVAL) {
-            let hint = "if this is a copy from a snapshot, stop it; otherwise, stop the older agent";
-            tracing::error!(hint, "an older agent of this cluster does not share this agent's stored state");
+        if next.is_contested && !self.own.borrow().is_contested {
+            tracing::error!(why = next.why_unpublished(), "this agent publishes nothing");
         }
         let writer = next.may_publish().then(|| client.clone().with_instance(&next.instance.id));
         self.own.send_if_modified(|own| std::mem::replace(own, next) != *own);

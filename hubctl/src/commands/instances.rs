@@ -103,7 +103,9 @@ fn successor(record: &Cluster, Handover { name, to, force }: &Handover) -> Resul
         [only] => only,
         [] if to.is_some() => return Err(Hint::error(format!("--to: {name} has no such instance"), see)),
         [] => {
-            let hint = format!("start the new instance and wait 10 seconds, or {see}");
+            let hint = format!(
+                "start the new instance and wait 20 seconds, or {see}; if it runs and is not listed, see its log"
+            );
             return Err(Hint::error(format!("no new instance of {name} is running"), hint));
         }
         _ => return Err(Hint::error(format!("several copies of {name} are running"), see)),

@@ -31,6 +31,8 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
     let name = &options.name;
     let records = records(&hub).await?;
     let record = record_of(&records, name)?;
+    let wanted =
+        if options.unrestricted { Some(Scope::unrestricted()) } else { options.scope.over(record.restriction())? };
     if record.scope_set_at_ms == ScopeRecord::RESTORED_MS {
         let doubt =
             format!("the scope of {name} comes from a backup of the hub, and may have rights that were removed since");
@@ -40,10 +42,10 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
                 "pass all of --may-export, --may-import, --may-call-as and --peers this time",
             ));
         }
-        note(&format!("warning: {doubt}"));
+        if options.dry_run || wanted.is_none() {
+            note(&format!("warning: {doubt}"));
+        }
     }
-    let wanted =
-        if options.unrestricted { Some(Scope::unrestricted()) } else { options.scope.over(record.restriction())? };
     let scope = wanted.clone().or_else(|| record.restriction()).unwrap_or_else(Scope::unrestricted);
     let mut impact = Impact::on_exports(&scope, exports(&hub, name).await?);
     if wanted.is_some() && !options.dry_run {
