@@ -121,7 +121,7 @@ pub(crate) enum WriteError {
     /// Somebody, perhaps an admission webhook, changes what the agent writes.
     #[error(
         "the API server modifies the object that the agent writes; hint: look for an admission webhook or another \
-         controller"
+         controller, or delete the object if it was edited by hand"
     )]
     Changed,
 }

@@ -2,6 +2,7 @@
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use k8s_openapi::jiff::Timestamp;
+use serde_json::{Value, json};
 
 use crate::exports::conditions::ConditionState;
 
@@ -24,6 +25,15 @@ pub(crate) fn dated(
         }
     };
     states.iter().map(dated).collect()
+}
+
+/// The list to store after somebody else has edited it, which would otherwise keep an outdated `Programmed`. `None` if it has
+/// only the conditions of another control plane.
+pub(crate) fn beside_others(stored: &Value, own: &[Condition]) -> Option<Value> {
+    let stored = stored.as_array().map_or(&[][..], Vec::as_slice);
+    let is_shared = stored.is_empty() || stored.iter().any(|it| it["type"] == "Programmed");
+    let others = stored.iter().filter(|it| it["type"] != "Programmed" && it["type"] != "Findings");
+    is_shared.then(|| own.iter().map(|it| json!(it)).chain(others.cloned()).collect())
 }
 
 /// An event about an object.

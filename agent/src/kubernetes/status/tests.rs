@@ -303,3 +303,18 @@ fn a_cluster_with_a_new_ca_is_one_warning() {
     let warnings = warnings(&[], &BTreeMap::new(), &joined(&joined(&RemoteFacts::default())).refused);
     assert!(warnings.len() == 1 && warnings.iter().all(|it| it.note.contains("hubctl trust accept")), "{warnings:?}");
 }
+
+#[test]
+fn an_edit_by_somebody_else_does_not_keep_an_outdated_condition() {
+    let invalid = crate::exports::conditions::ConditionState::new("Programmed", false, "Invalid", "");
+    let own = dated(&[invalid], &[], Some(2), Timestamp::UNIX_EPOCH);
+    let other = serde_json::json!({"type": "Reconciled", "status": "True"});
+    let outdated = serde_json::json!({"type": "Programmed", "status": "True"});
+    for (stored, expected) in [
+        (vec![outdated, other.clone()], Some(serde_json::json!([own[0], other]))),
+        (vec![], Some(serde_json::json!(own))),
+        (vec![other], None),
+    ] {
+        assert_eq!(super::conditions::beside_others(&stored.into(), &own), expected);
+    }
+}

@@ -11,7 +11,7 @@ use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 use kube::{Client, Resource};
 use serde_json::json;
 
-use super::conditions::StatusEvent;
+use super::conditions::{StatusEvent, beside_others};
 use super::plan::StatusChange;
 use super::warnings::Warning;
 use crate::kubernetes::imports::FIELD_MANAGER;
@@ -94,7 +94,16 @@ impl Writer {
             "status": status,
         });
         // Without force: where another control plane writes the status, it stays that one's.
-        let written = api.patch_status(&key.name, &PatchParams::apply(FIELD_MANAGER), &Patch::Apply(fields)).await;
+        let mut written = api.patch_status(&key.name, &PatchParams::apply(FIELD_MANAGER), &Patch::Apply(fields)).await;
+        if matches!(&written, Err(kube::Error::Api(refusal)) if refusal.code == 409) {
+            let object = api.get(&key.name).await?;
+            if let Some(conditions) = beside_others(&object.data["status"]["conditions"], &change.conditions) {
+                status["conditions"] = conditions;
+                let patch =
+                    json!({"metadata": {"resourceVersion": object.metadata.resource_version}, "status": status});
+                written = api.patch_status(&key.name, &PatchParams::default(), &Patch::Merge(patch)).await;
+            }
+        }
         match written {
             Ok(object) => {
                 self.record(&object.object_ref(resource), &change.events).await;
