@@ -119,7 +119,8 @@ impl DebugState {
         Membership {
             scopes_in_effect: scopes.chain(record.scope_record().map(|it| (cluster, it))).collect_tree(),
             witness: listed.and_then(|it| it.witness.clone()),
-            is_contested: own.is_contested,
+            is_contested: own.is_contested(),
+            is_holder_stalled: listed.is_some_and(|it| it.is_waiting && it.witness.is_none()),
             instance: own.instance.id,
             standing: own.standing,
             holder: record.holder.as_ref().map(ToString::to_string),

@@ -18,8 +18,7 @@ const SHARED_MARK_DEADLINE: Duration = Duration::from_secs(20);
 
 const FENCED: &str =
     "this instance of the cluster is fenced, because another has its name; hint: see `hubctl cluster instances`";
-const CONTESTED: &str = "an older agent of this cluster does not share this agent's stored state; hint: if this is a copy \
-    from a snapshot, stop it or the original's agents; otherwise, stop the agent that cannot reach the API server";
+const WAITING: &str = "another instance of this cluster may still be serving; hint: see `hubctl cluster instances`";
 const OUTDATED: &str = "the hub has seen newer state of this member than this agent has\n\
     hint: if this is a copy from a snapshot, stop it; otherwise, check that the agent can read and store its state";
 
@@ -62,10 +61,10 @@ pub(crate) struct OwnInstance {
     is_outdated: Option<bool>,
     /// See [`RenewLeaseResponse::is_mark_due`].
     is_mark_due: bool,
-    /// Since when the hub has answered with [`RenewLeaseResponse::awaits_mark`].
-    awaits_mark_since: Option<Instant>,
-    /// An older agent with this id has not shared a mark with this one, for longer than a replica needs.
-    pub(crate) is_contested: bool,
+    /// Since when it has waited for the name, or for a mark ([`RenewLeaseResponse::awaits_mark`]).
+    waits_since: Option<Instant>,
+    /// It has waited for longer than a replica or a rejoin needs.
+    pub(crate) is_overdue: bool,
     pub(crate) standing: Standing,
     pub(crate) verdict: Option<Verdict>,
     /// Why the last renewal of the lease failed.
@@ -90,13 +89,19 @@ impl OwnInstance {
     pub(crate) fn next_lineage(&self, age: Duration, now_ns: u64) -> Option<Lineage> {
         let Lineage { mark_count, branched_at_ns, .. } = self.lineage;
         // Each mark waits until the hub has seen the last, so a copy without a network cannot overtake its original.
-        if self.is_outdated? {
-            let branch = now_ns.max(branched_at_ns.unwrap_or(0).saturating_add(1));
-            return Some(Lineage { branched_at_ns: Some(branch), ..self.lineage });
+        let is_outdated = self.is_outdated?;
+        let marked = Lineage { mark_count: mark_count.saturating_add(1), marked_at_ns: now_ns, branched_at_ns };
+        let branch = Some(now_ns.max(branched_at_ns.unwrap_or(0).saturating_add(1)));
+        if is_outdated {
+            return Some(Lineage { branched_at_ns: branch, ..self.lineage });
         }
-        let is_time = (mark_count == 0 || age >= MARK_INTERVAL) && self.awaits_mark_since.is_none();
+        if self.is_contested() {
+            // With its own id it is listed. With a mark that no agent of the old id can read, it is not fenced.
+            return Some(Lineage { branched_at_ns: branch, ..marked });
+        }
+        let is_time = (mark_count == 0 || age >= MARK_INTERVAL) && self.waits_since.is_none();
         let is_due = self.standing == Standing::Serving && (is_time || self.is_mark_due);
-        is_due.then(|| Lineage { mark_count: mark_count.saturating_add(1), marked_at_ns: now_ns, branched_at_ns })
+        is_due.then_some(marked)
     }
 
     /// Adopts a stored lineage, unless the store has gone back beneath a running agent. Returns whether it did.
@@ -106,7 +111,8 @@ impl OwnInstance {
             return false;
         }
         if stored.branched_at_ns != self.lineage.branched_at_ns {
-            *self = Self::new(self.surroundings.clone(), stored, self.verdict.take());
+            let branched = Self::new(self.surroundings.clone(), stored, self.verdict.take());
+            *self = Self { waits_since: self.waits_since, is_overdue: self.is_overdue, ..branched };
         }
         self.lineage = stored;
         self.is_outdated = None;
@@ -137,8 +143,11 @@ impl OwnInstance {
             return;
         }
         self.is_mark_due = answer.is_mark_due;
-        self.awaits_mark_since = answer.awaits_mark.then(|| self.awaits_mark_since.unwrap_or(now));
-        self.is_contested = self.awaits_mark_since.is_some_and(|since| now >= since + SHARED_MARK_DEADLINE);
+        let is_waiting = answer.standing() == hub::Standing::Waiting;
+        // After a handover, the wait for a mark begins anew.
+        let since = self.waits_since.filter(|_| is_waiting || self.standing == Standing::Serving);
+        self.waits_since = (is_waiting || answer.awaits_mark).then(|| since.unwrap_or(now));
+        self.is_overdue = self.waits_since.is_some_and(|since| now >= since + SHARED_MARK_DEADLINE);
         let known_ms = self.verdict.as_ref().map_or(0, |it| it.held_since_ms);
         let standing = match answer.standing() {
             hub::Standing::Serving => Standing::Serving,
@@ -166,14 +175,19 @@ impl OwnInstance {
     pub(crate) fn may_publish(&self) -> bool {
         matches!(self.standing, Standing::Serving | Standing::Untracked)
             && self.is_outdated != Some(true)
-            && self.awaits_mark_since.is_none()
+            && self.waits_since.is_none()
+    }
+
+    /// It has the id of the holder, but may be a snapshot of it.
+    pub(crate) fn is_contested(&self) -> bool {
+        self.is_overdue && self.standing == Standing::Serving
     }
 
     /// Why it publishes nothing, if that lasts until an operator acts.
     pub(crate) fn why_unpublished(&self) -> Option<&'static str> {
         match self.standing {
             Standing::Fenced => Some(FENCED),
-            _ => self.is_contested.then_some(CONTESTED),
+            _ => self.is_overdue.then_some(WAITING),
         }
     }
 
@@ -237,16 +251,33 @@ mod tests {
         let mut leader = serving();
         assert!(leader.follow(leader.next_lineage(Duration::ZERO, 1).unwrap()));
         let mut new = start("a", &leader);
-        for (at, is_contested) in [(now, false), (now + SHARED_MARK_DEADLINE, true)] {
-            new.handle_answer(&RenewLeaseResponse { awaits_mark: true, ..answer(hub::Standing::Serving, 7) }, at);
-            assert_eq!(new.why_unpublished().is_some(), is_contested);
-        }
+        new.handle_answer(&RenewLeaseResponse { awaits_mark: true, ..answer(hub::Standing::Serving, 7) }, now);
+        assert_eq!(new.why_unpublished(), None);
         assert_eq!((new.may_publish(), new.next_lineage(MARK_INTERVAL, 2)), (false, None));
         assert_eq!(new.fence(now), leader.fence(now), "it may be a replica, so its proxies serve");
 
         leader.handle_answer(&RenewLeaseResponse { is_mark_due: true, ..answer(hub::Standing::Serving, 7) }, now);
         assert!(leader.follow(leader.next_lineage(Duration::ZERO, 2).unwrap()));
         assert_eq!(leader.next_lineage(Duration::ZERO, 3), None);
+    }
+
+    #[test]
+    fn an_agent_that_shares_no_mark_becomes_an_instance_that_is_ahead() {
+        let now = Instant::now();
+        let later = now + SHARED_MARK_DEADLINE;
+        let awaits_mark = RenewLeaseResponse { awaits_mark: true, ..answer(hub::Standing::Serving, 7) };
+        let mut own = serving();
+        own.handle_answer(&awaits_mark, now);
+        own.handle_answer(&awaits_mark, later);
+        assert!(own.follow(own.next_lineage(Duration::ZERO, 5).unwrap()));
+        let claim = own.claim(String::new(), false);
+        assert_eq!((claim.previous_id.as_str(), claim.mark_count), ("a", 1));
+        assert_ne!(own.instance.id, "a");
+
+        own.handle_answer(&answer(hub::Standing::Waiting, 7), later);
+        assert_eq!((own.why_unpublished(), own.next_lineage(MARK_INTERVAL, 6)), (Some(WAITING), None));
+        own.handle_answer(&RenewLeaseResponse { held_since_ms: 9, ..awaits_mark }, later);
+        assert_eq!(own.next_lineage(MARK_INTERVAL, 6), None, "a replica reads a mark after the handover");
     }
 
     #[test]

@@ -9,7 +9,7 @@ mod tenant;
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
-use admin_api::live::{EdgeCounts, GetHistory, GetTraffic, Observer};
+use admin_api::live::{EdgeCounts, GetHistory, GetTraffic, Observer, REPORT_SECONDS};
 use api::traffic::traffic_server::{Traffic, TrafficServer};
 use api::traffic::{ReportRequest, ReportResponse};
 use discovery::traffic::{EDGES_PER_REPORT, REPORT_BYTES_MAX, from_wire};
@@ -98,11 +98,13 @@ impl Traffic for RecentTraffic {
         let edges = edges.into_iter().filter_map(from_wire).filter_map(|edge| vouch(edge, &client.id, &self.cluster));
         let mut store = self.store.lock().await;
         store.record(client.id.namespace().as_str(), edges, self.now());
+        let mut seconds = store.report_seconds();
         if let Some(reach) = reach.filter(|_| client.id.is_system("gateway")) {
-            let interval = Duration::from_secs(store.report_seconds());
-            self.reach.send_modify(|known| known.handle_report(reach, interval, Instant::now()));
+            // Gateways are few, and a cluster that has restarted waits until its old gateways are reported as gone.
+            seconds = REPORT_SECONDS;
+            self.reach.send_modify(|known| known.handle_report(reach, Duration::from_secs(seconds), Instant::now()));
         }
-        Ok(Response::new(ReportResponse { interval_seconds: store.report_seconds().try_into().unwrap_or_default() }))
+        Ok(Response::new(ReportResponse { interval_seconds: seconds.try_into().unwrap_or_default() }))
     }
 }
 

@@ -60,6 +60,7 @@ impl LeaseKeeper {
     async fn renew(&self, client: &HubClient) {
         let mut backoff = BACKOFF;
         let mut is_late = false;
+        let mut is_new = self.has_replicas;
         let agent = rand::random();
         let started_at = Instant::now();
         loop {
@@ -72,9 +73,14 @@ impl LeaseKeeper {
             };
             let is_prompt = !is_late && matches!(own.standing, Standing::Unknown | Standing::Waiting);
             let caller = if is_prompt { client.clone().with_deadline(PROMPT_DEADLINE) } else { client.clone() };
-            let reached_tenures = self.reach.borrow().tenures(Instant::now().into_std());
+            is_new &= self.writer.borrow().is_none();
+            let now = Instant::now().into_std();
+            let reached = self.reach.borrow().reached(now);
+            let gateways = if is_new { self.reach.borrow().own_gateways(now) } else { Vec::new() };
             let claim = InstanceClaim {
-                reached_tenures,
+                reached,
+                is_new,
+                gateways,
                 agent,
                 uptime_ms: if self.has_replicas { started_at.elapsed().as_millis() as u64 + 1 } else { 0 },
                 leads: self.leadership.leads(),
@@ -125,8 +131,8 @@ impl LeaseKeeper {
                 "this instance is fenced, because another has the cluster's name"
             );
         }
-        if next.is_contested && !self.own.borrow().is_contested {
-            tracing::error!(why = next.why_unpublished(), "this agent publishes nothing");
+        if next.is_overdue && !self.own.borrow().is_overdue {
+            tracing::warn!(why = next.why_unpublished(), "this agent publishes nothing");
         }
         let writer = next.may_publish().then(|| client.clone().with_instance(&next.instance.id));
         self.own.send_if_modified(|own| std::mem::replace(own, next) != *own);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use api::traffic::Reach;
+use api::traffic::{Reach, Reached};
 
 /// A report counts for this many intervals, so that one lost report does not give a name away.
 const LIFETIME_INTERVALS: u32 = 3;
@@ -18,14 +18,22 @@ impl GatewayReach {
         self.0.push((reach, now + interval * LIFETIME_INTERVALS));
     }
 
-    /// The newest tenure of each cluster that any gateway reaches.
-    pub(crate) fn tenures(&self, now: Instant) -> BTreeMap<String, u64> {
-        let mut tenures = BTreeMap::<String, u64>::new();
-        for (cluster, &tenure) in self.0.iter().filter(|(_, until)| now < *until).flat_map(|(it, _)| &it.tenures) {
-            let newest = tenures.entry(cluster.clone()).or_default();
-            *newest = tenure.max(*newest);
+    /// The newest instance of each cluster that any gateway reaches.
+    pub(crate) fn reached(&self, now: Instant) -> BTreeMap<String, Reached> {
+        let mut all = BTreeMap::<String, Reached>::new();
+        for (cluster, reached) in self.current(now).flat_map(|it| &it.reached) {
+            all.entry(cluster.clone()).or_default().add(reached.tenure, &reached.processes);
         }
-        tenures
+        all
+    }
+
+    /// The processes that send the reports.
+    pub(crate) fn own_gateways(&self, now: Instant) -> Vec<u32> {
+        self.current(now).map(|it| it.process).collect()
+    }
+
+    fn current(&self, now: Instant) -> impl Iterator<Item = &Reach> {
+        self.0.iter().filter(move |(_, until)| now < *until).map(|(reach, _)| reach)
     }
 }
 
@@ -38,11 +46,19 @@ mod tests {
         let now = Instant::now();
         let interval = Duration::from_secs(5);
         let mut reach = GatewayReach::default();
-        for (gateway, tenure, expected) in [("a", Some(9), 9), ("b", Some(7), 9), ("a", None, 7)] {
-            let tenures = tenure.map(|it| [("west".to_owned(), it)].into()).unwrap_or_default();
-            reach.handle_report(Reach { gateway: gateway.to_owned(), tenures }, interval, now);
-            assert_eq!(reach.tenures(now + 2 * interval)["west"], expected);
+        for (process, tenure, expected) in [
+            (1, Some(9), (9, vec![11])),
+            (2, Some(9), (9, vec![11, 12])),
+            (2, Some(7), (9, vec![11])),
+            (1, None, (7, vec![12])),
+        ] {
+            let reached = tenure.map(|tenure| ("west".to_owned(), Reached { tenure, processes: vec![10 + process] }));
+            let report = Reach { gateway: process.to_string(), reached: reached.into_iter().collect(), process };
+            reach.handle_report(report, interval, now);
+            let Reached { tenure, processes } = reach.reached(now + 2 * interval).remove("west").unwrap();
+            assert_eq!((tenure, processes), expected);
         }
-        assert!(reach.tenures(now + 3 * interval).is_empty());
+        assert_eq!(reach.own_gateways(now), [2, 1]);
+        assert!(reach.reached(now + 3 * interval).is_empty());
     }
 }

@@ -84,9 +84,12 @@ pub struct FencedInstance {
     /// What callers would lose if it got the name; empty = nothing.
     #[prost(string, tag = "4")]
     pub shortfall: ::prost::alloc::string::String,
-    /// If set, the instance only waits, because this member still reaches the holder's gateways.
+    /// The member that still reaches the holder's gateways, if the instance waits for that reason.
     #[prost(string, optional, tag = "5")]
     pub witness: ::core::option::Option<::prost::alloc::string::String>,
+    /// It gets the name when the holder has stopped. Without a witness, the holder's agents call but store nothing.
+    #[prost(bool, tag = "6")]
+    pub is_waiting: bool,
 }
 /// The stable clusterset address of a service, allocated at its first export and released a day after its last.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -260,11 +263,11 @@ pub struct InstanceClaim {
     /// The agent did not reach the hub at once, so the holder may have been cut off too.
     #[prost(bool, tag = "6")]
     pub is_late: bool,
-    /// The tenure of each other member whose gateways answer the gateways that report to this agent.
-    #[prost(btree_map = "string, uint64", tag = "7")]
-    pub reached_tenures: ::prost::alloc::collections::BTreeMap<
+    /// The other members whose gateways answer the gateways that report to this agent.
+    #[prost(btree_map = "string, message", tag = "7")]
+    pub reached: ::prost::alloc::collections::BTreeMap<
         ::prost::alloc::string::String,
-        u64,
+        super::super::traffic::v1::Reached,
     >,
     /// A random number that tells the agents of one instance apart.
     #[prost(fixed64, tag = "8")]
@@ -279,6 +282,11 @@ pub struct InstanceClaim {
     pub uptime_ms: u64,
     #[prost(bool, tag = "12")]
     pub leads: bool,
+    /// The hub has not yet let this agent publish. It then lists the processes of the gateways that report to it.
+    #[prost(bool, tag = "13")]
+    pub is_new: bool,
+    #[prost(fixed32, repeated, tag = "14")]
+    pub gateways: ::prost::alloc::vec::Vec<u32>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewLeaseResponse {

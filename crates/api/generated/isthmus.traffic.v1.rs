@@ -13,11 +13,23 @@ pub struct Reach {
     #[prost(string, tag = "1")]
     pub gateway: ::prost::alloc::string::String,
     /// By cluster.
-    #[prost(btree_map = "string, uint64", tag = "2")]
-    pub tenures: ::prost::alloc::collections::BTreeMap<
+    #[prost(btree_map = "string, message", tag = "2")]
+    pub reached: ::prost::alloc::collections::BTreeMap<
         ::prost::alloc::string::String,
-        u64,
+        Reached,
     >,
+    /// The gateway's own process, as in Reached.
+    #[prost(fixed32, tag = "3")]
+    pub process: u32,
+}
+/// The instance of a cluster with the newest tenure.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Reached {
+    #[prost(uint64, tag = "1")]
+    pub tenure: u64,
+    /// The low half of the random number of each of its gateways that answers.
+    #[prost(fixed32, repeated, tag = "2")]
+    pub processes: ::prost::alloc::vec::Vec<u32>,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReportResponse {

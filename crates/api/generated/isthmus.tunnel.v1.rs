@@ -56,6 +56,7 @@ pub struct RelayTarget {
 /// On a reverse connection (ALPN `isthmus-reverse/1` or `isthmus-reverse-h2/1`), the gateway that was dialled opens the streams.
 /// It sends one byte on the first stream, and gets this message with a length prefix. Then it echoes each heartbeat of the
 /// dialler: the byte 1 while earlier echoes are overdue, otherwise 0. The echo is 1 while another process has the dialler's name.
+/// If the first byte is 1, the upper 7 bits of each heartbeat are the lowest of the latest `dial`.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReverseHello {
     /// The dialler's name.
@@ -75,6 +76,9 @@ pub struct ReverseHello {
     /// A digest of its boot id and network namespace, which a restart keeps.
     #[prost(fixed64, tag = "6")]
     pub place: u64,
+    /// How many of these messages the process has sent to this gateway, counting from 1.
+    #[prost(uint64, tag = "7")]
+    pub dial: u64,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupSelector {

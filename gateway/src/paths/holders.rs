@@ -1,13 +1,13 @@
 //! Which instance of each cluster holds its name, as its gateways show it (ADR 42).
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use api::tunnel::ReverseHello;
 use mesh::model::TrustDomain;
 use mesh::timers::HOLDER_WAIT;
-use mesh::transport::{Greeting, Rivals};
+use mesh::transport::{Greeting, Rivals, Transport};
 
 /// A trust domain from TLS, and the name that a gateway claims.
 type GatewayName = (TrustDomain, String);
@@ -30,7 +30,10 @@ struct State {
 pub(super) struct Candidate<'a> {
     holders: &'a Holders,
     name: GatewayName,
-    process: u64,
+    greeting: Greeting,
+    greeted_at: Instant,
+    /// Set when it is admitted.
+    process: OnceLock<u64>,
 }
 
 impl Default for Holders {
@@ -68,14 +71,13 @@ impl Holders {
         self.state().newest_tenures.retain(|cluster, _| is_member(cluster));
     }
 
-    pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello) -> Candidate<'_> {
+    pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello, transport: Transport) -> Candidate<'_> {
         self.observe(cluster, hello.tenure);
         let name = (cluster.clone(), hello.gateway.clone());
         let uptime = hello.uptime_ms.map(Duration::from_millis);
-        let greeting = Greeting { process: hello.instance, tenure: hello.tenure, uptime, place: hello.place };
-        let mut state = self.state();
-        let rivals = state.rivals.entry(name.clone()).or_default();
-        Candidate { holders: self, name, process: rivals.arrive(greeting, Instant::now()) }
+        let ReverseHello { instance: process, tenure, place, dial, .. } = *hello;
+        let greeting = Greeting { process, tenure, uptime, place, dial, is_tcp: transport == Transport::Tcp };
+        Candidate { holders: self, name, greeting, greeted_at: Instant::now(), process: OnceLock::new() }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -87,25 +89,27 @@ impl Candidate<'_> {
     pub(super) fn try_choose(&self) -> bool {
         let mut state = self.holders.state();
         let newest = state.newest_tenures.get(&self.name.0).copied().unwrap_or(0);
-        let rivals = state.rivals.get_mut(&self.name);
-        rivals.is_some_and(|it| {
-            it.try_choose(self.process, newest, self.holders.started_at + HOLDER_WAIT, Instant::now())
-        })
+        let rivals = state.rivals.entry(self.name.clone()).or_default();
+        let now = Instant::now();
+        let admitted = self.process.get().copied().or_else(|| rivals.try_admit(self.greeting, self.greeted_at, now));
+        let Some(admitted) = admitted else { return false };
+        rivals.try_choose(*self.process.get_or_init(|| admitted), newest, self.holders.started_at + HOLDER_WAIT, now)
     }
 
-    /// Notes a heartbeat, and returns whether the process gets flows.
-    pub(super) fn hear(&self) -> bool {
+    /// Notes a heartbeat, and returns whether another process gets the flows.
+    pub(super) fn is_passed_over(&self, dials: u8) -> bool {
         let mut state = self.holders.state();
-        let Some(rivals) = state.rivals.get_mut(&self.name) else { return false };
-        rivals.hear(self.process, Instant::now());
-        rivals.is_chosen(self.process)
+        let Some((rivals, &process)) = state.rivals.get_mut(&self.name).zip(self.process.get()) else { return false };
+        rivals.hear(process, dials, Instant::now());
+        !rivals.is_chosen(process)
     }
 }
 
 impl Drop for Candidate<'_> {
     fn drop(&mut self) {
+        let Some(&process) = self.process.get() else { return };
         let mut state = self.holders.state();
-        if state.rivals.get_mut(&self.name).is_some_and(|rivals| rivals.leave(self.process)) {
+        if state.rivals.get_mut(&self.name).is_some_and(|rivals| rivals.leave(process)) {
             state.rivals.remove(&self.name);
         }
     }

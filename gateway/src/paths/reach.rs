@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use api::traffic::Reach;
+use api::traffic::{Reach, Reached};
 
 use super::Paths;
 
 impl Paths {
-    pub(crate) fn reach(&self) -> Reach {
+    /// `process` is the random number of this gateway.
+    pub(crate) fn reach(&self, process: u64) -> Reach {
         let view = self.context.view.borrow().clone();
-        let mut tenures = BTreeMap::<String, u64>::new();
+        let mut reached = BTreeMap::<String, Reached>::new();
         for peer in self.peers.matching(|_| true) {
             let cluster = &peer.target.cluster;
             let is_stale = view.clusters.get(cluster).is_some_and(|it| it.stale_since_ms.is_some());
@@ -19,12 +20,12 @@ impl Paths {
                     // A newcomer may be waiting, and the last probe of an idle connection can be minutes old.
                     connection.request_probe(Instant::now());
                 }
-                if let Some(tenure @ 1..) = connection.report().tenure {
-                    let newest = tenures.entry(cluster.to_string()).or_default();
-                    *newest = tenure.max(*newest);
+                let report = connection.report();
+                if let Some(tenure @ 1..) = report.tenure {
+                    reached.entry(cluster.to_string()).or_default().add(tenure, &[report.instance as u32]);
                 }
             }
         }
-        Reach { gateway: self.context.name.clone(), tenures }
+        Reach { gateway: self.context.name.clone(), reached, process: process as u32 }
     }
 }

@@ -41,15 +41,15 @@ impl Offer<'_> {
             self.arrivals.put(self.key.clone(), connection);
             std::future::pending().await
         };
-        let is_passed_over = || {
-            let is_chosen = candidate.hear();
-            if !is_chosen && is_offered.load(Ordering::Relaxed) {
+        let is_passed_over = |dials| {
+            let is_passed_over = candidate.is_passed_over(dials);
+            if is_passed_over && is_offered.load(Ordering::Relaxed) {
                 self.dialler.is_displaced.store(true, Ordering::Relaxed);
                 if self.arrivals.withdraw(&self.key, &self.dialler) {
                     self.wire.close(0, "another process has its name");
                 }
             }
-            !is_chosen
+            is_passed_over
         };
         tokio::select! {
             biased;
@@ -81,7 +81,7 @@ impl Paths {
             Ok(Err(error)) => return error,
             Err(_) => return "the gateway did not send its name".to_owned(),
         };
-        let candidate = self.context.holders.arrive(peer.id.trust_domain(), &hello);
+        let candidate = self.context.holders.arrive(peer.id.trust_domain(), &hello, wire.transport());
         let offer = Offer {
             arrivals: &self.context.arrivals,
             key: (peer.id.trust_domain().clone(), hello.gateway, wire.transport()),

@@ -51,6 +51,8 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct GatewayComponents {
     /// The gateway's name.
     pub name: String,
+    /// A random number other than 0, by which peers recognise this process.
+    pub process: u64,
     /// The local trust domain.
     pub trust_domain: TrustDomain,
     /// The view of the mesh.
@@ -164,7 +166,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         drain: parts.drain,
         notice: Default::default(),
         open_flows: Mutex::default(),
-        instance: rand::random_range(1..=u64::MAX),
+        instance: parts.process,
         metrics,
         access: parts.access,
         paths: Arc::clone(&paths),
@@ -295,7 +297,8 @@ impl RunningGateway {
             [paths.take(&context.name, &context.paths.rows()), live.take()].concat()
         };
         let paths = Arc::clone(&self.context.paths);
-        client.report_traffic_and_reach(take, move || paths.reach())
+        let process = self.context.instance;
+        client.report_traffic_and_reach(take, move || paths.reach(process))
     }
 
     /// Adds the gateway's debug pages.
@@ -356,6 +359,7 @@ pub(super) async fn run(
     let accepts_tcp = listen_config.tunnel.fallback && !listen_config.tunnel.outbound_only;
     let running = start(GatewayComponents {
         name: config.name,
+        process: rand::random_range(1..=u64::MAX),
         trust_domain,
         view: client.view(),
         credentials: client.credentials(),

@@ -136,6 +136,27 @@ async fn a_reverse_connection_lasts_as_long_as_its_dialler_renews() {
     tokio::join!(Box::pin(check(false)), Box::pin(check(true)));
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clone_with_the_number_and_the_uptime_of_its_original_gets_no_flow() {
+    let central = Central::start().await;
+    let twin = async |backend| {
+        let peering = Peering { awaits_reverse: true, ..Peering::default() };
+        let view = with_peer(west_view(), "east", Some(central.east.quic()), peering);
+        let change = |parts: &mut crate::GatewayComponents, _: &mut _| {
+            (parts.process, parts.tcp, parts.tunnel.outbound_only) = (7, None, true);
+        };
+        gateway_with("west.demo", central.trust.west_gateway(), view, backend, change).await
+    };
+    let _original = twin(echo().await).await;
+    flow(&central.hbone).await;
+    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let clone = twin(silent.local_addr().unwrap()).await;
+    let is_told =
+        |row: &admin_api::gateway::ReverseRow| row.last_error.iter().any(|it| it.contains("another instance"));
+    until("it is passed over", || clone.running.reverse.rows().iter().any(is_told)).await;
+    assert_echoes(&mut flow(&central.hbone).await.0, b"from the original").await;
+}
+
 #[tokio::test]
 async fn a_proxy_that_decrypts_tls_is_named() {
     let trust = Trust::new();

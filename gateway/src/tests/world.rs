@@ -278,6 +278,7 @@ pub(crate) async fn try_gateway_with(
     let registry = Registry::new("gateway");
     let mut parts = GatewayComponents {
         name: "gateway-1".into(),
+        process: rand::random_range(1..=u64::MAX),
         shares: Default::default(),
         trust_domain: TrustDomain::new(trust_domain).unwrap(),
         view,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, Claimant, Proof, Reach, Standing};
+use hub_state::{Action, Claim, Claimant, HolderSign, Mark, Proof, Reach, Standing};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -67,12 +67,14 @@ impl Consensus {
         if mark.is_behind(latest) {
             return self.confirmed_leadership().map(|_| NodeResponse::Outdated);
         }
-        let answer = self.handle_claim(cluster.clone(), claim, reach).await?;
+        let answer = self.handle_claim(cluster.clone(), claim, reach, mark).await?;
         let NodeResponse::Claimed { standing: standing @ Standing::Serving, held_since_ms, .. } = answer else {
             return Some(answer);
         };
-        let proof =
-            self.leases.proof(self.confirmed_leadership(), (cluster.clone(), instance.clone()), claimant, latest)?;
+        let holder = (cluster.clone(), instance.clone());
+        let mut proof = self.leases.proof(self.confirmed_leadership(), holder, &claimant, (latest, held_since_ms))?;
+        proof.is_mark_due |=
+            !proof.must_wait && self.replica.read(|state| state.instances(&cluster).is_holder_stalled());
         if mark != latest && !proof.must_wait {
             // A slow or full disk must cost no lease. The next renewal brings the mark again.
             let note = self.propose_own(Action::NoteMark { cluster, instance, mark });
@@ -82,12 +84,16 @@ impl Consensus {
     }
 
     /// Tries the claim on a copy of the instances, so that only a change goes through the log.
-    async fn handle_claim(&self, cluster: ClusterName, claim: Claim, reach: Reach) -> Option<NodeResponse> {
+    async fn handle_claim(&self, cluster: ClusterName, claim: Claim, reach: Reach, mark: Mark) -> Option<NodeResponse> {
         self.leases.note_reach(self.confirmed_leadership(), &cluster, reach, &self.replica);
         loop {
             let (before, is_live) = self.replica.read(|state| (state.instances(&cluster), state.is_live(&cluster)));
             let leadership = self.confirmed_leadership();
-            let sign = self.leases.claim(leadership, &cluster, &claim, &before)?;
+            let has_overtaken = || self.replica.read(|state| state.has_overtaken_holder(&cluster, &claim, mark));
+            let sign = match self.leases.claim(leadership, &cluster, &claim, &before)? {
+                HolderSign::Heard if has_overtaken() => HolderSign::Stalled,
+                sign => sign,
+            };
             let mut after = before.clone();
             let standing = after.claim(&claim, is_live, sign.clone(), self.environment.now_ms());
             if standing == Standing::Serving {

@@ -62,8 +62,8 @@ impl Leases {
         &self,
         leadership: Option<Vote>,
         instance: (ClusterName, String),
-        claimant: Claimant,
-        recorded: Mark,
+        claimant: &Claimant,
+        recorded: (Mark, u64),
     ) -> Option<Proof> {
         self.with_clock(leadership, |clock, now| clock.handle_claimant(instance, claimant, recorded, now))
     }

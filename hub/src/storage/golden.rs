@@ -98,6 +98,8 @@ fn requests(level: FeatureLevel) -> Samples {
                 mark: hub_state::Mark { count: 2, at_ns: 3 },
                 uptime_ms: 4,
                 leads: true,
+                is_new: true,
+                gateways: [5].into(),
             },
         };
         samples.push(("Forward", envelope.wrap(&claim)));

@@ -1,7 +1,9 @@
 //! The scopes and instances of members.
 
+use std::collections::BTreeSet;
+
 use api::hub as pb;
-use hub_state::{Claim, Claimant, FencedInstance, Instance, Mark, MemberDetails, Reach, Standing};
+use hub_state::{Claim, Claimant, FencedInstance, Instance, Mark, MemberDetails, Reach, Reached, Standing};
 use mesh::CollectTree as _;
 use mesh::model::Scope;
 use tonic::Status;
@@ -10,6 +12,8 @@ use crate::peer::NodeResponse;
 
 const ID_MAX: usize = 64;
 const TEXT_MAX: usize = 200;
+/// The most gateways of one member that the leader remembers from a claim.
+const PROCESSES_MAX: usize = 256;
 
 pub(crate) fn scope(scope: Option<&api::trust::Scope>) -> Result<Option<Scope>, Status> {
     scope.map(Scope::try_from).transpose().map_err(|error| Status::invalid_argument(error.to_string()))
@@ -35,13 +39,19 @@ pub(crate) fn claim(claim: pb::InstanceClaim) -> Result<Claim, Status> {
 
 pub(crate) fn claimant(claim: &pb::InstanceClaim) -> Claimant {
     let mark = Mark { count: claim.mark_count, at_ns: claim.marked_at_ns };
-    Claimant { agent: claim.agent, mark, uptime_ms: claim.uptime_ms, leads: claim.leads }
+    let pb::InstanceClaim { agent, uptime_ms, leads, is_new, .. } = *claim;
+    Claimant { agent, mark, uptime_ms, leads, is_new, gateways: processes(&claim.gateways) }
+}
+
+fn processes(numbers: &[u32]) -> BTreeSet<u32> {
+    numbers.iter().copied().take(PROCESSES_MAX).collect_tree()
 }
 
 /// An invalid name is skipped, so that it costs no lease.
 pub(crate) fn reach(claim: &pb::InstanceClaim) -> Reach {
-    let tenures = claim.reached_tenures.iter().filter_map(|(name, tenure)| Some((name.parse().ok()?, *tenure)));
-    Reach { agent: claim.agent, tenures: tenures.collect_tree() }
+    let reached = |it: &api::traffic::Reached| Reached { tenure: it.tenure, processes: processes(&it.processes) };
+    let members = claim.reached.iter().filter_map(|(name, it)| Some((name.parse().ok()?, reached(it))));
+    Reach { agent: claim.agent, members: members.collect_tree() }
 }
 
 /// A member's text is stored, and shown on operators' terminals.
@@ -81,6 +91,7 @@ pub(super) fn to_details(MemberDetails { scope, instances }: &MemberDetails) -> 
         is_running: it.is_running,
         was_replaced: it.was_replaced,
         shortfall: it.shortfall.clone(),
+        is_waiting: it.is_waiting,
         witness: it.witness.as_ref().map(ToString::to_string),
     };
     pb::Cluster {

@@ -1,8 +1,9 @@
 //! Tells a new replica of an agent from the agent of a snapshot that has not fallen behind yet (ADR 42).
 //!
-//! Both have the id and the mark of their instance. Only the replica shares the next mark with the older agents.
+//! Both have the id and the mark of their instance. Only the replica shares the next mark with the older agents, and
+//! hears from the gateways that other members reach.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
@@ -13,7 +14,7 @@ use crate::instances::Mark;
 const AGENTS_MAX: usize = 64;
 
 /// The process that sends a claim.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claimant {
     /// A random number.
     pub agent: u64,
@@ -23,6 +24,10 @@ pub struct Claimant {
     pub uptime_ms: u64,
     /// It holds the Lease of its cluster's agents.
     pub leads: bool,
+    /// The hub has not yet let it publish.
+    pub is_new: bool,
+    /// While it is new, the gateways that report to it, as in [`crate::Reached::processes`].
+    pub gateways: BTreeSet<u32>,
 }
 
 /// What an agent must do to show that it shares its stored state with the other agents of its instance.
@@ -40,6 +45,8 @@ pub(crate) struct Agents(BTreeMap<(ClusterName, String), BTreeMap<u64, Agent>>);
 
 #[derive(Debug, Clone, Copy)]
 struct Agent {
+    /// It comes after all agents that are not in doubt, whatever its age.
+    is_doubted: bool,
     /// Negative if it is older than the clock.
     started_ms: i64,
     heard_ms: u64,
@@ -50,32 +57,35 @@ struct Agent {
 
 impl Agents {
     /// Records a claim that is not behind the `recorded` mark. An agent that was last heard before `alive_since_ms` has
-    /// stopped.
+    /// stopped. The claimant `is_doubted` if the instance may serve through gateways that it does not know.
     pub(crate) fn handle_claim(
         &mut self,
         instance: (ClusterName, String),
-        (claimant, recorded): (Claimant, Mark),
+        (claimant, recorded): (&Claimant, Mark),
+        is_doubted: bool,
         alive_since_ms: u64,
         now_ms: u64,
     ) -> Proof {
         let agents = self.0.entry(instance).or_default();
         agents.retain(|id, it| *id == claimant.agent || it.heard_ms >= alive_since_ms);
-        let Claimant { leads, mark: Mark { count: mark_count, .. }, .. } = claimant;
+        let Claimant { leads, mark: Mark { count: mark_count, .. }, .. } = *claimant;
         let started_ms = (now_ms as i64).saturating_sub_unsigned(claimant.uptime_ms);
         let first = agents.remove(&claimant.agent).map(|it| (it.started_ms, it.first_mark_count));
         let (started_ms, first_mark_count) = first.unwrap_or((started_ms, mark_count));
-        let elders = || agents.values().filter(|it| it.started_ms < started_ms);
+        let rank = (is_doubted, started_ms);
+        let elders = || agents.values().filter(|it| (it.is_doubted, it.started_ms) < rank);
         let is_unproven = |first_mark_count| first_mark_count >= recorded.count;
-        let must_wait = is_unproven(first_mark_count) && elders().next().is_some();
+        let must_wait = is_unproven(first_mark_count) && (is_doubted || elders().next().is_some());
         let is_mark_due = if must_wait {
             // Only one, or a snapshot would overtake an original whose API server hangs.
             mark_count == first_mark_count && !elders().any(|it| it.leads)
         } else {
-            let is_waiting = |it: &&Agent| it.started_ms > started_ms && is_unproven(it.first_mark_count);
+            let is_waiting = |it: &&Agent| (it.is_doubted, it.started_ms) > rank && is_unproven(it.first_mark_count);
             agents.values().filter(is_waiting).any(|it| it.mark_count >= mark_count)
         };
         if agents.len() < AGENTS_MAX {
-            agents.insert(claimant.agent, Agent { started_ms, heard_ms: now_ms, leads, first_mark_count, mark_count });
+            let agent = Agent { is_doubted, started_ms, heard_ms: now_ms, leads, first_mark_count, mark_count };
+            agents.insert(claimant.agent, agent);
         }
         Proof { is_mark_due: is_mark_due && leads, must_wait }
     }
@@ -98,13 +108,23 @@ mod tests {
     /// Each step has the second, the agent, whether it leads, and its mark. An agent's number is the second of its start.
     /// Returns the recorded mark, which is 4 at first.
     fn check(steps: &[(u64, u64, bool, u64, Proof)]) -> u64 {
+        check_doubting(&[], steps)
+    }
+
+    fn check_doubting(doubted: &[u64], steps: &[(u64, u64, bool, u64, Proof)]) -> u64 {
         let mut agents = Agents::default();
         let mut recorded = Mark { count: 4, at_ns: 0 };
         for &(second, agent, leads, count, expected) in steps {
             let mark = Mark { count, at_ns: 0 };
-            let claimant = Claimant { agent, mark, uptime_ms: (second - agent) * 1000, leads };
+            let claimant = Claimant { agent, mark, uptime_ms: (second - agent) * 1000, leads, ..Claimant::default() };
             let instance = ("east".parse().unwrap(), "blue".to_owned());
-            let proof = agents.handle_claim(instance, (claimant, recorded), (second - 5) * 1000, second * 1000);
+            let proof = agents.handle_claim(
+                instance,
+                (&claimant, recorded),
+                doubted.contains(&agent),
+                (second - 5) * 1000,
+                second * 1000,
+            );
             assert_eq!(proof, expected, "agent {agent} in second {second}");
             recorded = if proof.must_wait { recorded } else { mark };
         }
@@ -148,6 +168,15 @@ mod tests {
         assert_eq!(check(&steps), 4);
         steps.push((200, 0, true, 4, MARKS));
         check(&steps);
+    }
+
+    #[test]
+    fn a_doubted_agent_waits_until_it_has_shared_a_mark_with_one_that_is_not() {
+        let snapshot = [(9, 0, true, 4, MARKS_AND_WAITS), (10, 0, true, 5, WAITS), (11, 1, false, 5, WAITS)];
+        assert_eq!(check_doubting(&[0, 1], &snapshot), 4);
+        let gateways_chose_the_younger =
+            [(9, 0, true, 4, MARKS_AND_WAITS), (10, 1, false, 5, CONTINUES), (11, 0, true, 5, CONTINUES)];
+        check_doubting(&[0], &gateways_chose_the_younger);
     }
 
     #[test]

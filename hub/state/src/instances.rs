@@ -15,7 +15,7 @@ pub struct Instance {
     pub description: String,
 }
 
-/// An instance that gets the name only by a handover, unless it has a witness.
+/// An instance that gets the name only by a handover, unless it waits.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FencedInstance {
     /// Which one it is.
@@ -26,7 +26,9 @@ pub struct FencedInstance {
     pub was_replaced: bool,
     /// What callers would lose if it got the name.
     pub shortfall: String,
-    /// A member that still reaches the holder's gateways. The instance then waits only until no member does.
+    /// It gets the name when the holder has stopped.
+    pub is_waiting: bool,
+    /// The member that still reaches the holder's gateways, if the instance waits for that reason.
     pub witness: Option<ClusterName>,
 }
 
@@ -85,6 +87,8 @@ pub enum HolderSign {
     Unheard,
     /// Its agents are silent, but this member reaches its gateways.
     ReachedBy(ClusterName),
+    /// Its agents call, but the claimant has continued their stored state. They may only have lost their API server.
+    Stalled,
 }
 
 /// The hub's answer to a claim.
@@ -108,6 +112,11 @@ impl Instances {
         self.fenced.iter().find(|it| it.instance.id == id)
     }
 
+    /// Whether an instance waits because the holder stores nothing. The holder's next marks fence it.
+    pub fn is_holder_stalled(&self) -> bool {
+        self.fenced.iter().any(|it| it.is_running && it.is_waiting && it.witness.is_none())
+    }
+
     /// Answers a claim, and records what follows from it.
     pub fn claim(&mut self, claim: &Claim, is_lease_live: bool, sign: HolderSign, now_ms: u64) -> Standing {
         let id = &claim.instance.id;
@@ -124,28 +133,33 @@ impl Instances {
             return Standing::Serving;
         }
         let listed =
-            [id, &claim.previous_id].into_iter().filter_map(|id| self.find_fenced(id)).find(|it| it.witness.is_none());
+            [id, &claim.previous_id].into_iter().filter_map(|id| self.find_fenced(id)).find(|it| !it.is_waiting);
         let was_replaced = listed.is_some_and(|it| it.was_replaced);
-        let entry = |witness| FencedInstance {
+        let entry = |is_waiting, witness| FencedInstance {
             instance: claim.instance.clone(),
             is_running: true,
             was_replaced,
             shortfall: claim.shortfall.clone(),
+            is_waiting,
             witness,
         };
         // Another instance has served since this one did, so their data has diverged.
         let is_superseded = claim.previous_id == *id && claim.held_since_ms < self.held_since_ms;
         if listed.is_some() || claim.was_fenced || is_superseded || (sign == HolderSign::Heard && self.holder.is_some())
         {
-            self.fence(entry(None));
+            self.fence(entry(false, None));
             return Standing::Fenced;
+        }
+        if self.holder.is_some() && sign == HolderSign::Stalled {
+            self.fence(entry(true, None));
+            return Standing::Waiting;
         }
         if self.holder.is_some() && (is_lease_live || sign == HolderSign::Awaited) {
             return Standing::Waiting;
         }
         if let (Some(_), HolderSign::ReachedBy(witness)) = (&self.holder, sign) {
             // The report may be older than a crash of the holder, so it is no reason for a lasting fence.
-            self.fence(entry(Some(witness)));
+            self.fence(entry(true, Some(witness)));
             return Standing::Waiting;
         }
         // The previous holder is not fenced, so that its backups can still replace a successor that is lost.
@@ -164,6 +178,7 @@ impl Instances {
                 is_running: false,
                 was_replaced: true,
                 shortfall: String::new(),
+                is_waiting: false,
                 witness: None,
             });
         }

@@ -3,7 +3,7 @@
 //! Renewals stay in the leader's memory ([`LeaseClock`]); only the two transitions are commands. A new leader knows
 //! nothing about renewals, so it grants every cluster a full time-to-live from the moment it began to lead.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::model::{ClusterName, Scope};
 use serde::{Deserialize, Serialize};
@@ -32,8 +32,17 @@ pub struct LeaseClock {
 pub struct Reach {
     /// Tells the agents of a cluster apart, because each hears from different gateways.
     pub agent: u64,
-    /// [`Instances::held_since_ms`], as the gateways of each member present it.
-    pub tenures: BTreeMap<ClusterName, u64>,
+    /// What answers for each member.
+    pub members: BTreeMap<ClusterName, Reached>,
+}
+
+/// The gateways of one instance that answer another member.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reached {
+    /// [`Instances::held_since_ms`], as they present it.
+    pub tenure: u64,
+    /// A random number for each. A snapshot of the cluster starts gateways with other numbers.
+    pub processes: BTreeSet<u32>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -64,9 +73,9 @@ impl LeaseClock {
     pub fn handle_reach(&mut self, witness: &ClusterName, mut reach: Reach, resources: &Resources, now_ms: u64) {
         let member = |name: &ClusterName| resources.get(&Key::Cluster(name.clone()));
         let is_trusted = member(witness).is_some_and(|it| !it.value.scope().is_some_and(Scope::restricts));
-        reach.tenures.retain(|name, _| is_trusted && name != witness && member(name).is_some());
+        reach.members.retain(|name, _| is_trusted && name != witness && member(name).is_some());
         let key = (witness.clone(), reach.agent);
-        if reach.tenures.is_empty() {
+        if reach.members.is_empty() {
             self.reaches.remove(&key);
         } else {
             self.reaches.insert(key, (reach, now_ms));
@@ -94,7 +103,7 @@ impl LeaseClock {
         // The last call before a crash may arrive after the first one of the restart.
         if holder.is_some_and(|it| it.last_ms > first_ms + self.ttl_ms / 3) {
             HolderSign::Heard
-        } else if let Some(witness) = self.witness(cluster, instances, now_ms) {
+        } else if let Some((witness, _)) = self.witnesses(cluster, instances.held_since_ms, now_ms).next() {
             HolderSign::ReachedBy(witness.clone())
         } else if now_ms < awaited_since_ms + self.ttl_ms {
             HolderSign::Awaited
@@ -103,34 +112,54 @@ impl LeaseClock {
         }
     }
 
-    /// Records that an agent of the holder runs, given the holder's `recorded` mark.
+    /// Records that an agent of the holder runs, given the holder's `recorded` mark and its `tenure`.
     pub fn handle_claimant(
         &mut self,
         instance: (ClusterName, String),
-        claimant: Claimant,
-        recorded: Mark,
+        claimant: &Claimant,
+        (recorded, tenure): (Mark, u64),
         now_ms: u64,
     ) -> Proof {
         if claimant.uptime_ms == 0 {
             return Proof::default();
         }
+        let is_doubted = self.doubts(&instance.0, claimant, tenure, now_ms);
         // Every agent that runs calls within this time.
         let patience_ms = self.ttl_ms / 2;
-        let proof =
-            self.agents.handle_claim(instance, (claimant, recorded), now_ms.saturating_sub(patience_ms), now_ms);
+        let alive_since_ms = now_ms.saturating_sub(patience_ms);
+        let proof = self.agents.handle_claim(instance, (claimant, recorded), is_doubted, alive_since_ms, now_ms);
         if now_ms >= self.leading_since_ms + patience_ms {
             return proof;
         }
         // A new leader has yet to hear from the older agents, so it believes no new mark, and asks for none.
-        Proof { is_mark_due: false, must_wait: claimant.mark != recorded || (proof.must_wait && !proof.is_mark_due) }
+        let must_wait = is_doubted || claimant.mark != recorded || (proof.must_wait && !proof.is_mark_due);
+        Proof { is_mark_due: false, must_wait }
     }
 
-    /// A member that reaches the gateways of the holder.
-    fn witness(&self, cluster: &ClusterName, instances: &Instances, now_ms: u64) -> Option<&ClusterName> {
-        self.reaches.iter().find_map(|((witness, _), (reach, at_ms))| {
+    /// Whether a new agent may belong to a snapshot whose original still serves, although its agents are silent.
+    fn doubts(&self, cluster: &ClusterName, claimant: &Claimant, tenure: u64, now_ms: u64) -> bool {
+        // An instance without a mark has only just joined.
+        if !claimant.is_new || claimant.mark.count == 0 {
+            return false;
+        }
+        let mut reached = self.witnesses(cluster, tenure, now_ms).flat_map(|(_, it)| &it.processes).peekable();
+        if reached.peek().is_none() {
+            return now_ms < self.leading_since_ms + self.ttl_ms;
+        }
+        !reached.any(|process| claimant.gateways.contains(process))
+    }
+
+    /// The members that reach the gateways of the holder, which has this tenure.
+    fn witnesses(
+        &self,
+        cluster: &ClusterName,
+        tenure: u64,
+        now_ms: u64,
+    ) -> impl Iterator<Item = (&ClusterName, &Reached)> {
+        self.reaches.iter().filter_map(move |((witness, _), (reach, at_ms))| {
             // The tenure is newer than the hub knows if the hub was restored from a backup.
-            let is_holder = reach.tenures.get(cluster) >= Some(&instances.held_since_ms);
-            (is_holder && now_ms <= at_ms + self.ttl_ms).then_some(witness)
+            let reached = reach.members.get(cluster).filter(|it| it.tenure >= tenure)?;
+            (now_ms <= at_ms + self.ttl_ms).then_some((witness, reached))
         })
     }
 
@@ -201,9 +230,14 @@ mod tests {
             ("an agent outside Kubernetes", 0, 5, 1000, false),
             ("a new mark, later", 1, 5, 1050, false),
         ] {
-            let claimant = Claimant { agent: 1, mark: Mark { count, at_ns: 0 }, uptime_ms, leads: true };
+            let mark = Mark { count, at_ns: 0 };
+            let claimant = Claimant { agent: 1, mark, uptime_ms, leads: true, ..Claimant::default() };
             let instance = (ClusterName::new("east").unwrap(), "blue".to_owned());
-            assert_eq!(clock.handle_claimant(instance, claimant, recorded, now_ms).must_wait, must_wait, "{name}");
+            assert_eq!(
+                clock.handle_claimant(instance, &claimant, (recorded, 1), now_ms).must_wait,
+                must_wait,
+                "{name}"
+            );
         }
     }
 

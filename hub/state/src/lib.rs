@@ -66,7 +66,7 @@ pub use history::History;
 pub use instances::{Claim, FencedInstance, HolderSign, Instance, Instances, Mark, Standing};
 pub use key::{Key, Kind};
 pub use lease::LeaseRecord;
-pub use lease_clock::{LeaseClock, Reach};
+pub use lease_clock::{LeaseClock, Reach, Reached};
 pub use projection::{Delta, Viewer, diff, patch, projection};
 pub use projections::{Audience, Entry, Filter, Projections, Update};
 pub use quota::{AUDIT_KEPT, CREDENTIALS_KEPT, ClusterQuota, QuotaOverrides, REQUESTS_KEPT, TOKENS_KEPT, Usage};

@@ -35,12 +35,12 @@ pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
     if let Some(Instance { id, description }) = &record.holder {
         rows.push(Row { instance: id, state: "serving", running: is_live, description, shortfall: "", witness: None });
     }
-    for FencedInstance { instance, is_running, was_replaced, shortfall, witness } in &record.fenced {
+    for FencedInstance { instance, is_running, was_replaced, shortfall, witness, is_waiting } in &record.fenced {
         let Some(Instance { id, description }) = instance else { continue };
-        let state = match witness {
-            Some(_) => "waiting",
-            None if *was_replaced => "replaced",
-            None => "copy",
+        let state = match (is_waiting, was_replaced) {
+            (true, _) => "waiting",
+            (false, true) => "replaced",
+            (false, false) => "copy",
         };
         rows.push(Row {
             instance: id,
@@ -56,10 +56,14 @@ pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
         table.row([*instance, state, if *running { "yes" } else { "no" }, description, shortfall].map(str::to_owned));
     }
     output::print(context.output, &table, &rows)?;
-    for (id, witness) in rows.iter().filter(|it| it.running).filter_map(|it| Some((it.instance, it.witness?))) {
+    for Row { instance: id, witness, .. } in rows.iter().filter(|it| it.running && it.state == "waiting") {
+        let evidence = match witness {
+            Some(witness) => format!("{witness} still reaches the gateways of the serving instance"),
+            None => "an agent of the serving instance runs, but cannot store its state".to_owned(),
+        };
         note(&format!(
-            "{id} waits, because {witness} still reaches the gateways of the serving instance\nhint: stop one of the two \
-             instances, or run `hubctl cluster handover {name} --to {id}`"
+            "{id} waits, because {evidence}\nhint: stop one of the two instances, or run `hubctl cluster handover {name} \
+             --to {id}`"
         ));
     }
     if rows.is_empty() {
@@ -103,9 +107,7 @@ fn successor(record: &Cluster, Handover { name, to, force }: &Handover) -> Resul
         [only] => only,
         [] if to.is_some() => return Err(Hint::error(format!("--to: {name} has no such instance"), see)),
         [] => {
-            let hint = format!(
-                "start the new instance and wait 20 seconds, or {see}; if it runs and is not listed, see its log"
-            );
+            let hint = format!("start the new instance and wait 30 seconds, or {see}");
             return Err(Hint::error(format!("no new instance of {name} is running"), hint));
         }
         _ => return Err(Hint::error(format!("several copies of {name} are running"), see)),

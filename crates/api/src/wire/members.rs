@@ -59,6 +59,20 @@ impl hub::Cluster {
     }
 }
 
+impl crate::traffic::Reached {
+    /// Adds gateways that answer, and keeps only those with the newest tenure.
+    pub fn add(&mut self, tenure: u64, processes: &[u32]) {
+        if tenure > self.tenure {
+            *self = Self { tenure, processes: Vec::new() };
+        }
+        if tenure == self.tenure {
+            self.processes.extend(processes);
+            self.processes.sort_unstable();
+            self.processes.dedup();
+        }
+    }
+}
+
 impl std::fmt::Display for hub::Instance {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} ({})", self.id, self.description)

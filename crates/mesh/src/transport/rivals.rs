@@ -3,7 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use crate::timers::{HEARTBEAT_INTERVAL, VACANT_SILENCE};
+use crate::timers::{HEARTBEAT_INTERVAL, SUSPECT_MIN, VACANT_SILENCE};
+
+/// A heartbeat has room for the number of dials modulo this.
+pub const DIALS_MODULUS: u8 = 128;
 
 /// The processes that have reverse connections under one name, by their random numbers.
 #[derive(Debug, Default)]
@@ -23,6 +26,10 @@ pub struct Greeting {
     pub uptime: Option<Duration>,
     /// Stands for its kernel and network namespace. A restart keeps them, unlike a copy of a cluster.
     pub place: u64,
+    /// How often it has dialled this cluster, this time included. Versions before 0.5.0 say 0.
+    pub dial: u64,
+    /// The connection uses TCP. Greetings can overtake each other only between transports.
+    pub is_tcp: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -33,6 +40,10 @@ struct Process {
     /// How long it had run when it arrived.
     uptime: Option<Duration>,
     heard_at: Instant,
+    /// The latest [`Greeting::dial`] over QUIC, and over TCP.
+    dials: [u64; 2],
+    /// The number of dials in its last heartbeat.
+    heard_dials: u8,
     connections: usize,
     /// It has run beside the chosen process, so it is no restart of that one.
     is_copy: bool,
@@ -45,33 +56,62 @@ impl Process {
         self.tenure != running.tenure || self.place == running.place || age(self) > age(running)
     }
 
-    /// Its uptime when it was last heard, with a margin for a delayed greeting and for the drift of clocks.
-    fn least_uptime(&self) -> Option<Duration> {
-        let heard_for = self.heard_at - self.arrived_at;
+    /// Whether a greeting with this process's number comes from a clone of its memory. `None` while that is open.
+    fn is_cloned_by(&self, greeting: &Greeting, greeted_at: Instant, now: Instant) -> Option<bool> {
+        let Greeting { dial, is_tcp, uptime, .. } = *greeting;
+        let is_repeated = dial <= self.dials[usize::from(is_tcp)] || self.dials.contains(&dial);
+        if uptime < self.least_uptime(greeted_at) || (dial > 0 && is_repeated) {
+            return Some(true);
+        }
+        let is_confirmed = self.heard_dials.wrapping_sub(dial as u8) % DIALS_MODULUS < DIALS_MODULUS / 2;
+        // A process replaces a connection only after this silence, so it does not wait here.
+        let is_silent = now >= self.heard_at + HEARTBEAT_INTERVAL + SUSPECT_MIN;
+        if dial == 0 || is_confirmed || is_silent {
+            return Some(false);
+        }
+        (self.heard_at > greeted_at + VACANT_SILENCE).then_some(true)
+    }
+
+    /// Its uptime when it was last heard before a time, with a margin for a delayed greeting and the drift of clocks.
+    fn least_uptime(&self, before: Instant) -> Option<Duration> {
+        let heard_for = self.heard_at.min(before) - self.arrived_at;
         Some(self.uptime?.saturating_add(heard_for).saturating_sub(VACANT_SILENCE + heard_for / 10_000))
     }
 }
 
 impl Rivals {
-    /// A connection has sent its name. Returns the number under which its process is listed.
-    pub fn arrive(&mut self, greeting: Greeting, now: Instant) -> u64 {
-        let Greeting { process: mut id, mut tenure, uptime, place } = greeting;
-        // A clone of the memory has the number and the tenure of its original, but has missed some time.
-        if self.processes.get(&id).is_some_and(|known| uptime < known.least_uptime()) {
+    /// A connection has sent its name. Returns the number under which its process is listed, or `None` until the
+    /// heartbeats of that process have shown whether it knows the connection.
+    pub fn try_admit(&mut self, greeting: Greeting, greeted_at: Instant, now: Instant) -> Option<u64> {
+        let Greeting { process: mut id, mut tenure, uptime, place, dial, is_tcp } = greeting;
+        if self.processes.get(&id).map_or(Some(false), |known| known.is_cloned_by(&greeting, greeted_at, now))? {
             id = !id;
             tenure = None;
         }
-        let new = Process { tenure, place, arrived_at: now, uptime, heard_at: now, connections: 0, is_copy: false };
-        let process = self.processes.entry(id).or_insert(new);
+        let process = self.processes.entry(id).or_insert(Process {
+            tenure,
+            place,
+            arrived_at: greeted_at,
+            uptime,
+            heard_at: now,
+            dials: [0; 2],
+            heard_dials: dial as u8,
+            connections: 0,
+            is_copy: false,
+        });
         process.tenure = tenure;
         process.heard_at = now;
+        process.dials[usize::from(is_tcp)] = dial;
         process.connections += 1;
-        id
+        Some(id)
     }
 
-    /// A heartbeat has arrived.
-    pub fn hear(&mut self, id: u64, now: Instant) {
-        self.processes.entry(id).and_modify(|process| process.heard_at = now);
+    /// A heartbeat has arrived, with the number of dials modulo [`DIALS_MODULUS`].
+    pub fn hear(&mut self, id: u64, dials: u8, now: Instant) {
+        if let Some(process) = self.processes.get_mut(&id) {
+            process.heard_at = now;
+            process.heard_dials = dials;
+        }
     }
 
     /// The heartbeats of a connection have ended. Returns whether no process is left.
@@ -114,7 +154,13 @@ mod tests {
     use super::*;
 
     fn greeting(process: u64, tenure: Option<u64>, uptime: u64) -> Greeting {
-        Greeting { process, tenure, uptime: Some(Duration::from_secs(uptime)), place: 0 }
+        Greeting { process, tenure, uptime: Some(Duration::from_secs(uptime)), ..Greeting::default() }
+    }
+
+    impl Rivals {
+        fn arrive(&mut self, greeting: Greeting, now: Instant) -> u64 {
+            self.try_admit(greeting, now, now).unwrap()
+        }
     }
 
     /// The second in which a process is chosen that arrives after one with tenure 5, which falls silent at some time.
@@ -126,7 +172,7 @@ mod tests {
         assert!(rivals.try_choose(1, 5, at(settled_at), start));
         rivals.arrive(greeting(2, tenure, 0), start);
         (0..60).find(|second| {
-            rivals.hear(1, at(silent_from.min(*second)));
+            rivals.hear(1, 0, at(silent_from.min(*second)));
             rivals.try_choose(2, tenure.unwrap_or(0).max(5), at(settled_at), at(*second))
         })
     }
@@ -139,10 +185,34 @@ mod tests {
             let mut rivals = Rivals::default();
             rivals.arrive(greeting(1, Some(5), 10), start);
             assert!(rivals.try_choose(1, 5, start, start));
-            rivals.hear(1, now);
+            rivals.hear(1, 0, now);
             let id = rivals.arrive(greeting(1, Some(5), uptime), now);
             assert_eq!(rivals.try_choose(id, 5, start, now), expected, "{name}");
             assert!(rivals.is_chosen(1), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_clone_that_has_missed_no_time_is_unknown_to_its_original() {
+        let start = Instant::now();
+        let at = |second| start + Duration::from_secs(second);
+        // The second connection greets in second 10. The last column is when it is admitted, and whether as a clone.
+        for (name, dial, heard_dials, heard_until, expected) in [
+            ("a clone", 128, 127, 60, (15, true)),
+            ("a clone that dials as its original did", 127, 127, 60, (10, true)),
+            ("the process dials again", 128, 0, 60, (10, false)),
+            ("it has since dialled another gateway", 128, 3, 60, (10, false)),
+            ("it replaces a dead connection", 128, 127, 7, (10, false)),
+            ("its connection was reset just now", 128, 127, 9, (12, false)),
+        ] {
+            let mut rivals = Rivals::default();
+            rivals.arrive(Greeting { dial: 127, ..greeting(1, Some(5), 0) }, start);
+            let second_greeting = Greeting { dial, ..greeting(1, Some(5), 10) };
+            let admitted = (10..60).find_map(|second| {
+                rivals.hear(1, heard_dials, at(second.min(heard_until)));
+                Some((second, rivals.try_admit(second_greeting, at(10), at(second))? != 1))
+            });
+            assert_eq!(admitted, Some(expected), "{name}");
         }
     }
 

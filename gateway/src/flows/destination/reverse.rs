@@ -5,11 +5,12 @@
 mod connection;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use admin_api::gateway::ReverseRow;
+use mesh::model::ClusterName;
 use mesh::timers::TICK;
 use mesh::transport::{Transport, TransportChoice, TransportObservation, needs_reverse_connections};
 use tokio_util::task::AbortOnDropHandle;
@@ -33,6 +34,8 @@ impl ReverseConnections {
         let draining = context.shutdown.draining();
         views.mark_changed();
         let mut tenure = None;
+        // A count outlives its diallers, because a gateway takes a number that it has seen for that of a clone.
+        let mut dials = BTreeMap::<ClusterName, Arc<AtomicU64>>::new();
         while let Some(Ok(())) = draining.run_until_cancelled(views.changed()).await {
             let view = Arc::clone(&views.borrow_and_update());
             let targets = Target::all(&view, |cluster| needs_reverse_connections(&view, cluster));
@@ -42,12 +45,15 @@ impl ReverseConnections {
                 diallers.clear();
             }
             diallers.retain(|target, _| targets.contains(target));
+            dials.retain(|cluster, _| view.clusters.contains_key(cluster));
             for target in targets {
                 diallers.entry(target).or_insert_with_key(|target| {
+                    let dials = &*dials.entry(target.cluster.clone()).or_default();
                     let slot = |transport| Slot {
                         context: Arc::clone(&context),
                         target: target.clone(),
                         transport,
+                        dials: Arc::clone(dials),
                         is_wanted: AtomicBool::new(false),
                         state: Mutex::default(),
                     };
@@ -81,6 +87,8 @@ struct Slot {
     context: Arc<Context>,
     target: Target,
     transport: Transport,
+    /// See [`mesh::transport::Greeting::dial`].
+    dials: Arc<AtomicU64>,
     is_wanted: AtomicBool,
     state: Mutex<SlotState>,
 }
@@ -112,7 +120,7 @@ impl Redial for Slot {
 
     /// It continues if the old connection recovers, because the other end may have switched already.
     async fn connect(&self) -> Result<ReverseConnection, String> {
-        ReverseConnection::dial(&self.context, &self.target, self.transport).await
+        ReverseConnection::dial(&self.context, &self.target, self.transport, Arc::clone(&self.dials)).await
     }
 
     async fn hold(&self, connection: ReverseConnection) {

@@ -102,6 +102,12 @@ impl State {
         self.marks(cluster).iter().find(|(known, _)| known == id).map(|(_, mark)| *mark).unwrap_or_default()
     }
 
+    /// Whether a claimant descends from the holder, and has stored more marks than the holder has shown.
+    pub fn has_overtaken_holder(&self, cluster: &ClusterName, claim: &Claim, mark: Mark) -> bool {
+        let descends = self.details(cluster).is_some_and(|it| it.instances.is_held_by(&claim.previous_id));
+        descends && claim.instance.id != claim.previous_id && mark.count > self.mark(cluster, &claim.previous_id).count
+    }
+
     fn marks(&self, cluster: &ClusterName) -> &[(String, Mark)] {
         match self.records.get(&RecordKey::Marks(cluster.clone())) {
             Some(Record::Marks { marks, .. }) => marks,

@@ -1,7 +1,7 @@
 //! One reverse connection, at the gateway that dials it.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use api::tunnel::ReverseHello;
@@ -27,8 +27,13 @@ pub(super) struct ReverseConnection {
 }
 
 impl ReverseConnection {
-    /// Dials, and serves the streams of the other gateway in a task.
-    pub(super) async fn dial(context: &Arc<Context>, target: &Target, transport: Transport) -> Result<Self, String> {
+    /// Dials, and serves the streams of the other gateway in a task. `dials` counts the connections to its cluster.
+    pub(super) async fn dial(
+        context: &Arc<Context>,
+        target: &Target,
+        transport: Transport,
+        dials: Arc<AtomicU64>,
+    ) -> Result<Self, String> {
         let paths = context.paths.context();
         let (sender, first_stream) = oneshot::channel();
         let (serving, socket) = match transport {
@@ -57,8 +62,9 @@ impl ReverseConnection {
             tenure,
             uptime_ms,
             place: paths.holders.place,
+            dial: dials.fetch_add(1, Ordering::Relaxed) + 1,
         };
-        heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
+        let counts_dials = heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
 
         let echoes = Arc::new(Echoes::default());
         let retired = CancellationToken::new();
@@ -70,7 +76,7 @@ impl ReverseConnection {
                 biased;
                 () = draining.cancelled() => drop(serving.detach()),
                 // This ends the connection too: without heartbeats, nothing would replace it.
-                _ = heartbeat::send(io, rtt, socket.as_deref(), &echoes) => {}
+                _ = heartbeat::send(io, rtt, socket.as_deref(), counts_dials.then_some(&dials), &echoes) => {}
                 () = until_unused(&retired, &flows) => {}
             }
             echoes.are_missing.store(true, Ordering::Relaxed);

@@ -1,8 +1,8 @@
 //! One live instance for each name.
 
-use hub_state::HolderSign::{Awaited, Heard, ReachedBy, Unheard};
+use hub_state::HolderSign::{Awaited, Heard, ReachedBy, Stalled, Unheard};
 use hub_state::Standing::{Fenced, Serving, Waiting};
-use hub_state::{Action, ApplyResult, Claim, Instances, LeaseClock, Mark, Reach, State};
+use hub_state::{Action, ApplyResult, Claim, Claimant, Instances, LeaseClock, Mark, Reach, Reached, State};
 
 use super::support::*;
 
@@ -36,13 +36,63 @@ fn a_newcomer_waits_while_the_holders_gateways_are_reached() {
 }
 
 #[test]
+fn a_snapshot_that_has_overtaken_its_original_is_listed_and_waits() {
+    let east = cluster("east");
+    let mut state = latest();
+    let snapshot = Claim { previous_id: "blue".to_owned(), ..claim("green") };
+    let mark = |count| Mark { count, at_ns: 1 };
+    let note = |count| Action::NoteMark { cluster: cluster("east"), instance: "blue".to_owned(), mark: mark(count) };
+    revision(apply(&mut state, Action::ClaimName { cluster: east.clone(), claim: claim("blue"), sign: Unheard }));
+    revision(apply(&mut state, note(4)));
+    assert!(state.has_overtaken_holder(&east, &snapshot, mark(5)));
+    assert!(!state.has_overtaken_holder(&east, &claim("a replacement"), mark(5)));
+
+    let mut instances = state.instances(&east);
+    assert_eq!(instances.claim(&snapshot, true, Stalled, 20), Waiting);
+    assert!(instances.is_holder_stalled());
+    assert_eq!(instances.clone().claim(&snapshot, false, Unheard, 30), Serving, "the original's agents stop");
+
+    // The original's API server returns.
+    revision(apply(&mut state, note(5)));
+    assert!(!state.has_overtaken_holder(&east, &snapshot, mark(5)));
+    assert_eq!(instances.claim(&snapshot, true, Heard, 30), Fenced);
+    assert!(!instances.is_holder_stalled());
+    assert_eq!(instances.claim(&snapshot, true, Stalled, 40), Fenced);
+}
+
+#[test]
+fn a_new_agent_waits_while_other_members_reach_only_gateways_that_it_does_not_know() {
+    let state = latest();
+    let none: &[u32] = &[];
+    for (name, reached, gateways, is_new, count, now_ms, must_wait) in [
+        ("a snapshot", &[1, 2][..], &[3][..], true, 4, 200, true),
+        ("a snapshot, at a restored hub", &[1, 2], &[3], true, 50, 200, true),
+        ("a snapshot, before the witnesses have called", none, &[3], true, 4, 1, true),
+        ("a restart of the agents", &[1, 2], &[2], true, 4, 200, false),
+        ("a restart of the cluster", none, &[3], true, 4, 200, false),
+        ("an agent that has published", &[1, 2], none, false, 4, 200, false),
+        ("a join", &[1], none, true, 0, 200, false),
+    ] {
+        let mut clock = LeaseClock::new(100, 0);
+        let members = [(cluster("east"), Reached { tenure: 10, processes: reached.iter().copied().collect() })].into();
+        clock.handle_reach(&cluster("west2"), Reach { agent: 1, members }, state.resources(), now_ms);
+        let [mark, recorded] = [count, count.min(4)].map(|count| Mark { count, at_ns: 0 });
+        let gateways = gateways.iter().copied().collect();
+        let claimant = Claimant { agent: 2, mark, uptime_ms: 1, leads: true, is_new, gateways };
+        let proof = clock.handle_claimant((cluster("east"), "blue".to_owned()), &claimant, (recorded, 10), now_ms);
+        assert_eq!(proof.must_wait, must_wait, "{name}");
+    }
+}
+
+#[test]
 fn only_a_current_report_of_an_unrestricted_member_speaks_for_the_holder() {
     // Each report has an agent and the tenure that it reaches. The holder's tenure is 10.
     let sign = |state: &State, witness, reports: &[(u64, Option<u64>)], now_ms| {
         let mut clock = LeaseClock::new(100, 0);
         for &(agent, tenure) in reports {
-            let tenures = tenure.map(|it| [(cluster("east"), it)].into()).unwrap_or_default();
-            clock.handle_reach(&cluster(witness), Reach { agent, tenures }, state.resources(), 100);
+            let reached = tenure.map(|tenure| (cluster("east"), Reached { tenure, ..Reached::default() }));
+            let members = reached.into_iter().collect();
+            clock.handle_reach(&cluster(witness), Reach { agent, members }, state.resources(), 100);
         }
         clock.handle_claim(&cluster("east"), &claim("green"), &held_by_blue(), now_ms)
     };
