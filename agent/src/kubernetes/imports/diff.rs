@@ -30,6 +30,13 @@ pub(crate) fn diff(desired: &BTreeMap<PartKey, Value>, observed: &Observed) -> V
     let mut changes = Vec::new();
     for (key, fields) in desired {
         let known = observed.get(&key.object());
+        // An apply cannot remove a selector, and Kubernetes would keep the EndpointSlices that it has made for it.
+        if let Some(service) = known.filter(|it| key.part == Part::Service && has_selector(it)) {
+            changes.extend(
+                (!is_terminating(service)).then(|| (key.clone(), Change::Delete { uid: uid(service).to_owned() })),
+            );
+            continue;
+        }
         // A status cites the generation of its object, which a write of the object changes.
         let waits = |known: &Value| {
             let object = desired.get(&key.object()).filter(|_| key.part == Part::ImportStatus);
@@ -64,6 +71,11 @@ pub(crate) fn postpone_statuses(changes: &mut Vec<(PartKey, Change)>) {
     };
     let postponed: BTreeSet<PartKey> = changes.iter().filter_map(status_of).collect_tree();
     changes.retain(|(key, _)| !postponed.contains(key));
+}
+
+/// Somebody has added it, and so put local pods behind the address of an import.
+fn has_selector(service: &Value) -> bool {
+    service["spec"]["selector"].as_object().is_some_and(|labels| !labels.is_empty())
 }
 
 fn uid(object: &Value) -> &str {

@@ -425,6 +425,20 @@ fn an_edit_is_undone_and_what_others_add_stays() {
 }
 
 #[test]
+fn a_derived_service_with_a_selector_is_replaced() {
+    let clusterset = clusterset(reviews(&[export("west", http())]));
+    let mut observed = empty();
+    settle(&clusterset, &mut observed);
+    let mut edited = object(&observed, Part::Service, &derived()).clone();
+    edited["spec"]["selector"] = json!({"app": "other"});
+    let key = PartKey::new(Part::Service, "default", &derived());
+    observed.handle_written(&key, Some(serde_json::from_value(edited).expect("an object")));
+    assert!(matches!(&changes(&clusterset, &observed)[..], [(it, Change::Delete { .. })] if *it == key));
+    settle(&clusterset, &mut observed);
+    assert_eq!(object(&observed, Part::Service, &derived())["spec"]["selector"], Value::Null);
+}
+
+#[test]
 fn addresses_are_known_once_the_services_are_listed() {
     let mut observed = empty();
     settle(&clusterset(reviews(&[export("west", http())])), &mut observed);
