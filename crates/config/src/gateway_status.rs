@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use federation_crds::ManifestKey;
 use federation_crds::gateway_api::ParentReference;
+use imbl::OrdMap;
 use mesh::model::{Secret, ServiceName};
 
 /// The features of the conformance suite that a GatewayClass lists, sorted as `supportedFeatures` must be. Those of the
@@ -78,7 +79,7 @@ pub struct Status {
     pub listener_sets: BTreeMap<ManifestKey, ListenerSetStatus>,
     /// The routes that name one of these Gateways or ListenerSets, a Service or a ServiceImport. Also the
     /// BackendTLSPolicies whose targets these Gateways use, with the Gateways as their parents.
-    pub routes: BTreeMap<ManifestKey, RouteStatus>,
+    pub routes: OrdMap<ManifestKey, Arc<RouteStatus>>,
     /// The input of [`Self::with_rejected_certificates`]. The certificates of one listener are adjacent.
     pub certificates: Vec<PresentedCertificate>,
 }

@@ -66,6 +66,11 @@ impl Api {
 
     /// The CRDs and the namespace.
     pub(crate) fn prerequisites(self) -> Vec<Request> {
+        let namespace = create("/api/v1/namespaces", &json!({"metadata": {"name": NAMESPACE}}));
+        self.definitions().into_iter().chain([namespace]).collect()
+    }
+
+    pub(crate) fn definitions(self) -> Vec<Request> {
         let upstream = |plural: &str| {
             let file = download_crds().join(format!("{}_{plural}.yaml", self.group()));
             serde_saphyr::from_str(&std::fs::read_to_string(file).expect("a CRD")).expect("YAML")
@@ -76,8 +81,7 @@ impl Api {
                 ["Gateway", "VirtualService"].map(|kind| definition_without_schema(self.group(), kind)).into()
             }
         };
-        let namespace = create("/api/v1/namespaces", &json!({"metadata": {"name": NAMESPACE}}));
-        definitions.iter().map(|it| create(DEFINITIONS, it)).chain([namespace]).collect()
+        definitions.iter().map(|it| create(DEFINITIONS, it)).collect()
     }
 
     pub(crate) fn gateway(self, name: &str) -> Request {

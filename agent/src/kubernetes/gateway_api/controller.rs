@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use federation_crds::Kind;
+use federation_crds::{Kind, ManifestKey};
 use futures_util::{FutureExt as _, StreamExt as _};
 use k8s_openapi::jiff::Timestamp;
 use kube::api::DynamicObject;
@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use tokio_stream::StreamMap;
 
 use super::infrastructure::Settings;
-use super::inputs::{Inputs, differ};
+use super::inputs::{Inputs, changed_objects, differ};
 use super::ledger::Ledger;
 use super::mirror::{Collection, Mirror, Part, Selection};
 use super::programmed::Outcomes;
@@ -27,7 +27,7 @@ use crate::kubernetes::status::InForce;
 
 /// Changes within this time are planned together.
 const SETTLE_TIME: Duration = Duration::from_millis(50);
-/// The pause after a plan, as a multiple of its duration. A plan reads every route, and must leave the agent's threads to
+/// The pause after a plan, as a multiple of its duration. A plan reads every Gateway, and must leave the agent's threads to
 /// the changes that proxies wait for.
 const PAUSE_FACTOR: u32 = 9;
 /// Between two plans if nothing happens.
@@ -46,6 +46,8 @@ pub(super) struct Controller {
     mirror: Mirror,
     deployed: Ledger,
     reported: Ledger,
+    /// The objects whose status may be outdated.
+    unsettled: BTreeSet<ManifestKey>,
     certificates: CertificateChecks,
     /// No plan is made before then.
     paused_until: Instant,
@@ -60,6 +62,7 @@ impl Controller {
             mirror,
             deployed: Ledger::default(),
             reported: Ledger::default(),
+            unsettled: BTreeSet::new(),
             certificates: CertificateChecks::default(),
             paused_until: Instant::now(),
         }
@@ -74,7 +77,11 @@ impl Controller {
                 Ok(()) = compilations.changed() => {
                     let next = compilations.borrow_and_update().clone();
                     // Most compilations change only endpoints.
-                    let is_same = in_force.as_ref().zip(next.as_ref()).is_some_and(|(before, after)| !differ(before, after));
+                    let versions = in_force.as_ref().zip(next.as_ref());
+                    let is_same = versions.is_some_and(|(before, after)| !differ(before, after));
+                    if let Some((before, after)) = versions.filter(|_| !is_same) {
+                        self.unsettled.extend(changed_objects(before, after));
+                    }
                     in_force = next;
                     if is_same {
                         continue;
@@ -119,7 +126,9 @@ impl Controller {
         // A certificate that is not valid yet becomes valid without any event.
         let recheck = with_unusable.as_ref().map(|_| Instant::now() + RECHECK_INTERVAL);
         let outcomes = Outcomes { deployments: &deployments, rejected: &self.deployed.rejected };
-        let writes = status::writes(&Inputs::new(in_force, &self.mirror), outcomes, Timestamp::now());
+        self.unsettled.append(&mut self.mirror.changed);
+        let inputs = Inputs::new(in_force, &self.mirror);
+        let writes = status::writes(&inputs, outcomes, &mut self.unsettled, Timestamp::now());
         let writes = self.reported.due(writes.into_iter().map(|write| vec![write]).collect(), Instant::now());
         // The writes that do not fit into this round follow without a pause.
         self.paused_until = began + began.elapsed() * if writes.len() > ROUND_MAX { 0 } else { 1 + PAUSE_FACTOR };

@@ -9,6 +9,7 @@ use config::gateway_api::{CLASS, CONTROLLER, ISTIO_CLASS, ISTIO_CONTROLLER, Stat
 use federation_crds::descriptor::ApiOwner;
 use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::CollectTree as _;
+use mesh::model::changed_shared_keys;
 
 use super::mirror::{Collection, Live, Mirror, Target};
 use crate::kubernetes::status::InForce;
@@ -33,6 +34,18 @@ pub(super) fn differ(before: &InForce, after: &InForce) -> bool {
         || after.findings.changed_since(&before.findings).any(|it| it.code == codes::NO_MATCHING_WORKLOADS)
 }
 
+/// The objects of the Gateway API whose status a compilation may have changed.
+pub(super) fn changed_objects(before: &InForce, after: &InForce) -> Vec<ManifestKey> {
+    let (old, new) = (&before.gateway_api, &after.gateway_api);
+    // This decides whose entries are ours, in any route.
+    let edited: Vec<ManifestKey> = match old.serves_istio_class == new.serves_istio_class {
+        true => after.inventory.manifests.changed_since(&before.inventory.manifests).into_iter().cloned().collect(),
+        false => after.inventory.manifests.iter().map(Manifest::key).collect(),
+    };
+    let edited = edited.into_iter().filter(|key| key.kind.descriptor().api.owner == ApiOwner::GatewayApi);
+    edited.chain(changed_shared_keys(&old.routes, &new.routes).into_iter().cloned()).collect()
+}
+
 impl<'a> Inputs<'a> {
     pub(super) fn new(in_force: &'a InForce, mirror: &'a Mirror) -> Self {
         let without_pods = in_force.findings.iter().filter(|finding| finding.code == codes::NO_MATCHING_WORKLOADS);
@@ -50,6 +63,10 @@ impl<'a> Inputs<'a> {
             let (namespace, name) = (live.metadata("namespace").to_owned(), live.metadata("name").to_owned());
             (ManifestKey { kind, namespace, name }, live)
         })
+    }
+
+    pub(super) fn live(&self, key: &ManifestKey) -> Option<&'a Live> {
+        self.mirror.get(&Target::new(Collection::Api(key.kind), &key.namespace, &key.name))
     }
 
     /// The object as it was compiled, unless it has changed since. The compilation says nothing about a changed object.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use federation_crds::{Kind, parse_served};
+use federation_crds::{Kind, ManifestKey, parse_served};
 use kube::api::DynamicObject;
 use kube::runtime::watcher::Event;
 use serde_json::{Value, json};
@@ -75,6 +75,8 @@ pub(super) struct Mirror {
     namespaces: BTreeSet<String>,
     /// The releases of the Gateway API that its CRDs are from; `None` for a CRD that does not say.
     pub(super) releases: BTreeSet<Option<String>>,
+    /// The objects of the Gateway API that have come or changed since somebody took this.
+    pub(super) changed: BTreeSet<ManifestKey>,
 }
 
 #[derive(Debug, Default)]
@@ -175,7 +177,7 @@ pub(super) fn shortened(message: &str) -> String {
 
 impl Mirror {
     pub(super) fn new(namespaces: BTreeSet<String>, releases: BTreeSet<Option<String>>) -> Self {
-        Self { selections: BTreeMap::new(), namespaces, releases }
+        Self { selections: BTreeMap::new(), namespaces, releases, changed: BTreeSet::new() }
     }
 
     /// Whether it can have the objects that are deployed in a namespace.
@@ -193,14 +195,24 @@ impl Mirror {
     pub(super) fn handle_event(&mut self, selection: &Selection, event: Event<DynamicObject>) {
         let objects = self.selections.entry(selection.clone()).or_default();
         let entry = |object| Live::read(&selection.collection, object).entry();
+        let mut note = |(namespace, name): &(String, String)| {
+            if let Collection::Api(kind) = selection.collection {
+                self.changed.insert(ManifestKey { kind, namespace: namespace.clone(), name: name.clone() });
+            }
+        };
         match event {
             Event::Init => objects.listing.clear(),
             Event::InitApply(object) => objects.listing.extend([entry(object)]),
             Event::InitDone => {
                 objects.known = std::mem::take(&mut objects.listing);
+                objects.known.keys().for_each(note);
                 objects.progress = Progress::Listed;
             }
-            Event::Apply(object) => objects.known.extend([entry(object)]),
+            Event::Apply(object) => {
+                let (key, live) = entry(object);
+                note(&key);
+                objects.known.insert(key, live);
+            }
             Event::Delete(object) => drop(objects.known.remove(&entry(object).0)),
         }
     }

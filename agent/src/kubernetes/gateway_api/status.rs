@@ -1,5 +1,7 @@
 //! The status that the objects of the Gateway API should have, and the writes for those that differ. Pure.
 
+use std::collections::BTreeSet;
+
 use config::gateway_api::{CONTROLLER, Condition, ISTIO_CONTROLLER, ListenerStatus, SUPPORTED_FEATURES};
 use federation_crds::gateway_api::GROUP;
 use federation_crds::{Kind, Manifest, ManifestKey};
@@ -24,6 +26,7 @@ pub(super) const KINDS: [Kind; 9] = [
     Kind::TcpRoute,
     Kind::UdpRoute,
 ];
+const ROUTES: [Kind; 5] = [Kind::HttpRoute, Kind::GrpcRoute, Kind::TlsRoute, Kind::TcpRoute, Kind::UdpRoute];
 /// The types of conditions that the controller writes. Conditions of other types belong to other software, and stay.
 const OWN_CONDITIONS: [&str; 8] = [
     "Accepted",
@@ -44,10 +47,20 @@ struct Stamp<'a> {
 }
 
 /// Creates the classes that are missing, and updates each status that differs.
-pub(super) fn writes(inputs: &Inputs<'_>, outcomes: Outcomes<'_>, now: Timestamp) -> Vec<Write> {
+///
+/// Routes can be thousands, so only the `unsettled` ones are compared. Those that need another look remain in the set.
+pub(super) fn writes(
+    inputs: &Inputs<'_>,
+    outcomes: Outcomes<'_>,
+    unsettled: &mut BTreeSet<ManifestKey>,
+    now: Timestamp,
+) -> Vec<Write> {
     let now = format!("{now:.0}");
     let mut writes = missing_classes(inputs);
-    for (key, live) in KINDS.into_iter().flat_map(|kind| inputs.objects(kind)) {
+    let routes = std::mem::take(unsettled).into_iter().filter(|key| ROUTES.contains(&key.kind));
+    let routes = routes.filter_map(|key| Some((inputs.live(&key)?, key))).map(|(live, key)| (key, live));
+    let others = KINDS.into_iter().filter(|kind| !ROUTES.contains(kind)).flat_map(|kind| inputs.objects(kind));
+    for (key, live) in others.chain(routes) {
         let stamp = Stamp { generation: live.generation(), now: &now };
         let status = match key.kind {
             Kind::GatewayClass => of_class(inputs, &key, live, stamp),
@@ -59,7 +72,12 @@ pub(super) fn writes(inputs: &Inputs<'_>, outcomes: Outcomes<'_>, now: Timestamp
         let differs = |status: &Value| {
             status.as_object().into_iter().flatten().any(|(field, value)| live.object["status"][field] != *value)
         };
-        writes.extend(status.filter(differs).map(|it| Write::to(Collection::Api(key.kind), live, Action::Status(it))));
+        let write = status.filter(differs).map(|it| Write::to(Collection::Api(key.kind), live, Action::Status(it)));
+        // The status of an unreadable route depends on its parents in the mirror.
+        if write.is_some() || live.unreadable.is_some() {
+            unsettled.insert(key);
+        }
+        writes.extend(write);
     }
     writes
 }
@@ -123,8 +141,7 @@ fn of_listener_set(inputs: &Inputs<'_>, key: &ManifestKey, live: &Live, stamp: S
         return controller.map(|_| json!({"conditions": conditions, "listeners": null}));
     }
     let compiled = inputs.current(key, live).and(inputs.compiled.listener_sets.get(key))?;
-    let ManifestKey { kind, namespace, name } = &compiled.gateway;
-    let gateway = inputs.mirror.get(&Target::new(Collection::Api(*kind), namespace, name))?;
+    let gateway = inputs.live(&compiled.gateway)?;
     let mut of_gateway = elements(&gateway.object["status"]["conditions"]).iter();
     let of_gateway = match of_gateway.any(|it| it["type"] == "Programmed" && it["status"] == "True") {
         true => Condition { is_true: true, ..negative("Programmed", "Programmed", "") },
@@ -225,11 +242,7 @@ fn controller_of(inputs: &Inputs<'_>, child: &ManifestKey, parent: &Value) -> Op
         Kind::ApiGateway => {}
         _ => return None,
     }
-    inputs.controller_of_gateway(inputs.mirror.get(&Target::new(
-        Collection::Api(key.kind),
-        &key.namespace,
-        &key.name,
-    ))?)
+    inputs.controller_of_gateway(inputs.live(&key)?)
 }
 
 impl Stamp<'_> {

@@ -131,7 +131,10 @@ impl Cluster {
     fn status_at(&self, name: &str, second: i64) -> Value {
         let outcomes = Outcomes { deployments: &self.deployments(), rejected: &BTreeMap::new() };
         let (inputs, now) = (Inputs::new(&self.in_force, &self.mirror), Timestamp::from_second(second).unwrap());
-        match status::writes(&inputs, outcomes, now).into_iter().find(|write| write.target.name == name) {
+        match status::writes(&inputs, outcomes, &mut self.mirror.changed.clone(), now)
+            .into_iter()
+            .find(|write| write.target.name == name)
+        {
             Some(Write { action: Action::Status(status), .. }) => status,
             _ => Value::Null,
         }
@@ -150,4 +153,30 @@ fn parameters() -> Collection {
 fn conditions(status: &Value) -> Vec<String> {
     let line = |it: &Value| format!("{}={} {}", it["type"], it["status"], it["reason"]).replace('"', "");
     status["conditions"].as_array().into_iter().flatten().map(line).collect()
+}
+
+#[test]
+fn a_route_is_compared_until_its_status_is_written_and_again_when_that_may_change() {
+    let mut cluster = Cluster::with(&[gateway(), route("web")]);
+    let plan = |cluster: &mut Cluster| {
+        let mut unsettled = std::mem::take(&mut cluster.mirror.changed);
+        let outcomes = Outcomes { deployments: &cluster.deployments(), rejected: &BTreeMap::new() };
+        let inputs = Inputs::new(&cluster.in_force, &cluster.mirror);
+        status::writes(&inputs, outcomes, &mut unsettled, Timestamp::UNIX_EPOCH);
+        unsettled.iter().any(|key| key.name == "cart")
+    };
+    let mut written = route("web");
+    written["status"] = cluster.status("cart");
+    assert!(plan(&mut cluster));
+    cluster.observe(&written);
+    assert!(!plan(&mut cluster));
+    cluster.observe(&route("web"));
+    assert!(plan(&mut cluster), "somebody has wiped the status");
+
+    let changed = |objects: &[Value]| {
+        let after = compile(&[&[class("isthmus", config::gateway_api::CONTROLLER)], objects].concat());
+        super::inputs::changed_objects(&cluster.in_force, &after).iter().any(|key| key.name == "cart")
+    };
+    assert!(!changed(&[gateway(), route("web")]));
+    assert!(changed(&[route("web")]), "its Gateway is deleted");
 }

@@ -12,7 +12,7 @@ use mesh::model::{Namespace, PlainPorts, ServiceConfig, ServiceName, WorkloadCon
 use super::compiled::{Compiled, Entries, SharedSecret};
 use crate::finding::Finding;
 use crate::finding_set::FindingSet;
-use crate::gateway_status::Status;
+use crate::gateway_status::{RouteStatus, Status};
 use crate::resolve::store::Store;
 
 /// The same as [`Compiled`], for a cluster that changes. Clones share what they do not change.
@@ -68,7 +68,9 @@ pub(crate) enum Output {
     Shared(Arc<Profile>, Arc<WorkloadConfig>),
     Member(String, Arc<Profile>),
     PlainPorts(String, PlainPorts),
-    GatewayApi(Arc<Status>),
+    /// Without its routes.
+    GatewayApi(Status),
+    RouteStatus(ManifestKey, Arc<RouteStatus>),
     Secret(String, SharedSecret),
 }
 
@@ -156,9 +158,14 @@ impl Configured {
                 set(&mut self.secrets, name, Some(shares).filter(|it| !it.is_empty()));
             }
             Some(Output::PlainPorts(key, ports)) => set(&mut self.plain_ports, key, is_added.then_some(ports)),
+            Some(Output::RouteStatus(key, status)) => {
+                set(&mut Arc::make_mut(&mut self.gateway_api).routes, key, is_added.then_some(status));
+            }
             // These two always exist, so the new value follows the removal of the old one.
             Some(Output::Entries(entries)) => self.entries = entries,
-            Some(Output::GatewayApi(status)) => self.gateway_api = status,
+            Some(Output::GatewayApi(status)) => {
+                self.gateway_api = Arc::new(Status { routes: self.gateway_api.routes.clone(), ..status });
+            }
             None => {}
         }
     }

@@ -33,6 +33,7 @@ mod request_rules;
 mod room;
 mod route;
 mod route_limits;
+mod route_status;
 mod rule;
 mod rules;
 mod servers;
@@ -44,18 +45,17 @@ mod tls_targets;
 use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest};
-use mesh::CollectTree as _;
 
 use crate::compile::compiled::Compiled;
+use crate::compile::configured::Output;
 use crate::compile::pod_listeners::Placeholders;
 use crate::finding::codes;
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::{GatewayApi, api_age, parent_key};
+use crate::resolve::gateway_api::{GatewayApi, parent_key};
 use backend_tls::BackendPolicies;
 use gateway::Gateway;
 use problem::Problem;
-use route::Route;
 
 pub use crate::gateway_status::{
     ClassStatus, Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, ParentStatus, Port, PresentedCertificate,
@@ -67,14 +67,13 @@ pub use crate::resolve::gateway_api::{
 pub use crate::resolve::gateways::MANAGED_LABEL;
 pub(crate) use certificates::presented_certificates;
 pub(crate) use route_limits::index as index_route_limits;
+pub(crate) use route_status::{OVERSIZED, index as index_route, report as report_route};
+pub(crate) use service_parents::of_service as routes_of_service;
 
-/// Compiles them into `compiled`, which has the servers of the pods' owners already.
-pub(crate) fn compile(
-    resolved: &Resolved<'_>,
-    of_istio: service_parents::IstioRoutes,
-    compiled: &mut Compiled,
-) -> Placeholders {
+/// Compiles the Gateways into `compiled`, which has the servers of the pods' owners already.
+pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) -> Placeholders {
     let api = &GatewayApi::of(resolved);
+    let routes = route_status::routes_of(resolved, None);
     let mut status = Status { serves_istio_class: resolved.mesh_config.serves_istio_class, ..Status::default() };
     let mut gateways: Vec<Gateway<'_>> = api.gateways.iter().map(|it| Gateway::new(resolved, it, compiled)).collect();
     for set in &api.listener_sets {
@@ -83,17 +82,13 @@ pub(crate) fn compile(
     conflicts::find(resolved, &mut gateways, compiled);
     gateways.iter_mut().for_each(overlaps::mark);
 
-    let kinds = [Kind::HttpRoute, Kind::GrpcRoute, Kind::TlsRoute, Kind::TcpRoute, Kind::UdpRoute];
-    let mut routes = Vec::from_iter(resolved.objects(&kinds).into_iter().filter_map(|it| Route::new(resolved, it)));
-    routes.sort_by_cached_key(|route| api_age(route.manifest));
     let policies = BackendPolicies::new(resolved, api, &mut compiled.findings);
     let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);
-    routes.iter_mut().for_each(|route| parents.attach(route, &mut compiled.findings));
+    routes.iter().for_each(|route| parents.attach(route, &mut compiled.findings));
     gateways.iter_mut().for_each(gaps::close_unknown_hosts);
-    service_parents::attach(resolved, of_istio, &mut routes, compiled);
-    status.routes = routes.into_iter().filter_map(|route| route.finish(&mut compiled.findings)).collect_tree();
-
-    status.routes.extend(policies.statuses(gateways.iter().map(|it| (it.served, &it.backend_tls))));
+    for (policy, status) in policies.statuses(gateways.iter().map(|it| (it.served, &it.backend_tls))) {
+        resolved.graph.output(Output::RouteStatus(policy, Arc::new(status)));
+    }
 
     let placeholders = servers::add(resolved, &gateways, compiled);
     for gateway in &gateways {
@@ -103,8 +98,7 @@ pub(crate) fn compile(
         add_class(resolved, manifest, &mut status, compiled);
     }
     status.certificates = presented_certificates(resolved);
-    compiled.gateway_api = Arc::new(status);
-
+    resolved.graph.output(Output::GatewayApi(status));
     placeholders
 }
 

@@ -8,6 +8,7 @@ mod rule_sizes;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use federation_crds::ManifestKey;
 use mesh::model::{
     ClientTls, DestinationRules, GatewayConfig, HostRoutes, ObjectRef, ServiceConfig, ServiceName, VirtualHost,
 };
@@ -17,7 +18,6 @@ use crate::compile::failing::{failing, failing_destination};
 use crate::compile::json_size::json_size;
 use crate::compile::unprotected::{Unprotected, is_restriction};
 use crate::finding::{Finding, codes};
-use crate::gateway_status::{Condition, Status};
 use crate::object::{self, key_of};
 use parts::{Part, Usage};
 
@@ -34,8 +34,9 @@ const HOST_BYTES: usize = 24;
 
 const HINT: &str = "use fewer rules or hosts; a rule counts once for each host and listener";
 
-/// Leaves out routes and servers until every gateway pod fits.
-pub(crate) fn limit_gateways(sizes: &RuleSizes, compiled: &mut Compiled) {
+/// Leaves out routes and servers until every gateway pod fits. Returns those routes, each with its Gateway and a message.
+pub(crate) fn limit_gateways(sizes: &RuleSizes, compiled: &mut Compiled) -> Vec<(ManifestKey, (ObjectRef, String))> {
+    let mut routes = Vec::new();
     for (pod, config) in &mut compiled.workloads {
         let Some(gateway) = &mut config.gateway else { continue };
         let place = format!("a gateway pod in {}", object::namespace_of_key(pod));
@@ -43,11 +44,13 @@ pub(crate) fn limit_gateways(sizes: &RuleSizes, compiled: &mut Compiled) {
             remove_from_gateway(gateway, &excess, &mut compiled.findings);
             for part in &excess {
                 let finding = finding(part, &place);
-                reject_route(Arc::make_mut(&mut compiled.gateway_api), part, &finding);
+                let gateway = part.container.clone().map(|it| (it, format!("{}; hint: {HINT}", finding.message)));
+                routes.extend(key_of(&part.object).zip(gateway));
                 compiled.findings.push(finding);
             }
         }
     }
+    routes
 }
 
 /// Leaves out routes and rules until a service or the host of a ServiceEntry fits, and reports them.
@@ -172,18 +175,4 @@ fn remove_rules(routes: &mut Arc<HostRoutes>, excess: &BTreeSet<Part>) -> bool {
 fn finding(part: &Part, place: &str) -> Finding {
     let message = format!("the object has no effect for {place}, whose configuration would be too large");
     object::finding(&part.object, "spec", codes::TOO_LARGE, message).hint(HINT)
-}
-
-/// Corrects the status, if the part is a route of the Gateway API.
-fn reject_route(status: &mut Status, part: &Part, finding: &Finding) {
-    let route = key_of(&part.object).and_then(|key| status.routes.get_mut(&key));
-    let Some((route, gateway)) = route.zip(part.container.as_ref()) else { return };
-    let parents = route.parents.iter_mut().filter(|it| {
-        it.parent.name == gateway.name
-            && *it.parent.namespace.as_ref().unwrap_or(&part.object.namespace) == gateway.namespace
-    });
-    for accepted in parents.flat_map(|it| &mut it.conditions).filter(|it| it.kind == "Accepted") {
-        let message = format!("{}; hint: {HINT}", finding.message);
-        *accepted = Condition { kind: accepted.kind, is_true: false, reason: "TooManyRules", message };
-    }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use federation_crds::{Kind, ManifestKey};
 use incremental::Table;
-use mesh::model::{AttachedRoutes, ServiceConfig, ServiceName};
+use mesh::model::{ServiceConfig, ServiceName};
 
 use super::compiled::{Compiled, Entries};
 use super::configured::{Output, output_secrets_and_findings};
@@ -20,8 +20,6 @@ use crate::resolve::stage::{Stage, Subject};
 use crate::resolve::store::Store;
 use crate::resolve::{Resolved, not_discovered, too_costly};
 
-/// The routes of the Gateway API for each service.
-const ATTACHED: Table<ServiceName, Vec<AttachedRoutes>> = Table::declare();
 /// The results, for analysis.
 pub(crate) const SERVICES: Table<ServiceName, Arc<ServiceConfig>> = Table::declare();
 pub(crate) const ENTRIES: Table<(), Arc<Entries>> = Table::declare();
@@ -53,6 +51,7 @@ fn run(resolved: &Resolved<'_>, subject: &Subject, stage: Stage, sizes: &RuleSiz
         (Subject::Object(key), Stage::Objects) => {
             resolved.policy(key);
             traffic::index(resolved, key, findings);
+            gateway_api::index_route(resolved, key);
             gateway_api::index_route_limits(resolved, key, findings);
         }
         (Subject::Object(key), _) => report_object(resolved, key, findings),
@@ -79,6 +78,7 @@ fn report_object(resolved: &Resolved<'_>, key: &ManifestKey, findings: &mut Vec<
     let Some(manifest) = resolved.object(key) else { return findings.push(not_discovered(key)) };
     findings.extend(too_costly(manifest));
     traffic::report(resolved, manifest, findings);
+    gateway_api::report_route(resolved, manifest, findings);
     security::report(resolved, key, findings);
     if key.kind == Kind::Telemetry {
         telemetry::report(resolved, key);
@@ -86,8 +86,8 @@ fn report_object(resolved: &Resolved<'_>, key: &ManifestKey, findings: &mut Vec<
 }
 
 fn service(resolved: &Resolved<'_>, name: &ServiceName, sizes: &RuleSizes, findings: &mut Vec<Finding>) {
-    let attached = ATTACHED.get(&resolved.graph, name).map(Arc::unwrap_or_clone).unwrap_or_default();
-    let mut config = ServiceConfig { attached, ..traffic::of_service(resolved, name) };
+    let mut config = traffic::of_service(resolved, name);
+    config.attached = gateway_api::routes_of_service(resolved, name, &config, findings);
     if config == ServiceConfig::default() {
         return;
     }
@@ -113,19 +113,17 @@ fn listeners(resolved: &Resolved<'_>, sizes: &RuleSizes) {
     let routes = traffic::routes_of_gateways(resolved);
     let bindings = Bindings::new(&routes);
     gateways::compile(resolved, &bindings, Party::Owners, &mut compiled);
-    let placeholders = gateway_api::compile(resolved, traffic::routes_of_service, &mut compiled);
+    let placeholders = gateway_api::compile(resolved, &mut compiled);
     gateways::compile(resolved, &bindings, Party::Guests, &mut compiled);
     for config in compiled.workloads.values_mut().flat_map(|it| &mut it.gateway) {
         pod_listeners::finish(config, &placeholders);
     }
-    size_limit::limit_gateways(sizes, &mut compiled);
+    for (route, gateway) in size_limit::limit_gateways(sizes, &mut compiled) {
+        gateway_api::OVERSIZED.write(&resolved.graph, &route, gateway);
+    }
 
     for (pod, gateway) in take(&mut compiled.workloads).into_iter().filter_map(|(pod, it)| Some((pod, it.gateway?))) {
         workload::LISTENERS.write(&resolved.graph, &pod, gateway);
     }
-    for (name, config) in take(&mut compiled.services) {
-        ATTACHED.write(&resolved.graph, &name, config.attached);
-    }
-    resolved.graph.output(Output::GatewayApi(take(&mut compiled.gateway_api)));
     output_secrets_and_findings(resolved, compiled);
 }

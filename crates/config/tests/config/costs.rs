@@ -41,10 +41,16 @@ apiVersion: security.istio.io/v1
 kind: AuthorizationPolicy
 metadata: {name: s#}
 spec: {selector: {matchLabels: {app: s#}}, rules: [{to: [{operation: {paths: [/a]}}]}]}
+---
+apiVersion: gateway.networking.k8s.io/v1
+kind: HTTPRoute
+metadata: {name: s#}
+spec: {parentRefs: [{group: '', kind: Service, name: s#}], rules: [{matches: [{path: {value: /c}}]}]}
 ---";
 
 /// Replacements in the first application.
-const EDITS: [(&str, &str); 8] = [
+const EDITS: [(&str, &str); 9] = [
+    ("/c}", "/d}"),
     ("10.0.0.", "10.0.1."),
     ("port: 80}", "port: 81}"),
     ("1s", "2s"),
@@ -86,6 +92,16 @@ fn an_edit_runs_as_many_computations_in_a_cluster_of_ten_times_the_size() {
     });
     assert_eq!(small, large);
     assert!(small.iter().all(|runs| (1..30).contains(runs)), "{small:?}");
+}
+
+#[test]
+fn a_route_for_one_service_leaves_the_results_of_others_as_they_are() {
+    let mut compiler = Compiler::new(&cluster(APPLICATION, 2));
+    let before = compiler.configured().gateway_api.routes.clone();
+    let changed = compiler.update(&cluster(&APPLICATION.replace("/c}", "no-slash}"), 2));
+    assert_eq!(Vec::from_iter(changed.services.iter().map(|it| it.name())), ["s1"]);
+    let after = compiler.configured().gateway_api.routes.values();
+    assert_eq!(Vec::from_iter(before.values().zip(after).map(|(old, new)| Arc::ptr_eq(old, new))), [false, true]);
 }
 
 #[test]

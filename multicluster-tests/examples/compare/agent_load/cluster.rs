@@ -5,6 +5,7 @@
 use serde_json::{Value, json};
 
 use crate::api_server::{ApiServer, DEFINITIONS, Request, create, definition_without_schema, plural};
+use crate::route_objects::Api;
 
 /// The namespace of the callers and of the Services that they call.
 pub(super) const NAMESPACE: &str = "load";
@@ -16,6 +17,7 @@ const NETWORKING: &str = "networking.istio.io";
 const ROUTE: Kind = Kind { group: NETWORKING, name: "VirtualService" };
 const RULE: Kind = Kind { group: NETWORKING, name: "DestinationRule" };
 const SIDECAR: Kind = Kind { group: NETWORKING, name: "Sidecar" };
+const HTTP_ROUTE: Kind = Kind { group: "gateway.networking.k8s.io", name: "HTTPRoute" };
 const POLICY: Kind = Kind { group: "security.istio.io", name: "AuthorizationPolicy" };
 
 #[derive(Clone, Copy)]
@@ -35,6 +37,8 @@ pub(super) enum Change {
     Endpoint,
     Route,
     Policy,
+    /// Only after [`Cluster::add_http_routes`].
+    HttpRoute,
 }
 
 #[derive(Clone, Copy)]
@@ -43,7 +47,7 @@ struct Kind {
     name: &'static str,
 }
 
-/// An object of one of Istio's kinds.
+/// An object of a custom kind.
 pub(super) struct Object {
     kind: Kind,
     namespace: String,
@@ -79,6 +83,20 @@ impl Cluster {
         server.send(all.map(|object| object.create()));
     }
 
+    /// Gives `s0` an HTTPRoute, and as many other Services as have a VirtualService.
+    pub(super) fn add_http_routes(self, server: &ApiServer<'_>) {
+        server.send(Api::Kubernetes.definitions());
+        let route = |service| {
+            let name = format!("s{service}");
+            let matches = [json!({"headers": [{"name": "x-track", "value": "canary"}]})];
+            let backends = [json!({"name": name, "port": 80})];
+            let rules = [json!({"matches": matches, "backendRefs": backends}), json!({"backendRefs": backends})];
+            let spec = json!({"parentRefs": [{"group": "", "kind": "Service", "name": name}], "rules": rules});
+            self.object(HTTP_ROUTE, service, spec).create()
+        };
+        server.send((self.configured()..2 * self.configured()).chain([0]).map(route));
+    }
+
     /// The requests that export every Service.
     pub(super) fn exports(self) -> impl Iterator<Item = Request> {
         (0..self.services).map(move |service| {
@@ -100,6 +118,7 @@ impl Cluster {
         let (kind, field) = match change {
             Change::Endpoint => (Kind { group: "discovery.k8s.io", name: "EndpointSlice" }, "/endpoints/0/addresses/0"),
             Change::Route => (ROUTE, "/spec/http/0/match/0/headers/x-track/exact"),
+            Change::HttpRoute => (HTTP_ROUTE, "/spec/rules/0/matches/0/headers/0/value"),
             Change::Policy => (POLICY, "/spec/rules/0/when/0/values/0"),
         };
         let path = format!("{}/s{service}", kind.collection(&self.namespace_of(service)));
@@ -221,6 +240,7 @@ impl Change {
             Self::Endpoint => "endpoint",
             Self::Route => "route",
             Self::Policy => "policy",
+            Self::HttpRoute => "HTTPRoute",
         }
     }
 
@@ -228,7 +248,7 @@ impl Change {
     pub(super) fn marker(self, number: usize) -> String {
         match self {
             Self::Endpoint => format!("10.200.{}.{}", number / 250, number % 250 + 1),
-            Self::Route | Self::Policy => format!("change-{number:06}"),
+            Self::Route | Self::Policy | Self::HttpRoute => format!("change-{number:06}"),
         }
     }
 }

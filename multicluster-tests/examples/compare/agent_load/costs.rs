@@ -16,6 +16,7 @@ use crate::usage::{self, Profile};
 const CASES: [&str; 6] = ["start", "endpoint", "route", "policy", "webhook", "bulk apply"];
 const LONG_RUN: &str = "memory over 10,000 changes";
 const EXPORTED: &str = "every Service exported";
+const HTTP_ROUTES: &str = "HTTPRoutes of Services";
 /// Longer than either control plane waits for further changes, so that each change is handled alone.
 const CHANGE_INTERVAL: Duration = Duration::from_millis(500);
 /// Longer than the agent defers analysis and status after a change of configuration, with up to 1,000 Services.
@@ -63,13 +64,17 @@ pub(super) async fn measure(arguments: &Arguments) -> Vec<Table> {
     };
     let layouts = Layout::all(arguments.services.into());
     for layout in layouts.iter().filter(|layout| CASES.iter().any(|case| arguments.wants(&layout.case(case)))) {
-        Box::pin(layout.run(arguments, async |it| it.cases(&mut tables).await)).await;
+        Box::pin(layout.run(arguments, async |it, _| it.cases(&mut tables).await)).await;
     }
     if arguments.wants(LONG_RUN) {
-        Box::pin(layouts[0].run(arguments, async |it| it.long_run(&mut tables.long_run).await)).await;
+        Box::pin(layouts[0].run(arguments, async |it, _| it.long_run(&mut tables.long_run).await)).await;
     }
     if arguments.wants(EXPORTED) {
-        Box::pin(layouts[0].run(arguments, async |it| it.exported(&mut tables.details).await)).await;
+        Box::pin(layouts[0].run(arguments, async |it, _| it.exported(&mut tables.details).await)).await;
+    }
+    let sizes = layouts.iter().filter(|it| it.cluster.namespaces == 1 && it.proxies == 1);
+    for layout in sizes.filter(|it| arguments.wants(&format!("{HTTP_ROUTES}: {}", it.cluster.configured()))) {
+        Box::pin(layout.run(arguments, async |it, server| it.http_routes(server, &mut tables.details).await)).await;
     }
     vec![tables.cpu, tables.footprint, tables.long_run, tables.details]
 }
@@ -89,7 +94,7 @@ impl Layout {
         format!("{services} Services, {namespaces}, {}: {what}", count(self.proxies, "proxy", "proxies"))
     }
 
-    async fn run(self, arguments: &Arguments, work: impl AsyncFnOnce(&mut Measurement<'_>)) {
+    async fn run(self, arguments: &Arguments, work: impl AsyncFnOnce(&mut Measurement<'_>, &ApiServer<'_>)) {
         step(&self.case("API server"));
         let scenario = &Scenario::up(super::FLEET).await;
         // Early, so that its lease at the hub expires while the cluster is populated.
@@ -107,7 +112,7 @@ impl Layout {
         }
         let mut measurement = Measurement { arguments, layout: self, api, planes, changes: 0 };
         measurement.settle(STATUS_DELAY).await;
-        work(&mut measurement).await;
+        work(&mut measurement, server).await;
     }
 }
 
@@ -164,17 +169,23 @@ impl Measurement<'_> {
         for request in self.layout.cluster.exports() {
             self.api.send(request).await;
         }
+        self.agent_cost(Change::Endpoint, &format!("endpoint with {EXPORTED}"), table).await;
+    }
+
+    async fn http_routes(&mut self, server: &ApiServer<'_>, table: &mut Table) {
+        self.planes.truncate(1);
+        self.layout.cluster.add_http_routes(server);
+        self.agent_cost(Change::HttpRoute, Change::HttpRoute.name(), table).await;
+    }
+
+    async fn agent_cost(&mut self, change: Change, case: &str, table: &mut Table) {
         self.settle(ANALYSIS_DELAY).await;
         for round in 1..=self.arguments.rounds {
             let idle = self.idle_ms_per_second(round).await;
-            let _profile = self.begin(EXPORTED, round);
+            let _profile = self.begin(case, round);
             let before = self.read();
-            let count = self.repeat(Change::Endpoint).await;
-            self.note(
-                table,
-                &format!("endpoint with {EXPORTED}, CPU ms"),
-                &self.read().cost_since(&before, &idle, count)[..1],
-            );
+            let count = self.repeat(change).await;
+            self.note(table, &format!("{case}, CPU ms"), &self.read().cost_since(&before, &idle, count)[..1]);
         }
     }
 

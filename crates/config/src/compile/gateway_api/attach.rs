@@ -3,17 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use federation_crds::gateway_api::ParentReference;
-use federation_crds::{Kind, Manifest, ManifestKey};
-use mesh::CollectTree as _;
+use federation_crds::{Manifest, ManifestKey};
 
 use super::attachment::Attachment;
 use super::backend_tls::BackendPolicies;
 use super::backends::Caller;
 use super::gaps::Reference;
 use super::gateway::Gateway;
-use super::problem::Problem;
-use super::route::Route;
+use super::route::{CompiledRoute, parent_refs};
+use super::route_status::{PARENTS, REJECTIONS};
 use crate::finding::Finding;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::parent_key;
@@ -25,8 +23,8 @@ pub(super) struct Parents<'a, 'g> {
     resolved: &'a Resolved<'a>,
     policies: &'g BackendPolicies<'a>,
     gateways: &'g mut [Gateway<'a>],
-    /// The Gateways and ListenerSets of all controllers. Ours have the index of their Gateway and of their listeners in it.
-    known: BTreeMap<ManifestKey, Option<(usize, usize)>>,
+    /// Our Gateways and ListenerSets, each with the index of its Gateway and of its listeners in that.
+    places: BTreeMap<ManifestKey, (usize, usize)>,
 }
 
 impl<'a, 'g> Parents<'a, 'g> {
@@ -35,24 +33,25 @@ impl<'a, 'g> Parents<'a, 'g> {
         policies: &'g BackendPolicies<'a>,
         gateways: &'g mut [Gateway<'a>],
     ) -> Self {
-        let all = resolved.objects(&[Kind::ApiGateway, Kind::ListenerSet]).into_iter();
-        let mut known: BTreeMap<_, _> = all.map(|it| (it.key(), None)).collect_tree();
-        for (index, gateway) in gateways.iter().enumerate() {
-            known.extend(gateway.groups.iter().enumerate().map(|(group, it)| (it.owner.key(), Some((index, group)))));
+        let mut places = BTreeMap::new();
+        for (index, Gateway { served, groups, .. }) in gateways.iter().enumerate() {
+            for (group, key) in groups.iter().map(|it| it.owner.key()).enumerate() {
+                PARENTS.write(&resolved.graph, &key, (served.controller, served.manifest.namespace().to_owned()));
+                places.insert(key, (index, group));
+            }
         }
-        Self { resolved, policies, gateways, known }
+        Self { resolved, policies, gateways, places }
     }
 
     /// Attaches a route to each of our Gateways and ListenerSets that it names.
-    pub(super) fn attach(&mut self, route: &mut Route<'a>, findings: &mut Vec<Finding>) {
-        let manifest = route.manifest;
+    pub(super) fn attach(&mut self, manifest: &'a Manifest, findings: &mut Vec<Finding>) {
         let mut attached = BTreeSet::new();
         let mut restricted = Vec::new();
-        for (index, parent) in route.parents.iter().enumerate() {
-            let place = self.find(manifest, parent, index).map_err(|problem| findings.push(problem.finding(manifest)));
-            let Ok(Some(place)) = place else { continue };
+        for (index, parent) in parent_refs(manifest).into_iter().flatten().enumerate() {
+            let Some(&place) = parent_key(manifest, parent).and_then(|key| self.places.get(&key)) else { continue };
             let gateway = &mut self.gateways[place.0];
-            let compiled = route.compiled(Caller::Gateway(gateway.served.manifest.namespace()));
+            let caller = Caller::Gateway(gateway.served.manifest.namespace());
+            let compiled = CompiledRoute::of(self.resolved, manifest, caller);
             let attachment = Attachment { resolved: self.resolved, manifest, compiled: &compiled, parent, index };
             let outcome = attachment.places(&gateway.groups[place.1]).and_then(|mut places| {
                 places.retain(|(listener, _)| !attached.contains(&(place, *listener)));
@@ -66,39 +65,14 @@ impl<'a, 'g> Parents<'a, 'g> {
             });
             if compiled.closed.is_some() {
                 let refusal = outcome.as_ref().err().map(|problem| problem.reason);
-                restricted.push(Reference { place, index, compiled: Arc::clone(&compiled), refusal });
+                restricted.push(Reference { place, parent, index, compiled: Arc::clone(&compiled), refusal });
             }
-            route.set_status((index, gateway.served.controller), &compiled, outcome.err());
+            if let Err(problem) = outcome {
+                REJECTIONS.write(&self.resolved.graph, &manifest.key(), (index, problem));
+            }
         }
         for reference in &restricted {
-            reference.close_gaps(self.resolved, route, &mut self.gateways[reference.place.0], &attached);
-        }
-    }
-
-    /// `None` for a parent of another controller, and for a service.
-    fn find(
-        &self,
-        route: &Manifest,
-        parent: &ParentReference,
-        index: usize,
-    ) -> Result<Option<(usize, usize)>, Problem> {
-        let path = || format!("spec.parentRefs[{index}]");
-        match parent_key(route, parent) {
-            Some(key) if matches!(key.kind, Kind::ApiGateway | Kind::ListenerSet) => {
-                self.known.get(&key).copied().ok_or_else(|| {
-                    let message = format!("{} {}/{} not found", key.kind.as_str(), key.namespace, key.name);
-                    Problem::new("NoMatchingParent", path(), message, PARENT_HINT)
-                })
-            }
-            Some(key) if matches!(key.kind, Kind::Service | Kind::ServiceImport) => Ok(None),
-            _ => {
-                let hint = "set group: \"\" for a Service, and group: multicluster.x-k8s.io for a ServiceImport";
-                Err(Problem::unsupported(
-                    path(),
-                    "a parent must be a Gateway, ListenerSet, Service or ServiceImport",
-                    hint,
-                ))
-            }
+            reference.close_gaps(self.resolved, manifest, &mut self.gateways[reference.place.0], &attached);
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use federation_crds::Manifest;
 use federation_crds::gateway_api::ParentReference;
 use mesh::model::HostPattern;
 
@@ -10,7 +11,7 @@ use super::attachment::Attachment;
 use super::closed;
 use super::gateway::Gateway;
 use super::listener::Listener;
-use super::route::{CompiledRoute, Route};
+use super::route::CompiledRoute;
 use crate::compile::unprotected::open_namespaces;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::intersection;
@@ -19,27 +20,27 @@ use crate::resolve::hosts::intersection;
 type Place = (usize, usize);
 
 /// One parent reference of a route with restricted rules.
-pub(super) struct Reference {
+pub(super) struct Reference<'r> {
     pub(super) place: Place,
+    pub(super) parent: &'r ParentReference,
     pub(super) index: usize,
     pub(super) compiled: Arc<CompiledRoute>,
     /// The reason why the parent has not accepted the route.
     pub(super) refusal: Option<&'static str>,
 }
 
-impl Reference {
+impl Reference<'_> {
     /// `attached` has the listeners at which the route is in effect.
     pub(super) fn close_gaps<'a>(
         &self,
         resolved: &'a Resolved<'a>,
-        route: &Route<'a>,
+        manifest: &'a Manifest,
         gateway: &mut Gateway<'a>,
         attached: &BTreeSet<(Place, usize)>,
     ) {
-        let Self { place, index, refusal, .. } = *self;
+        let Self { place, parent, index, refusal, .. } = *self;
         let Some(closed) = self.compiled.closed.as_deref() else { return };
-        let parent = &route.parents[index];
-        let named = Attachment { resolved, manifest: route.manifest, compiled: closed, parent, index };
+        let named = Attachment { resolved, manifest, compiled: closed, parent, index };
         let at = |section_name| ParentReference { section_name, port: None, ..parent.clone() };
         match refusal {
             // If its only listener does not exist, the route may have been meant for any.

@@ -1,15 +1,12 @@
-//! One route of any kind: its compiled rules, and its status at each parent.
+//! One route of any kind, and its compiled rules.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use federation_crds::Manifest;
 use federation_crds::gateway_api::{ConnectionRule, ParentReference};
-use federation_crds::{Manifest, ManifestKey};
 use mesh::model::{HostPattern, HttpRule, Origin, RouteLimits};
 
 use super::backends::{Backends, Caller};
-use crate::resolve::stage::Stage;
-
 use super::matches::{every_request, hostname};
 use super::problem::{Problem, without_effect};
 use super::request_rules::{self, ReadRules};
@@ -18,27 +15,13 @@ use super::rules::{RankedRule, Rules};
 use super::{closed, rule};
 use crate::compile::json_size::json_size;
 use crate::finding::Finding;
-use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
 use crate::object::reference_of;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::intersection;
+use crate::resolve::stage::Stage;
 
 /// What a virtual host takes in the proxy's configuration besides its rules, in bytes.
 const HOST_BYTES: usize = 256;
-
-/// A route, which is compiled only when a parent of ours needs it.
-pub(super) struct Route<'a> {
-    resolved: &'a Resolved<'a>,
-
-    pub(super) manifest: &'a Manifest,
-    pub(super) parents: &'a [ParentReference],
-    compiled: BTreeMap<Caller<'a>, Arc<CompiledRoute>>,
-    policies: RoutePolicies<'a>,
-
-    /// With the index of the reference. Most routes have one, and a map would allocate room for eleven.
-    statuses: Vec<(usize, ParentStatus)>,
-    rejections: Vec<Problem>,
-}
 
 #[derive(Default, PartialEq)]
 pub(super) struct CompiledRoute {
@@ -52,85 +35,38 @@ pub(super) struct CompiledRoute {
     pub(super) rejection: Option<Problem>,
     /// What takes the route's place if it is rejected or finds no room: its restricted matches, which answer 500.
     pub(super) closed: Option<Box<Self>>,
-    unresolved: Vec<Problem>,
+    pub(super) unresolved: Vec<Problem>,
     /// Why rules reject their traffic.
-    invalid_rules: Vec<Problem>,
+    pub(super) invalid_rules: Vec<Problem>,
     /// Why matches are left out.
-    dropped_matches: Vec<Problem>,
+    pub(super) dropped_matches: Vec<Problem>,
     /// The findings that have no condition.
-    ignored: Vec<Finding>,
+    pub(super) ignored: Vec<Finding>,
 }
 
-impl<'a> Route<'a> {
-    /// `None` if the object is not a route.
-    pub(super) fn new(resolved: &'a Resolved<'a>, manifest: &'a Manifest) -> Option<Self> {
-        let parents = match manifest {
-            Manifest::HttpRoute(route) => &route.spec.parent_refs,
-            Manifest::GrpcRoute(route) => &route.spec.parent_refs,
-            Manifest::TlsRoute(route) => &route.spec.parent_refs,
-            Manifest::TcpRoute(route) | Manifest::UdpRoute(route) => &route.spec.parent_refs,
-            _ => return None,
-        };
-        let compiled = BTreeMap::new();
-        let statuses = Vec::with_capacity(parents.len());
-        let rejections = Vec::new();
-        let policies = RoutePolicies::of(resolved, &manifest.key());
-        Some(Self { resolved, manifest, parents, compiled, policies, statuses, rejections })
-    }
-
-    /// The route as a caller runs it.
-    pub(super) fn compiled(&mut self, caller: Caller<'a>) -> Arc<CompiledRoute> {
-        let namespace = if let Caller::Gateway(namespace) = caller { Some(namespace.to_owned()) } else { None };
-        let route =
-            self.resolved.memo(Stage::Parts, &(self.manifest.key(), namespace), |resolved, (key, namespace), _| {
-                let Some(route) = resolved.object(key) else { return CompiledRoute::default() };
-                let caller = namespace.as_deref().map_or(Caller::Sidecars, Caller::Gateway);
-                let limits = namespace.as_ref().and_then(|_| RoutePolicies::of(resolved, key).limits());
-                compile(Backends { resolved, route, caller, unresolved: Vec::new() }, limits)
-            });
-        self.compiled.insert(caller, Arc::clone(&route));
-        route
-    }
-
-    /// Records the outcome of the reference with this index.
-    pub(super) fn set_status(
-        &mut self,
-        (index, controller): (usize, &'static str),
-        compiled: &CompiledRoute,
-        rejection: Option<Problem>,
-    ) {
-        let mut conditions =
-            vec![Condition::unless("Accepted", &rejection), Condition::unless("ResolvedRefs", &compiled.unresolved)];
-        let effect = if compiled.rules.connections.is_some() { "flows are rejected" } else { "requests get 500" };
-        let invalid = compiled.invalid_rules.first().map(|problem| (problem, effect));
-        let dropped = compiled.dropped_matches.first().map(|problem| (problem, "requests go to other rules"));
-        if let Some((problem, effect)) = invalid.or(dropped).filter(|_| rejection.is_none()) {
-            let reason = problem.reason;
-            let message = format!("Dropped Rule, whose {effect}: {problem}");
-            conditions.push(Condition { kind: "PartiallyInvalid", is_true: true, reason, message });
-        }
-        self.statuses.push((index, ParentStatus { parent: self.parents[index].clone(), controller, conditions }));
-        self.rejections.extend(rejection);
-    }
-
-    /// Adds its findings. Returns its status, if it has a parent of ours.
-    pub(super) fn finish(mut self, findings: &mut Vec<Finding>) -> Option<(ManifestKey, RouteStatus)> {
-        let has_gateway = self.compiled.keys().any(|caller| *caller != Caller::Sidecars);
-        self.policies.report(has_gateway, self.compiled.contains_key(&Caller::Sidecars), findings);
-        let problems = self
-            .compiled
-            .values()
-            .flat_map(|it| it.unresolved.iter().chain(&it.invalid_rules).chain(&it.dropped_matches));
-        findings.extend(problems.chain(&self.rejections).map(|problem| problem.finding(self.manifest)));
-        findings.extend(self.compiled.values().flat_map(|it| &it.ignored).cloned());
-        self.statuses.sort_by_key(|(index, _)| *index);
-        let parents: Vec<_> = self.statuses.into_iter().map(|(_, status)| status).collect();
-        let generation = self.manifest.metadata().generation;
-        (!parents.is_empty()).then(|| (self.manifest.key(), RouteStatus { generation, parents }))
+/// `None` if the object is not a route.
+pub(super) fn parent_refs(manifest: &Manifest) -> Option<&[ParentReference]> {
+    match manifest {
+        Manifest::HttpRoute(route) => Some(&route.spec.parent_refs),
+        Manifest::GrpcRoute(route) => Some(&route.spec.parent_refs),
+        Manifest::TlsRoute(route) => Some(&route.spec.parent_refs),
+        Manifest::TcpRoute(route) | Manifest::UdpRoute(route) => Some(&route.spec.parent_refs),
+        _ => None,
     }
 }
 
 impl CompiledRoute {
+    /// A route as a caller runs it. It is compiled only when a parent of ours needs it.
+    pub(super) fn of(resolved: &Resolved<'_>, route: &Manifest, caller: Caller<'_>) -> Arc<Self> {
+        let namespace = if let Caller::Gateway(namespace) = caller { Some(namespace.to_owned()) } else { None };
+        resolved.memo(Stage::Parts, &(route.key(), namespace), |resolved, (key, namespace), _| {
+            let Some(route) = resolved.object(key) else { return Self::default() };
+            let caller = namespace.as_deref().map_or(Caller::Sidecars, Caller::Gateway);
+            let limits = namespace.as_ref().and_then(|_| RoutePolicies::of(resolved, key).limits());
+            compile(Backends { resolved, route, caller, unresolved: Vec::new() }, limits)
+        })
+    }
+
     /// A route without rules.
     pub(super) fn for_any_host() -> Self {
         Self { hosts: vec![HostPattern::any()], ..Self::default() }

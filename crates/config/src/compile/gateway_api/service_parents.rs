@@ -13,22 +13,22 @@ use mesh::model::{AttachedRoutes, Host, MESH_GATEWAY, Namespace, Protocol, Servi
 use super::attach::PARENT_HINT;
 use super::backends::Caller;
 use super::hidden;
-use super::problem::{Problem, overridden, without_effect};
+use super::problem::{Problem, overridden};
 use super::room::Room;
-use super::route::{CompiledRoute, Route};
+use super::route::{CompiledRoute, parent_refs};
+use super::route_status::{REJECTIONS, routes_of};
 use super::rules::merge;
-use crate::compile::compiled::Compiled;
 use crate::finding::{Finding, codes};
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::{CONTROLLER, parent_key};
+use crate::resolve::gateway_api::parent_key;
 
 /// The kinds that can attach to a service. On one port, only routes of the first kind that has any are accepted.
 const KINDS: [Kind; 3] = [Kind::GrpcRoute, Kind::HttpRoute, Kind::TcpRoute];
 
 /// Whose calls a route is for. Consumers sort first, so that a proxy finds their routes before the producer's.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Audience {
+pub(super) struct Audience {
     service: ServiceName,
     is_producer: bool,
     namespace: Namespace,
@@ -45,73 +45,58 @@ struct Attachments<'a> {
     routes: Vec<Attached<'a>>,
     /// Indexes into `routes` for each port.
     ports: BTreeMap<Audience, BTreeMap<u16, BTreeSet<usize>>>,
-    /// The producer has a room of its own, which consumers cannot fill.
-    rooms: BTreeMap<(ServiceName, bool), Room<'a>>,
-    closed_rooms: BTreeMap<(ServiceName, bool), Room<'a>>,
+    /// By [`Audience::is_producer`]. The producer has a room of its own, which consumers cannot fill.
+    rooms: BTreeMap<bool, Room<'a>>,
+    closed_rooms: BTreeMap<bool, Room<'a>>,
     /// The ports at which every request gets 500.
     closed_ports: BTreeSet<(Audience, u16)>,
 }
 
-/// Finds the routes that VirtualServices give a service.
-pub(crate) type IstioRoutes = fn(&Resolved<'_>, &ServiceName) -> ServiceConfig;
-
-/// `routes` must come oldest first.
-pub(super) fn attach<'a>(
+/// The routes of a service, whose `config` has those of VirtualServices.
+pub(crate) fn of_service(
     resolved: &Resolved<'_>,
-    of_istio: IstioRoutes,
-    routes: &mut [Route<'a>],
-    compiled: &mut Compiled,
-) {
-    let mut routes: Vec<&mut Route<'a>> = routes.iter_mut().filter(|it| parents_of(it).next().is_some()).collect();
-    routes.sort_by_key(|route| KINDS.iter().position(|kind| *kind == route.manifest.kind()));
+    service: &ServiceName,
+    config: &ServiceConfig,
+    findings: &mut Vec<Finding>,
+) -> Vec<AttachedRoutes> {
+    let mut routes = routes_of(resolved, Some(service));
+    routes.sort_by_key(|route| KINDS.iter().position(|kind| *kind == route.kind()));
     let mut all = Attachments::default();
     let mut too_large = Vec::new();
-    for route in routes {
-        let manifest = route.manifest;
-        let rules = route.compiled(Caller::Sidecars);
+    for manifest in &routes {
+        let rules = CompiledRoute::of(resolved, manifest, Caller::Sidecars);
         all.routes.push(Attached { manifest, compiled: Arc::clone(&rules) });
-        let parents: Vec<_> = parents_of(route).collect();
-        if parents.len() == route.parents.len() && rules.hosts.iter().any(|host| host.as_str() != "*") {
-            compiled.findings.push(without_effect(
-                manifest,
-                "spec.hostnames",
-                "a service's routes are for all of its names",
-            ));
-        }
-        for (index, key) in parents {
+        for (index, parent) in parent_refs(manifest).into_iter().flatten().enumerate() {
+            let Some(key) = parent_key(manifest, parent).filter(|key| names(key, service)) else { continue };
             let path = format!("spec.parentRefs[{index}]");
-            let selected = select(resolved, manifest, (&key, &route.parents[index]), &path);
-            let outcome =
-                rules.rejection.clone().map_or_else(|| selected.clone(), Err).and_then(|(audience, ports)| {
-                    let mut findings = all.add(&audience, ports, &path)?;
-                    findings.extend(replaced(&of_istio(resolved, &audience.service), &audience, manifest, &path));
-                    compiled.findings.extend(findings);
-                    Ok(())
-                });
-            if outcome.as_ref().is_err_and(|problem| problem.reason == "TooManyRules") {
-                too_large.extend(selected.map(|place| (manifest, Arc::clone(&rules), place)));
+            let Ok((audience, ports)) = select(resolved, manifest, (&key, parent), &path) else { continue };
+            match rules.rejection.clone().map_or_else(|| all.add(&audience, ports.clone(), &path), Err) {
+                Ok(found) => findings.extend(found.into_iter().chain(replaced(config, &audience, manifest, &path))),
+                Err(problem) => {
+                    if problem.reason == "TooManyRules" {
+                        too_large.push((manifest, Arc::clone(&rules), audience, ports));
+                    }
+                    REJECTIONS.write(&resolved.graph, &manifest.key(), (index, problem));
+                }
             }
-            route.set_status((index, CONTROLLER), &rules, outcome.err());
         }
     }
     // Last, so that they take no port from a valid route of another kind.
-    for (manifest, rules, (audience, ports)) in too_large {
+    for (manifest, rules, audience, ports) in too_large {
         if let Some(closed) = &rules.closed {
             all.close(manifest, closed, &audience, ports);
         }
     }
-    all.write(compiled);
+    all.merge(findings)
 }
 
-fn parents_of<'a>(route: &Route<'a>) -> impl Iterator<Item = (usize, ManifestKey)> + use<'a> {
-    let manifest = route.manifest;
-    let named = route.parents.iter().enumerate().filter(|(_, parent)| parent.kind.is_some());
-    let keys = named.filter_map(move |(index, parent)| Some((index, parent_key(manifest, parent)?)));
-    keys.filter(|(_, key)| matches!(key.kind, Kind::Service | Kind::ServiceImport))
+fn names(parent: &ManifestKey, service: &ServiceName) -> bool {
+    matches!(parent.kind, Kind::Service | Kind::ServiceImport)
+        && [&parent.namespace, &parent.name] == [service.namespace().as_str(), service.name()]
 }
 
 /// The calls and ports that a parent reference stands for.
-fn select(
+pub(super) fn select(
     resolved: &Resolved<'_>,
     route: &Manifest,
     (key, parent): (&ManifestKey, &ParentReference),
@@ -182,7 +167,7 @@ impl<'a> Attachments<'a> {
         if let Some(message) = lost.as_ref().filter(|_| ports.is_empty()) {
             return Err(Problem::new("Conflicted", path, message, hint));
         }
-        let room = self.rooms.entry((audience.service.clone(), audience.is_producer)).or_insert_with(Room::of_service);
+        let room = self.rooms.entry(audience.is_producer).or_insert_with(Room::of_service);
         if !room.take(manifest.namespace(), compiled.bytes * ports.len()) {
             let message = "the service has no room for more rules of this namespace";
             return Err(Problem::new(
@@ -200,8 +185,7 @@ impl<'a> Attachments<'a> {
 
     /// Attaches the closed form of a route. If that has no room either, the ports answer 500.
     fn close(&mut self, manifest: &'a Manifest, closed: &CompiledRoute, audience: &Audience, mut ports: BTreeSet<u16>) {
-        let key = (audience.service.clone(), audience.is_producer);
-        let room = self.closed_rooms.entry(key).or_insert_with(Room::of_closed_routes);
+        let room = self.closed_rooms.entry(audience.is_producer).or_insert_with(Room::of_closed_routes);
         let compiled = if room.take(manifest.namespace(), closed.bytes * ports.len()) {
             closed.ranked_first()
         } else {
@@ -215,7 +199,8 @@ impl<'a> Attachments<'a> {
     }
 
     /// Ports with the same routes share them.
-    fn write(self, compiled: &mut Compiled) {
+    fn merge(self, findings: &mut Vec<Finding>) -> Vec<AttachedRoutes> {
+        let mut attached = Vec::new();
         for (Audience { service, is_producer, namespace, clusterset }, ports) in self.ports {
             let mut by_routes: BTreeMap<BTreeSet<usize>, BTreeSet<u16>> = BTreeMap::new();
             for (port, routes) in ports {
@@ -229,11 +214,11 @@ impl<'a> Attachments<'a> {
                     MESH_GATEWAY,
                     routes.map(|it| &it.compiled.rules),
                 ));
-                compiled.findings.extend(hidden::findings(&routes, &service));
-                let attached =
-                    AttachedRoutes { clusterset, consumer: (!is_producer).then(|| namespace.clone()), ports, routes };
-                compiled.services.entry(service.clone()).or_default().attached.push(attached);
+                findings.extend(hidden::findings(&routes, &service));
+                let consumer = (!is_producer).then(|| namespace.clone());
+                attached.push(AttachedRoutes { clusterset, consumer, ports, routes });
             }
         }
+        attached
     }
 }

@@ -33,7 +33,6 @@ use crate::finding::Finding;
 use crate::object::reference_of;
 use crate::resolve::Resolved;
 
-pub(crate) use bind::of_service as routes_of_service;
 pub(crate) use clusters::index as index_cluster_policies;
 pub(crate) use retries::default_retry;
 pub(crate) use service_entry::registry;

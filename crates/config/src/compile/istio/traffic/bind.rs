@@ -26,7 +26,7 @@ struct MeshRoutes {
 }
 
 /// The configuration of a service with nothing but its routes.
-pub(crate) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> ServiceConfig {
+pub(super) fn of_service(resolved: &Resolved<'_>, name: &ServiceName) -> ServiceConfig {
     let clusterset_routes = Some(of_host(resolved, &name.clusterset_host())).filter(|it| !it.is_empty());
     ServiceConfig { routes: of_host(resolved, &cluster_host(name)), clusterset_routes, ..ServiceConfig::default() }
 }
