@@ -58,7 +58,7 @@ impl Metrics {
             lease_renewals: registry.make("isthmus_agent_lease_renewals", "Renewals of the cluster's lease at the hub"),
             copies: registry.make(
                 "isthmus_agent_fenced_instances",
-                "Running instances of this cluster that are fenced, because another has its name",
+                "Running instances of this cluster that are fenced or waiting, because another has its name",
             ),
             published: registry.make("isthmus_agent_published_facts", "Signed facts written to the hub"),
             refused_exports: registry

@@ -15,7 +15,7 @@ pub struct Lineage {
     pub mark_count: u64,
     /// When it last did, in Unix nanoseconds.
     pub marked_at_ns: u64,
-    /// When it learned that it comes from a snapshot.
+    /// When it learned that it may come from a snapshot.
     pub branched_at_ns: Option<u64>,
 }
 
@@ -28,9 +28,10 @@ impl Lineage {
     /// The instance with this lineage in these surroundings.
     pub fn instance(&self, surroundings: &Instance) -> Instance {
         let Some(branch) = self.branched_at_ns else { return surroundings.clone() };
+        let since = mesh::request::rfc3339(std::time::Duration::from_nanos(branch));
         Instance {
             id: id_of(&format!("{}/{branch}", surroundings.id)),
-            description: format!("{}, started from older state", surroundings.description),
+            description: format!("{}, with a new ID since {since}", surroundings.description),
         }
     }
 }

@@ -59,11 +59,11 @@ pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
     for Row { instance: id, witness, .. } in rows.iter().filter(|it| it.running && it.state == "waiting") {
         let evidence = match witness {
             Some(witness) => format!("{witness} still reaches the gateways of the serving instance"),
-            None => "an agent of the serving instance runs, but cannot store its state".to_owned(),
+            None => "an agent of the serving instance runs, but may have lost its API server".to_owned(),
         };
         note(&format!(
-            "{id} waits, because {evidence}\nhint: stop one of the two instances, or run `hubctl cluster handover {name} \
-             --to {id}`"
+            "{id} waits, because {evidence}\nhint: repair the serving instance, stop one of the two, or run `hubctl cluster \
+             handover {name} --to {id}`"
         ));
     }
     if rows.is_empty() {
@@ -107,7 +107,7 @@ fn successor(record: &Cluster, Handover { name, to, force }: &Handover) -> Resul
         [only] => only,
         [] if to.is_some() => return Err(Hint::error(format!("--to: {name} has no such instance"), see)),
         [] => {
-            let hint = format!("start the new instance and wait 30 seconds, or {see}");
+            let hint = format!("start the new instance and wait 40 seconds, or {see}");
             return Err(Hint::error(format!("no new instance of {name} is running"), hint));
         }
         _ => return Err(Hint::error(format!("several copies of {name} are running"), see)),

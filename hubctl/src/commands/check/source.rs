@@ -50,7 +50,7 @@ async fn storage(agents: Vec<Listener>) -> (Verdict, String) {
 
 /// Why an agent has changes only in its memory.
 pub(crate) fn storage_problem(source: &Source) -> Option<String> {
-    let hint = "free disk space, or let the agent write its Secrets; a restart before that forgets recent removals";
+    let hint = "check the disk or the API server, and that the agent may write its Secrets; a restart before that forgets recent removals";
     source.unstored.first().map(|why| format!("{}; hint: {hint}", why.replace('\n', "; ")))
 }
 

@@ -125,7 +125,7 @@ async fn a_snapshot_with_the_id_of_its_original_is_fenced_and_calls_nobody() {
     assert!(!copy.until_status_shows("waits for the name").await);
     drop(paused);
     assert!(!copy.until_status_shows("is fenced").await);
-    assert!(scenario.ok(&["cluster", "instances", "vm"]).await.contains("started from older state"));
+    assert!(scenario.ok(&["cluster", "instances", "vm"]).await.contains("with a new ID since"));
     assert!(copy.hubctl(&["leave"]).await.unwrap_err().contains("another instance"));
     let local = scenario.unused_address(1, 9080);
     copy.hubctl(&["import", "reviews.default:9080", "--local", &local.to_string()]).await.unwrap();
