@@ -88,11 +88,16 @@ impl<'a> ApiServer<'a> {
         let server =
             ExternalServer::start(scenario, "api-server", &server.split(' ').collect::<Vec<_>>(), address).await;
         let started = Self { scenario, address, etcd: clients, _servers: [server, etcd] };
-        eventually("the API server is ready", Duration::from_secs(90), async || {
-            started.try_send([("GET", "/readyz".to_owned(), "text/plain", String::new())])
+        started.until_serves("/readyz").await;
+        started
+    }
+
+    /// Waits until a request for a path succeeds.
+    pub(crate) async fn until_serves(&self, path: &str) {
+        eventually(&format!("the API server serves {path}"), Duration::from_secs(90), async || {
+            self.try_send([("GET", path.to_owned(), "text/plain", String::new())])
         })
         .await;
-        started
     }
 
     /// The path of a kubeconfig with all rights.

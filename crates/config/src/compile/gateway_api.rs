@@ -33,6 +33,7 @@ mod request_rules;
 mod room;
 mod route;
 mod route_limits;
+mod route_parents;
 mod route_status;
 mod rule;
 mod rules;
@@ -67,13 +68,14 @@ pub use crate::resolve::gateway_api::{
 pub use crate::resolve::gateways::MANAGED_LABEL;
 pub(crate) use certificates::presented_certificates;
 pub(crate) use route_limits::index as index_route_limits;
-pub(crate) use route_status::{OVERSIZED, index as index_route, report as report_route};
+pub(crate) use route_parents::{OVERSIZED, index as index_route};
+pub(crate) use route_status::report as report_route;
 pub(crate) use service_parents::of_service as routes_of_service;
 
 /// Compiles the Gateways into `compiled`, which has the servers of the pods' owners already.
 pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) -> Placeholders {
     let api = &GatewayApi::of(resolved);
-    let routes = route_status::routes_of(resolved, None);
+    let routes = route_parents::routes_of(resolved, None);
     let mut status = Status { serves_istio_class: resolved.mesh_config.serves_istio_class, ..Status::default() };
     let mut gateways: Vec<Gateway<'_>> = api.gateways.iter().map(|it| Gateway::new(resolved, it, compiled)).collect();
     for set in &api.listener_sets {

@@ -84,8 +84,9 @@ impl Cluster {
     }
 
     /// Gives `s0` an HTTPRoute, and as many other Services as have a VirtualService.
-    pub(super) fn add_http_routes(self, server: &ApiServer<'_>) {
+    pub(super) async fn add_http_routes(self, server: &ApiServer<'_>) {
         server.send(Api::Kubernetes.definitions());
+        server.until_serves(&HTTP_ROUTE.collection(NAMESPACE)).await;
         let route = |service| {
             let name = format!("s{service}");
             let matches = [json!({"headers": [{"name": "x-track", "value": "canary"}]})];

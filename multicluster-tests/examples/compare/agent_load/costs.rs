@@ -174,7 +174,7 @@ impl Measurement<'_> {
 
     async fn http_routes(&mut self, server: &ApiServer<'_>, table: &mut Table) {
         self.planes.truncate(1);
-        self.layout.cluster.add_http_routes(server);
+        self.layout.cluster.add_http_routes(server).await;
         self.agent_cost(Change::HttpRoute, Change::HttpRoute.name(), table).await;
     }
 

@@ -11,7 +11,7 @@ use super::backends::Caller;
 use super::gaps::Reference;
 use super::gateway::Gateway;
 use super::route::{CompiledRoute, parent_refs};
-use super::route_status::{PARENTS, REJECTIONS};
+use super::route_parents::{PARENTS, REJECTIONS};
 use crate::finding::Finding;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::parent_key;

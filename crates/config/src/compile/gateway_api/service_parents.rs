@@ -16,7 +16,7 @@ use super::hidden;
 use super::problem::{Problem, overridden};
 use super::room::Room;
 use super::route::{CompiledRoute, parent_refs};
-use super::route_status::{REJECTIONS, routes_of};
+use super::route_parents::{REJECTIONS, routes_of};
 use super::rules::merge;
 use crate::finding::{Finding, codes};
 use crate::object::{self, reference_of};
