@@ -73,7 +73,8 @@ pub(super) async fn measure(arguments: &Arguments) -> Vec<Table> {
         Box::pin(layouts[0].run(arguments, async |it, _| it.exported(&mut tables.details).await)).await;
     }
     let sizes = layouts.iter().filter(|it| it.cluster.namespaces == 1 && it.proxies == 1);
-    for layout in sizes.filter(|it| arguments.wants(&format!("{HTTP_ROUTES}: {}", it.cluster.configured()))) {
+    let case = |layout: &Layout| format!("{} {HTTP_ROUTES}", rounded(layout.cluster.configured() as f64));
+    for layout in sizes.filter(|it| arguments.wants(&case(it))) {
         Box::pin(layout.run(arguments, async |it, server| it.http_routes(server, &mut tables.details).await)).await;
     }
     vec![tables.cpu, tables.footprint, tables.long_run, tables.details]
