@@ -27,6 +27,7 @@ pub(crate) struct Caller {
     pub(crate) peer: Arc<PeerIdentity>,
     /// The instance of an agent that reports one.
     pub(crate) instance: Option<String>,
+    uptime: Option<hub_client::Uptime>,
     permission: Permission,
 }
 
@@ -69,7 +70,10 @@ impl Node {
         let operator = Operator::of(&peer.id, &self.inner.mesh);
         let instance = request.metadata().get(hub_client::INSTANCE_HEADER);
         let instance = instance.map(|id| instance_id(id.to_str().unwrap_or_default())).transpose()?;
-        let caller = Caller { id: peer.id.clone(), role: self.role_of(request)?, operator, peer, instance, permission };
+        let uptime = request.metadata().get(hub_client::UPTIME_HEADER);
+        let uptime = uptime.and_then(|it| hub_client::Uptime::from_header(it.to_str().ok()?));
+        let role = self.role_of(request)?;
+        let caller = Caller { id: peer.id.clone(), role, operator, peer, instance, uptime, permission };
         self.check(&caller).await?;
         Ok(caller)
     }
@@ -82,9 +86,12 @@ impl Node {
     /// Proposes a caller's action. The log decides whether an agent's instance may still act, so no write follows a handover.
     pub(crate) async fn propose_for(&self, caller: &Caller, action: Action) -> Result<Outcome, Status> {
         let action = match (&caller.role, &caller.instance) {
-            (Role::Agent(cluster), Some(instance)) if self.tracks_instances() => {
-                Action::OfInstance { cluster: cluster.clone(), instance: instance.clone(), action: Box::new(action) }
-            }
+            (Role::Agent(cluster), Some(instance)) if self.tracks_instances() => Action::OfInstance {
+                cluster: cluster.clone(),
+                instance: instance.clone(),
+                uptime: caller.uptime.map(|it| (it.agent, it.ms)),
+                action: Box::new(action),
+            },
             _ => action,
         };
         self.propose(caller.id.to_string(), action).await

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use admin_api::agent::Standing;
 use api::hub::{InstanceClaim, RenewLeaseResponse};
-use hub_client::HubClient;
+use hub_client::{HubClient, Uptime};
 use mesh::model::ClusterName;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -61,8 +61,7 @@ impl LeaseKeeper {
         let mut backoff = BACKOFF;
         let mut is_late = false;
         let mut is_new = self.has_replicas;
-        let agent = rand::random();
-        let started_at = Instant::now();
+        let process = (rand::random(), Instant::now());
         loop {
             let mirror = self.mirror.borrow().clone();
             let own = self.own.borrow().clone();
@@ -77,12 +76,16 @@ impl LeaseKeeper {
             let now = Instant::now().into_std();
             let reached = self.reach.borrow().reached(now);
             let gateways = if is_new { self.reach.borrow().own_gateways(now) } else { Vec::new() };
+            let clock = self.clock(process, &own.instance.id);
+            let Uptime { agent, ms: uptime_ms } = clock();
             let claim = InstanceClaim {
                 reached,
                 is_new,
                 gateways,
                 agent,
-                uptime_ms: if self.has_replicas { started_at.elapsed().as_millis() as u64 + 1 } else { 0 },
+                uptime_ms,
+                has_replicas: self.has_replicas,
+                passed_over_tenure: self.reach.borrow().passed_over_tenure(now),
                 leads: self.leadership.leads(),
                 ..own.claim(shortfall, is_late)
             };
@@ -93,7 +96,7 @@ impl LeaseKeeper {
                 Ok(_) if own.lineage != self.own.borrow().lineage => {}
                 Ok(response) => {
                     backoff.reset();
-                    let interval = self.handle_answer(&response, client);
+                    let interval = self.handle_answer(&response, client.clone().with_clock(clock));
                     // A handover must not wait for the next renewal.
                     let holder = |mirror: &Option<Arc<HubMirror>>| mirror.as_ref()?.member(&self.cluster)?.holder;
                     let known = holder(&mirror);
@@ -117,8 +120,17 @@ impl LeaseKeeper {
         }
     }
 
+    /// The agents of a machine follow each other, so they share one number and one clock, on which a clone is behind.
+    fn clock(&self, (agent, started_at): (u64, Instant), instance: &str) -> hub_client::Clock {
+        if self.has_replicas {
+            return Arc::new(move || Uptime { agent, ms: started_at.elapsed().as_millis() as u64 });
+        }
+        let agent = u64::from_str_radix(instance, 16).unwrap_or(agent);
+        Arc::new(move || Uptime { agent, ms: telemetry::machine_uptime().map_or(0, |it| it.as_millis() as u64) })
+    }
+
     /// Returns the time until the next renewal.
-    fn handle_answer(&self, response: &RenewLeaseResponse, client: &HubClient) -> Duration {
+    fn handle_answer(&self, response: &RenewLeaseResponse, client: HubClient) -> Duration {
         let mut next = self.own.borrow().clone();
         let before = next.standing;
         next.handle_answer(response, Instant::now());
@@ -134,7 +146,7 @@ impl LeaseKeeper {
         if next.is_overdue && !self.own.borrow().is_overdue {
             tracing::warn!(why = next.why_unpublished(), "this agent publishes nothing");
         }
-        let writer = next.may_publish().then(|| client.clone().with_instance(&next.instance.id));
+        let writer = next.may_publish().then(|| client.with_instance(&next.instance.id));
         self.own.send_if_modified(|own| std::mem::replace(own, next) != *own);
         self.writer.send_if_modified(|known| std::mem::replace(known, writer).is_some() != known.is_some());
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));

@@ -32,6 +32,11 @@ impl GatewayReach {
         self.current(now).map(|it| it.process).collect()
     }
 
+    /// The tenure with which other members pass over all gateways, or 0.
+    pub(crate) fn passed_over_tenure(&self, now: Instant) -> u64 {
+        self.current(now).map(|it| it.passed_over_tenure).min().unwrap_or(0)
+    }
+
     fn current(&self, now: Instant) -> impl Iterator<Item = &Reach> {
         self.0.iter().filter(move |(_, until)| now < *until).map(|(reach, _)| reach)
     }
@@ -53,12 +58,14 @@ mod tests {
             (1, None, (7, vec![12])),
         ] {
             let reached = tenure.map(|tenure| ("west".to_owned(), Reached { tenure, processes: vec![10 + process] }));
-            let report = Reach { gateway: process.to_string(), reached: reached.into_iter().collect(), process };
+            let (gateway, reached) = (process.to_string(), reached.into_iter().collect());
+            let report = Reach { gateway, reached, process, passed_over_tenure: u64::from(process - 1) * 9 };
             reach.handle_report(report, interval, now);
             let Reached { tenure, processes } = reach.reached(now + 2 * interval).remove("west").unwrap();
             assert_eq!((tenure, processes), expected);
         }
         assert_eq!(reach.own_gateways(now), [2, 1]);
+        assert_eq!(reach.passed_over_tenure(now), 0, "one gateway gets flows");
         assert!(reach.reached(now + 3 * interval).is_empty());
     }
 }

@@ -269,7 +269,7 @@ pub struct InstanceClaim {
         ::prost::alloc::string::String,
         super::super::traffic::v1::Reached,
     >,
-    /// A random number that tells the agents of one instance apart.
+    /// Tells the agents of one instance apart. Outside Kubernetes, an agent has the number of its predecessor.
     #[prost(fixed64, tag = "8")]
     pub agent: u64,
     /// How often the instance has marked its stored state, and when it last did. A snapshot of it falls behind.
@@ -277,9 +277,10 @@ pub struct InstanceClaim {
     pub mark_count: u64,
     #[prost(fixed64, tag = "10")]
     pub marked_at_ns: u64,
-    /// How long the agent has run, and whether it holds the Lease on Kubernetes.
+    /// How long the agent has run, or outside Kubernetes its machine. A clone of its memory reports less.
     #[prost(uint64, tag = "11")]
     pub uptime_ms: u64,
+    /// It holds the Lease on Kubernetes.
     #[prost(bool, tag = "12")]
     pub leads: bool,
     /// The hub has not yet let this agent publish. It then lists the processes of the gateways that report to it.
@@ -287,6 +288,12 @@ pub struct InstanceClaim {
     pub is_new: bool,
     #[prost(fixed32, repeated, tag = "14")]
     pub gateways: ::prost::alloc::vec::Vec<u32>,
+    /// It runs on Kubernetes.
+    #[prost(bool, tag = "15")]
+    pub has_replicas: bool,
+    /// As in isthmus.traffic.v1.Reach, if all gateways that report to it agree.
+    #[prost(uint64, tag = "16")]
+    pub passed_over_tenure: u64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewLeaseResponse {
@@ -305,7 +312,7 @@ pub struct RenewLeaseResponse {
     /// When the name last changed hands, in Unix milliseconds.
     #[prost(uint64, tag = "6")]
     pub held_since_ms: u64,
-    /// The claim was ignored, because the instance has shown a later mark.
+    /// The claim was ignored, because the instance has shown a later mark or uptime.
     #[prost(bool, tag = "7")]
     pub is_outdated: bool,
     /// A new agent has the instance's id. The leading agent stores a mark now, which the agent of a snapshot cannot read.

@@ -21,6 +21,9 @@ pub struct Reach {
     /// The gateway's own process, as in Reached.
     #[prost(fixed32, tag = "3")]
     pub process: u32,
+    /// Its own tenure, if every gateway that it dials sends the flows to another process of its name. Otherwise 0.
+    #[prost(uint64, tag = "4")]
+    pub passed_over_tenure: u64,
 }
 /// The instance of a cluster with the newest tenure.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -79,6 +79,9 @@ pub struct ReverseHello {
     /// How many of these messages the process has sent to this gateway, counting from 1.
     #[prost(uint64, tag = "7")]
     pub dial: u64,
+    /// How long its kernel has run. A snapshot from before a restart of the process reports less than the restart.
+    #[prost(uint64, optional, tag = "8")]
+    pub machine_uptime_ms: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupSelector {

@@ -1,12 +1,40 @@
 //! Tells an installation of a member from its copies, by what no backup and no disk image contains (ADR 42).
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use api::hub::Instance;
 use serde::{Deserialize, Serialize};
 
 /// The gRPC metadata in which a member's calls name its instance.
 pub const INSTANCE_HEADER: &str = "isthmus-instance";
+
+/// The gRPC metadata in which an agent's writes carry its [`Uptime`].
+pub const UPTIME_HEADER: &str = "isthmus-uptime";
+
+/// A reading of an agent's clock, as in [`api::hub::InstanceClaim`]. A clone of the agent's memory is behind.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Uptime {
+    /// Whose clock it is.
+    pub agent: u64,
+    /// It only grows.
+    pub ms: u64,
+}
+
+/// Reads an agent's clock.
+pub type Clock = Arc<dyn Fn() -> Uptime + Send + Sync>;
+
+impl Uptime {
+    pub(crate) fn to_header(self) -> String {
+        format!("{}/{}", self.agent, self.ms)
+    }
+
+    /// Parses the value of [`UPTIME_HEADER`].
+    pub fn from_header(value: &str) -> Option<Self> {
+        let (agent, ms) = value.split_once('/')?;
+        Some(Self { agent: agent.parse().ok()?, ms: ms.parse().ok()? })
+    }
+}
 
 /// Tells an instance from a snapshot of its etcd or memory, which has the same surroundings.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

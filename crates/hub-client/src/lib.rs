@@ -40,7 +40,9 @@ pub use error::HubError;
 pub use init::{
     Advertised, InitError, InitRequest, Member, check_members, distinct, init, is_host_port, issue_node, issue_node_tls,
 };
-pub use instance::{INSTANCE_HEADER, Lineage, instance_in_directory, instance_on_kubernetes};
+pub use instance::{
+    Clock, INSTANCE_HEADER, Lineage, UPTIME_HEADER, Uptime, instance_in_directory, instance_on_kubernetes,
+};
 pub use join::{FIRST_BUNDLE_SERIAL, JoinConfig, JoinError, JoinOutcome, PreparedJoin, join, join_proof_message};
 pub use lifetime::{Expiry, NODE_TTL, unix_ms};
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};

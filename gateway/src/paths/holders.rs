@@ -74,9 +74,11 @@ impl Holders {
     pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello, transport: Transport) -> Candidate<'_> {
         self.observe(cluster, hello.tenure);
         let name = (cluster.clone(), hello.gateway.clone());
-        let uptime = hello.uptime_ms.map(Duration::from_millis);
+        let [uptime, machine_uptime] =
+            [hello.uptime_ms, hello.machine_uptime_ms].map(|it| it.map(Duration::from_millis));
         let ReverseHello { instance: process, tenure, place, dial, .. } = *hello;
-        let greeting = Greeting { process, tenure, uptime, place, dial, is_tcp: transport == Transport::Tcp };
+        let is_tcp = transport == Transport::Tcp;
+        let greeting = Greeting { process, tenure, uptime, place, machine_uptime, dial, is_tcp };
         Candidate { holders: self, name, greeting, greeted_at: Instant::now(), process: OnceLock::new() }
     }
 

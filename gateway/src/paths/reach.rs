@@ -9,7 +9,7 @@ use super::Paths;
 
 impl Paths {
     /// `process` is the random number of this gateway.
-    pub(crate) fn reach(&self, process: u64) -> Reach {
+    pub(crate) fn reach(&self, process: u64, is_passed_over: bool) -> Reach {
         let view = self.context.view.borrow().clone();
         let mut reached = BTreeMap::<String, Reached>::new();
         for peer in self.peers.matching(|_| true) {
@@ -26,6 +26,7 @@ impl Paths {
                 }
             }
         }
-        Reach { gateway: self.context.name.clone(), reached, process: process as u32 }
+        let passed_over_tenure = view.tenure().filter(|_| is_passed_over).unwrap_or(0);
+        Reach { gateway: self.context.name.clone(), reached, process: process as u32, passed_over_tenure }
     }
 }

@@ -298,7 +298,8 @@ impl RunningGateway {
         };
         let paths = Arc::clone(&self.context.paths);
         let process = self.context.instance;
-        client.report_traffic_and_reach(take, move || paths.reach(process))
+        let reverse = self.reverse.clone();
+        client.report_traffic_and_reach(take, move || paths.reach(process, reverse.is_passed_over()))
     }
 
     /// Adds the gateway's debug pages.

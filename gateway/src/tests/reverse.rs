@@ -147,13 +147,14 @@ async fn a_clone_with_the_number_and_the_uptime_of_its_original_gets_no_flow() {
         };
         gateway_with("west.demo", central.trust.west_gateway(), view, backend, change).await
     };
-    let _original = twin(echo().await).await;
+    let original = twin(echo().await).await;
     flow(&central.hbone).await;
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let clone = twin(silent.local_addr().unwrap()).await;
     let is_told =
         |row: &admin_api::gateway::ReverseRow| row.last_error.iter().any(|it| it.contains("another instance"));
     until("it is passed over", || clone.running.reverse.rows().iter().any(is_told)).await;
+    assert_eq!([&original, &clone].map(|it| it.running.reverse.is_passed_over()), [false, true]);
     assert_echoes(&mut flow(&central.hbone).await.0, b"from the original").await;
 }
 

@@ -12,6 +12,9 @@ use super::members::MemberChange;
 use super::proposer::HUB_ACTOR;
 use crate::peer::{NodeRequest, NodeResponse};
 
+/// A claim may overtake a large write by this much, which would otherwise never succeed on a slow link.
+const WRITE_LAG_MS: u64 = 1000;
+
 impl Consensus {
     /// Handles a request on this node; returns `TryAgain` if it does not lead.
     pub(super) async fn handle_request(&self, request: NodeRequest) -> NodeResponse {
@@ -33,12 +36,30 @@ impl Consensus {
     }
 
     async fn handle_propose(&self, actor: String, action: Action) -> Option<NodeResponse> {
+        if self.may_be_of_clone(&action) {
+            return Some(NodeResponse::Outdated);
+        }
         if let Some(result) = self.proposer.propose(actor, action).await {
             return Some(NodeResponse::Proposed(result));
         }
         // Another node may lead in a moment; if none can, the caller should get the reason.
         let reason = self.environment.disk_full()?;
         Some(if self.others_have_space() { NodeResponse::TryAgain(reason) } else { NodeResponse::DiskFull(reason) })
+    }
+
+    /// A clone of an agent's memory may write before it has made a claim.
+    fn may_be_of_clone(&self, action: &Action) -> bool {
+        let Action::OfInstance { cluster, instance, uptime: Some((agent, uptime_ms)), .. } = action else {
+            return false;
+        };
+        let uptime = (*agent, uptime_ms.saturating_add(WRITE_LAG_MS));
+        let is_behind =
+            self.leases.is_behind(self.confirmed_leadership(), &(cluster.clone(), instance.clone()), uptime);
+        is_behind == Some(true) || self.awaits_agents(self.replica.read(|state| state.mark(cluster, instance)))
+    }
+
+    fn awaits_agents(&self, recorded: Mark) -> bool {
+        self.leases.awaits_agents(self.confirmed_leadership(), recorded, self.environment.now_ms()) == Some(true)
     }
 
     async fn handle_read_index(&self) -> Option<NodeResponse> {
@@ -64,15 +85,19 @@ impl Consensus {
         let mark = claimant.mark;
         let instance = claim.instance.id.clone();
         let latest = self.replica.read(|state| state.mark(&cluster, &instance));
-        if mark.is_behind(latest) {
-            return self.confirmed_leadership().map(|_| NodeResponse::Outdated);
+        let holder = (cluster.clone(), instance.clone());
+        let uptime = (claimant.agent, claimant.uptime_ms);
+        if self.leases.is_behind(self.confirmed_leadership(), &holder, uptime)? || mark.is_behind(latest) {
+            return Some(NodeResponse::Outdated);
         }
         let answer = self.handle_claim(cluster.clone(), claim, reach, mark).await?;
         let NodeResponse::Claimed { standing: standing @ Standing::Serving, held_since_ms, .. } = answer else {
             return Some(answer);
         };
-        let holder = (cluster.clone(), instance.clone());
         let mut proof = self.leases.proof(self.confirmed_leadership(), holder, &claimant, (latest, held_since_ms))?;
+        if self.awaits_agents(latest) {
+            proof = Proof { is_mark_due: false, must_wait: true };
+        }
         proof.is_mark_due |=
             !proof.must_wait && self.replica.read(|state| state.instances(&cluster).is_holder_stalled());
         if mark != latest && !proof.must_wait {

@@ -68,6 +68,21 @@ impl Leases {
         self.with_clock(leadership, |clock, now| clock.handle_claimant(instance, claimant, recorded, now))
     }
 
+    /// See [`LeaseClock::is_behind`]; `None` without a leadership.
+    pub(super) fn is_behind(
+        &self,
+        leadership: Option<Vote>,
+        instance: &(ClusterName, String),
+        (agent, uptime_ms): (u64, u64),
+    ) -> Option<bool> {
+        self.with_clock(leadership, |clock, _| clock.is_behind(instance, agent, uptime_ms))
+    }
+
+    /// See [`LeaseClock::awaits_agents`]; `None` without a leadership.
+    pub(super) fn awaits_agents(&self, leadership: Option<Vote>, recorded: Mark, unix_ms: u64) -> Option<bool> {
+        self.with_clock(leadership, |clock, now| clock.awaits_agents(recorded, unix_ms, now))
+    }
+
     /// Records what the gateways of a member reach.
     pub(super) fn note_reach(&self, leadership: Option<Vote>, witness: &ClusterName, reach: Reach, replica: &Replica) {
         self.with_clock(leadership, |clock, now| {

@@ -80,7 +80,7 @@ pub(crate) enum NodeResponse {
     DiskFull(String),
     /// The response to `Claim`.
     Claimed { standing: Standing, held_since_ms: u64, proof: Proof },
-    /// The response to a `Claim` whose mark is not the holder's latest.
+    /// The response to a claim or a write that may come from a snapshot of the holder.
     Outdated,
 }
 

@@ -17,18 +17,38 @@ const INSTANCES: [&str; 3] = ["blue", "green", "drill"];
 
 /// One attempt to claim a name, at any node.
 pub(super) async fn claim(world: &World, cluster: &ClusterName, id: &str) -> Option<Standing> {
-    let instance = Instance { id: id.to_owned(), ..Instance::default() };
-    let request = NodeRequest::Claim {
-        cluster: cluster.clone(),
-        claim: Claim { instance, ..Claim::default() },
-        reach: Reach::default(),
-        claimant: Claimant::default(),
-    };
-    let listener = world.network.connect(world.dice.pick(&world.ids())).ok()?;
-    match listener.serve(listener.node.execute(request)).await {
-        Ok(NodeResponse::Claimed { standing, .. }) => Some(standing),
+    match claim_as(world, cluster, id, Claimant::default()).await? {
+        NodeResponse::Claimed { standing, .. } => Some(standing),
         _ => None,
     }
+}
+
+pub(super) async fn claim_as(
+    world: &World,
+    cluster: &ClusterName,
+    id: &str,
+    claimant: Claimant,
+) -> Option<NodeResponse> {
+    let instance = Instance { id: id.to_owned(), ..Instance::default() };
+    let claim = Claim { instance, ..Claim::default() };
+    let request = NodeRequest::Claim { cluster: cluster.clone(), claim, reach: Reach::default(), claimant };
+    let listener = world.network.connect(world.dice.pick(&world.ids())).ok()?;
+    listener.serve(listener.node.execute(request)).await.ok()
+}
+
+/// One attempt to publish an export, at any node. Returns whether it succeeded.
+pub(super) async fn publish(agent: &Agent, id: &str, serial: u64, uptime: Option<(u64, u64)>) -> bool {
+    let cluster = &agent.cluster;
+    let statement = Statement::Export { service: format!("default/{id}").parse().unwrap(), to_clusters: [].into() };
+    let fact = SignedFact { bytes: vec![7], content: FactContent { cluster: cluster.clone(), serial, statement } };
+    let action = Box::new(Action::Transact {
+        request_id: format!("{id}-{serial}"),
+        role: Role::Agent(cluster.clone()),
+        compares: Vec::new(),
+        operations: vec![Operation::Put { key: fact.content.key(), fact }],
+    });
+    let action = Action::OfInstance { cluster: cluster.clone(), instance: id.to_owned(), uptime, action };
+    agent.propose(agent.any_node(), action).await.is_ok()
 }
 
 /// Runs the instances, and an operator who hands the name around, for ever.
@@ -48,15 +68,6 @@ async fn run_instance(world: Arc<World>, agent: Arc<Agent>, id: &str) {
     for serial in 1..u64::MAX {
         world.dice.pause(if world.dice.percent(10) { 3000..9000 } else { 300..1200 }).await;
         claim(&world, cluster, id).await;
-        let statement = Statement::Export { service: format!("default/{id}").parse().unwrap(), to_clusters: [].into() };
-        let fact = SignedFact { bytes: vec![7], content: FactContent { cluster: cluster.clone(), serial, statement } };
-        let action = Box::new(Action::Transact {
-            request_id: format!("{id}-{serial}"),
-            role: Role::Agent(cluster.clone()),
-            compares: Vec::new(),
-            operations: vec![Operation::Put { key: fact.content.key(), fact }],
-        });
-        let action = Action::OfInstance { cluster: cluster.clone(), instance: id.to_owned(), action };
-        let _may_fail = agent.propose(agent.any_node(), action).await;
+        publish(&agent, id, serial, None).await;
     }
 }

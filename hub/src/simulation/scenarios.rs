@@ -3,15 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub_state::{FeatureLevel, Key, Standing, Value};
+use hub_state::{Claimant, FeatureLevel, Key, Mark, Standing, Value};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
 use super::clients::Agent;
-use super::duplicates::claim;
+use super::duplicates::{claim, claim_as, publish};
 use super::operator::Operator;
 use super::world::{LEASE_TTL, Setup, World, addresses_of, simulate};
 use crate::consensus::MemberChange;
+use crate::peer::NodeResponse;
 use crate::raft_types::NodeId;
 
 const THREE: Setup = Setup { voters: 3, snapshot_every: 10, level: FeatureLevel::LATEST, rtt_ms: 2 };
@@ -217,6 +218,52 @@ fn a_copy_that_is_first_after_an_outage_of_the_hub_does_not_get_the_name() {
         sleep(LEASE_TTL * 2).await;
         assert_eq!(claim(world, name, "green").await, Some(Standing::Fenced));
         assert_eq!(claim(world, name, "rebuilt").await, Some(Standing::Serving));
+    });
+}
+
+/// Whether the hub lets the agent of a machine publish.
+async fn may_publish(world: &World, east: &Agent, mark: Mark, uptime_ms: u64) -> bool {
+    let claimant = Claimant { agent: 1, mark, uptime_ms, ..Claimant::default() };
+    match claim_as(world, &east.cluster, "blue", claimant).await.unwrap() {
+        NodeResponse::Claimed { standing, proof, .. } => standing == Standing::Serving && !proof.must_wait,
+        _ => false,
+    }
+}
+
+#[test]
+fn a_clone_of_an_agents_memory_publishes_nothing_even_before_its_first_claim() {
+    scenario(THREE, async |world, east| {
+        let mark = Mark::default();
+        assert!(may_publish(world, east, mark, 50_000).await);
+        assert!(!publish(east, "blue", 1, Some((1, 45_000))).await);
+        assert!(!may_publish(world, east, mark, 49_999).await);
+        assert!(publish(east, "blue", 2, Some((1, 49_500))).await, "a claim has overtaken the original's write");
+
+        // The original's agent falls silent.
+        sleep(LEASE_TTL * 3).await;
+        assert!(!may_publish(world, east, mark, 45_000).await);
+        assert!(may_publish(world, east, mark, 62_000).await);
+    });
+}
+
+#[test]
+fn a_hub_with_an_old_mark_hears_the_original_before_it_believes_a_snapshot() {
+    scenario(THREE, async |world, east| {
+        // To the next leader, this looks like a backup from the time of the snapshot.
+        let in_backup = Mark { count: 4, at_ns: 1 };
+        sleep(LEASE_TTL).await;
+        assert!(may_publish(world, east, in_backup, 50_000).await);
+        [1, 2, 3].into_iter().for_each(|id| world.process(id).kill());
+        world.heal();
+        east.write(1).await;
+
+        assert!(!publish(east, "blue", 1, Some((1, 51_000))).await);
+        assert!(!may_publish(world, east, in_backup, 51_000).await);
+        let current = Mark { count: 900, at_ns: 2 };
+        may_publish(world, east, current, 9_000_000).await;
+        sleep(LEASE_TTL).await;
+        assert!(!may_publish(world, east, in_backup, 55_000).await);
+        assert!(may_publish(world, east, current, 9_004_000).await);
     });
 }
 

@@ -97,6 +97,8 @@ fn requests(level: FeatureLevel) -> Samples {
                 agent: 1,
                 mark: hub_state::Mark { count: 2, at_ns: 3 },
                 uptime_ms: 4,
+                has_replicas: true,
+                passed_over_tenure: 6,
                 leads: true,
                 is_new: true,
                 gateways: [5].into(),

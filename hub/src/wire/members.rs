@@ -39,8 +39,9 @@ pub(crate) fn claim(claim: pb::InstanceClaim) -> Result<Claim, Status> {
 
 pub(crate) fn claimant(claim: &pb::InstanceClaim) -> Claimant {
     let mark = Mark { count: claim.mark_count, at_ns: claim.marked_at_ns };
-    let pb::InstanceClaim { agent, uptime_ms, leads, is_new, .. } = *claim;
-    Claimant { agent, mark, uptime_ms, leads, is_new, gateways: processes(&claim.gateways) }
+    let pb::InstanceClaim { agent, uptime_ms, has_replicas, passed_over_tenure, leads, is_new, .. } = *claim;
+    let gateways = processes(&claim.gateways);
+    Claimant { agent, mark, uptime_ms, has_replicas, passed_over_tenure, leads, is_new, gateways }
 }
 
 fn processes(numbers: &[u32]) -> BTreeSet<u32> {

@@ -1,7 +1,7 @@
 //! Tells a new replica of an agent from the agent of a snapshot that has not fallen behind yet (ADR 42).
 //!
 //! Both have the id and the mark of their instance. Only the replica shares the next mark with the older agents, and
-//! hears from the gateways that other members reach.
+//! hears from the gateways that other members reach. A clone of an agent's memory has its number too, but less uptime.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,12 +16,16 @@ const AGENTS_MAX: usize = 64;
 /// The process that sends a claim.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claimant {
-    /// A random number.
+    /// A random number. Outside Kubernetes, where an agent never runs beside its successor, both have the same.
     pub agent: u64,
     /// The mark in its stored state.
     pub mark: Mark,
-    /// How long it has run. It is 0 outside Kubernetes, where an agent never runs beside its successor.
+    /// How long it has run, or outside Kubernetes its machine.
     pub uptime_ms: u64,
+    /// It runs on Kubernetes.
+    pub has_replicas: bool,
+    /// The tenure of its gateways, if the members that they dial send all flows to other processes. Otherwise 0.
+    pub passed_over_tenure: u64,
     /// It holds the Lease of its cluster's agents.
     pub leads: bool,
     /// The hub has not yet let it publish.
@@ -50,6 +54,7 @@ struct Agent {
     /// Negative if it is older than the clock.
     started_ms: i64,
     heard_ms: u64,
+    uptime_ms: u64,
     leads: bool,
     first_mark_count: u64,
     mark_count: u64,
@@ -68,8 +73,8 @@ impl Agents {
     ) -> Proof {
         let agents = self.0.entry(instance).or_default();
         agents.retain(|id, it| *id == claimant.agent || it.heard_ms >= alive_since_ms);
-        let Claimant { leads, mark: Mark { count: mark_count, .. }, .. } = *claimant;
-        let started_ms = (now_ms as i64).saturating_sub_unsigned(claimant.uptime_ms);
+        let Claimant { leads, uptime_ms, mark: Mark { count: mark_count, .. }, .. } = *claimant;
+        let started_ms = (now_ms as i64).saturating_sub_unsigned(uptime_ms);
         let first = agents.remove(&claimant.agent).map(|it| (it.started_ms, it.first_mark_count));
         let (started_ms, first_mark_count) = first.unwrap_or((started_ms, mark_count));
         let rank = (is_doubted, started_ms);
@@ -84,15 +89,21 @@ impl Agents {
             agents.values().filter(is_waiting).any(|it| it.mark_count >= mark_count)
         };
         if agents.len() < AGENTS_MAX {
-            let agent = Agent { is_doubted, started_ms, heard_ms: now_ms, leads, first_mark_count, mark_count };
+            let agent =
+                Agent { is_doubted, started_ms, heard_ms: now_ms, uptime_ms, leads, first_mark_count, mark_count };
             agents.insert(claimant.agent, agent);
         }
         Proof { is_mark_due: is_mark_due && leads, must_wait }
     }
 
-    /// Forgets the instances of which no agent has called since a time.
-    pub(crate) fn forget_before(&mut self, since_ms: u64) {
-        self.0.retain(|_, agents| agents.values().any(|it| it.heard_ms >= since_ms));
+    /// The uptime in the last claim of an agent.
+    pub(crate) fn uptime_ms(&self, instance: &(ClusterName, String), agent: u64) -> Option<u64> {
+        Some(self.0.get(instance)?.get(&agent)?.uptime_ms)
+    }
+
+    /// Forgets the instances that have lost their names. A silent holder stays, because its clone may yet call.
+    pub(crate) fn retain(&mut self, is_holder: impl Fn(&ClusterName, &str) -> bool) {
+        self.0.retain(|(cluster, id), _| is_holder(cluster, id));
     }
 }
 

@@ -199,6 +199,8 @@ pub enum Action {
         cluster: ClusterName,
         /// The instance's id.
         instance: String,
+        /// [`crate::Claimant::agent`] and its uptime. Only the leader checks them, before it proposes.
+        uptime: Option<(u64, u64)>,
         /// What the agent asks for.
         action: Box<Self>,
     },

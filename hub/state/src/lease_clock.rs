@@ -14,6 +14,9 @@ use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::resource::{Resources, Value};
 
+/// A holder marks its state every minute. If the hub's last mark is older than this, the hub may come from a backup.
+const MARK_AGE_MAX_MS: u64 = 3 * 60 * 1000;
+
 /// The leader's memory of renewals. Times are milliseconds of one monotonic clock of the caller's choice.
 #[derive(Debug, Clone)]
 pub struct LeaseClock {
@@ -120,20 +123,36 @@ impl LeaseClock {
         (recorded, tenure): (Mark, u64),
         now_ms: u64,
     ) -> Proof {
-        if claimant.uptime_ms == 0 {
-            return Proof::default();
+        // Without a witness, only restricted members may have said so.
+        if claimant.passed_over_tenure == tenure && self.witnesses(&instance.0, tenure, now_ms).next().is_some() {
+            return Proof { is_mark_due: false, must_wait: true };
         }
         let is_doubted = self.doubts(&instance.0, claimant, tenure, now_ms);
-        // Every agent that runs calls within this time.
-        let patience_ms = self.ttl_ms / 2;
-        let alive_since_ms = now_ms.saturating_sub(patience_ms);
+        let alive_since_ms = now_ms.saturating_sub(self.patience_ms());
         let proof = self.agents.handle_claim(instance, (claimant, recorded), is_doubted, alive_since_ms, now_ms);
-        if now_ms >= self.leading_since_ms + patience_ms {
+        if !claimant.has_replicas || now_ms >= self.leading_since_ms + self.patience_ms() {
             return proof;
         }
         // A new leader has yet to hear from the older agents, so it believes no new mark, and asks for none.
         let must_wait = is_doubted || claimant.mark != recorded || (proof.must_wait && !proof.is_mark_due);
         Proof { is_mark_due: false, must_wait }
+    }
+
+    /// Whether an agent with this number has already claimed more uptime, so that this one is a clone of its memory.
+    pub fn is_behind(&self, instance: &(ClusterName, String), agent: u64, uptime_ms: u64) -> bool {
+        self.agents.uptime_ms(instance, agent).is_some_and(|latest_ms| uptime_ms < latest_ms)
+    }
+
+    /// Whether a new leader must first hear from every agent of an instance, because the `recorded` mark is so old that
+    /// a snapshot would pass.
+    pub fn awaits_agents(&self, recorded: Mark, unix_ms: u64, now_ms: u64) -> bool {
+        let is_old = recorded.count > 0 && unix_ms > recorded.at_ns / 1_000_000 + MARK_AGE_MAX_MS;
+        is_old && now_ms < self.leading_since_ms + self.patience_ms()
+    }
+
+    /// Every agent that runs calls within this time.
+    fn patience_ms(&self) -> u64 {
+        self.ttl_ms / 2
     }
 
     /// Whether a new agent may belong to a snapshot whose original still serves, although its agents are silent.
@@ -167,7 +186,10 @@ impl LeaseClock {
     pub fn stopped(&mut self, resources: &Resources, now_ms: u64) -> Vec<(ClusterName, String)> {
         self.claims.retain(|_, claimed| now_ms <= claimed.last_ms + self.ttl_ms);
         self.reaches.retain(|_, (_, at_ms)| now_ms <= *at_ms + self.ttl_ms);
-        self.agents.forget_before(now_ms.saturating_sub(self.ttl_ms));
+        self.agents.retain(|cluster, id| {
+            let member = resources.get(&Key::Cluster(cluster.clone()));
+            member.and_then(|it| it.value.details()).is_some_and(|it| it.instances.is_held_by(id))
+        });
         if now_ms <= self.leading_since_ms + self.ttl_ms {
             return Vec::new();
         }
@@ -224,14 +246,14 @@ mod tests {
     fn a_new_leader_believes_a_new_mark_only_once_the_older_agents_could_call() {
         let mut clock = LeaseClock::new(100, 1000);
         let recorded = Mark { count: 4, at_ns: 0 };
-        for (name, uptime_ms, count, now_ms, must_wait) in [
-            ("the recorded mark", 1, 4, 1000, false),
-            ("a new mark", 1, 5, 1000, true),
-            ("an agent outside Kubernetes", 0, 5, 1000, false),
-            ("a new mark, later", 1, 5, 1050, false),
+        for (name, has_replicas, count, now_ms, must_wait) in [
+            ("the recorded mark", true, 4, 1000, false),
+            ("a new mark", true, 5, 1000, true),
+            ("an agent outside Kubernetes", false, 5, 1000, false),
+            ("a new mark, later", true, 5, 1050, false),
         ] {
             let mark = Mark { count, at_ns: 0 };
-            let claimant = Claimant { agent: 1, mark, uptime_ms, leads: true, ..Claimant::default() };
+            let claimant = Claimant { agent: 1, mark, has_replicas, leads: true, ..Claimant::default() };
             let instance = (ClusterName::new("east").unwrap(), "blue".to_owned());
             assert_eq!(
                 clock.handle_claimant(instance, &claimant, (recorded, 1), now_ms).must_wait,

@@ -26,6 +26,8 @@ pub struct Greeting {
     pub uptime: Option<Duration>,
     /// Stands for its kernel and network namespace. A restart keeps them, unlike a copy of a cluster.
     pub place: u64,
+    /// How long that kernel has run.
+    pub machine_uptime: Option<Duration>,
     /// How often it has dialled this cluster, this time included. Versions before 0.5.0 say 0.
     pub dial: u64,
     /// The connection uses TCP. Greetings can overtake each other only between transports.
@@ -39,6 +41,7 @@ struct Process {
     arrived_at: Instant,
     /// How long it had run when it arrived.
     uptime: Option<Duration>,
+    machine_uptime: Option<Duration>,
     heard_at: Instant,
     /// The latest [`Greeting::dial`] over QUIC, and over TCP.
     dials: [u64; 2],
@@ -52,15 +55,22 @@ struct Process {
 impl Process {
     /// A copy from a snapshot of etcd has the tenure of its original until the hub has fenced it, but has started later.
     fn may_displace(&self, running: &Self, now: Instant) -> bool {
-        let age = |it: &Self| it.uptime.map(|uptime| uptime.saturating_add(now - it.arrived_at));
-        self.tenure != running.tenure || self.place == running.place || age(self) > age(running)
+        let aged = |uptime: Option<Duration>, it: &Self| Some(uptime?.saturating_add(now - it.arrived_at));
+        if self.tenure != running.tenure {
+            return true;
+        }
+        if self.place != running.place {
+            return aged(self.uptime, self) > aged(running.uptime, running);
+        }
+        // A restart, unless it comes from a snapshot of the machine's memory.
+        aged(self.machine_uptime, self) >= running.at_least(running.machine_uptime, now)
     }
 
     /// Whether a greeting with this process's number comes from a clone of its memory. `None` while that is open.
     fn is_cloned_by(&self, greeting: &Greeting, greeted_at: Instant, now: Instant) -> Option<bool> {
         let Greeting { dial, is_tcp, uptime, .. } = *greeting;
         let is_repeated = dial <= self.dials[usize::from(is_tcp)] || self.dials.contains(&dial);
-        if uptime < self.least_uptime(greeted_at) || (dial > 0 && is_repeated) {
+        if uptime < self.at_least(self.uptime, greeted_at) || (dial > 0 && is_repeated) {
             return Some(true);
         }
         let is_confirmed = self.heard_dials.wrapping_sub(dial as u8) % DIALS_MODULUS < DIALS_MODULUS / 2;
@@ -72,10 +82,11 @@ impl Process {
         (self.heard_at > greeted_at + VACANT_SILENCE).then_some(true)
     }
 
-    /// Its uptime when it was last heard before a time, with a margin for a delayed greeting and the drift of clocks.
-    fn least_uptime(&self, before: Instant) -> Option<Duration> {
-        let heard_for = self.heard_at.min(before) - self.arrived_at;
-        Some(self.uptime?.saturating_add(heard_for).saturating_sub(VACANT_SILENCE + heard_for / 10_000))
+    /// An uptime from its greeting when it was last heard before a time, with a margin for a delayed greeting and the
+    /// drift of clocks.
+    fn at_least(&self, uptime: Option<Duration>, before: Instant) -> Option<Duration> {
+        let heard_for = self.heard_at.min(before).saturating_duration_since(self.arrived_at);
+        Some(uptime?.saturating_add(heard_for).saturating_sub(VACANT_SILENCE + heard_for / 10_000))
     }
 }
 
@@ -83,7 +94,7 @@ impl Rivals {
     /// A connection has sent its name. Returns the number under which its process is listed, or `None` until the
     /// heartbeats of that process have shown whether it knows the connection.
     pub fn try_admit(&mut self, greeting: Greeting, greeted_at: Instant, now: Instant) -> Option<u64> {
-        let Greeting { process: mut id, mut tenure, uptime, place, dial, is_tcp } = greeting;
+        let Greeting { process: mut id, mut tenure, uptime, place, machine_uptime, dial, is_tcp } = greeting;
         if self.processes.get(&id).map_or(Some(false), |known| known.is_cloned_by(&greeting, greeted_at, now))? {
             id = !id;
             tenure = None;
@@ -93,6 +104,7 @@ impl Rivals {
             place,
             arrived_at: greeted_at,
             uptime,
+            machine_uptime,
             heard_at: now,
             dials: [0; 2],
             heard_dials: dial as u8,
@@ -189,6 +201,28 @@ mod tests {
             let id = rivals.arrive(greeting(1, Some(5), uptime), now);
             assert_eq!(rivals.try_choose(id, 5, start, now), expected, "{name}");
             assert!(rivals.is_chosen(1), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_snapshot_from_before_a_restart_is_no_restart() {
+        let start = Instant::now();
+        let now = start + Duration::from_secs(100);
+        let on_machine = |process, uptime, seconds| Greeting {
+            machine_uptime: Some(Duration::from_secs(seconds)),
+            ..greeting(process, Some(5), uptime)
+        };
+        for (name, second, expected) in [
+            ("a restart", on_machine(2, 0, 1100), true),
+            ("a snapshot, whose process is older", on_machine(2, 900, 950), false),
+            ("the original of a snapshot that dialled first", on_machine(2, 0, 5000), true),
+        ] {
+            let mut rivals = Rivals::default();
+            rivals.arrive(on_machine(1, 10, 1000), start);
+            assert!(rivals.try_choose(1, 5, start, start));
+            rivals.hear(1, 0, now);
+            rivals.arrive(second, now);
+            assert_eq!(rivals.try_choose(2, 5, start, now), expected, "{name}");
         }
     }
 

@@ -36,6 +36,7 @@ impl ReverseConnections {
         let mut tenure = None;
         // A count outlives its diallers, because a gateway takes a number that it has seen for that of a clone.
         let mut dials = BTreeMap::<ClusterName, Arc<AtomicU64>>::new();
+        let mut most_dials = 0;
         while let Some(Ok(())) = draining.run_until_cancelled(views.changed()).await {
             let view = Arc::clone(&views.borrow_and_update());
             let targets = Target::all(&view, |cluster| needs_reverse_connections(&view, cluster));
@@ -45,10 +46,12 @@ impl ReverseConnections {
                 diallers.clear();
             }
             diallers.retain(|target, _| targets.contains(target));
+            most_dials = dials.values().map(|it| it.load(Ordering::Relaxed)).fold(most_dials, u64::max);
             dials.retain(|cluster, _| view.clusters.contains_key(cluster));
             for target in targets {
                 diallers.entry(target).or_insert_with_key(|target| {
-                    let dials = &*dials.entry(target.cluster.clone()).or_default();
+                    // A cluster that returns to the view may still know the old connections.
+                    let dials = &*dials.entry(target.cluster.clone()).or_insert_with(|| Arc::new(most_dials.into()));
                     let slot = |transport| Slot {
                         context: Arc::clone(&context),
                         target: target.clone(),
@@ -69,6 +72,13 @@ impl ReverseConnections {
     /// What `/debug/reverse-connections` shows.
     pub(crate) fn rows(&self) -> Vec<ReverseRow> {
         self.diallers().values().map(|(dialler, _)| dialler.row()).collect()
+    }
+
+    /// Whether every gateway that answers sends its flows to another process.
+    pub(crate) fn is_passed_over(&self) -> bool {
+        let diallers = self.diallers();
+        let mut used = diallers.values().filter_map(|(dialler, _)| dialler.used()).peekable();
+        used.peek().is_some() && used.all(Slot::is_passed_over)
     }
 
     fn diallers(&self) -> MutexGuard<'_, Diallers> {
@@ -102,6 +112,10 @@ struct SlotState {
 impl Slot {
     fn is_up(&self) -> bool {
         self.state().current.as_ref().is_some_and(ReverseConnection::is_up)
+    }
+
+    fn is_passed_over(&self) -> bool {
+        self.state().current.as_ref().is_some_and(ReverseConnection::is_passed_over)
     }
 
     fn state(&self) -> MutexGuard<'_, SlotState> {
@@ -158,10 +172,13 @@ impl Dialler {
         tokio::join!(choose, self.quic.keep_connected(), self.tcp.keep_connected());
     }
 
+    fn used(&self) -> Option<&Slot> {
+        [&self.quic, &self.tcp].into_iter().find(|slot| slot.is_up())
+    }
+
     fn row(&self) -> ReverseRow {
-        let used = [&self.quic, &self.tcp].into_iter().find(|slot| slot.is_up());
-        let is_passed_over =
-            used.is_some_and(|slot| slot.state().current.as_ref().is_some_and(ReverseConnection::is_passed_over));
+        let used = self.used();
+        let is_passed_over = used.is_some_and(Slot::is_passed_over);
         let transport = used.filter(|_| !is_passed_over).map(|slot| slot.transport);
         let last_error = match is_passed_over {
             true => Some(

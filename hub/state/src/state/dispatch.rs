@@ -82,7 +82,7 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
         Action::NoteMark { cluster, instance, mark } => instances::note_mark(context, cluster, instance, *mark),
         Action::DoubtScopes { count } => restrictions::doubt(context, *count),
         Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
-        Action::OfInstance { cluster, instance, action } => {
+        Action::OfInstance { cluster, instance, action, .. } => {
             context.state().check_instance(cluster, instance)?;
             dispatch(context, command, action)
         }

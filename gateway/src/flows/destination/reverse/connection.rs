@@ -62,6 +62,7 @@ impl ReverseConnection {
             tenure,
             uptime_ms,
             place: paths.holders.place,
+            machine_uptime_ms: telemetry::machine_uptime().map(|it| it.as_millis() as u64),
             dial: dials.fetch_add(1, Ordering::Relaxed) + 1,
         };
         let counts_dials = heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;

@@ -78,8 +78,28 @@ fn a_new_agent_waits_while_other_members_reach_only_gateways_that_it_does_not_kn
         clock.handle_reach(&cluster("west2"), Reach { agent: 1, members }, state.resources(), now_ms);
         let [mark, recorded] = [count, count.min(4)].map(|count| Mark { count, at_ns: 0 });
         let gateways = gateways.iter().copied().collect();
-        let claimant = Claimant { agent: 2, mark, uptime_ms: 1, leads: true, is_new, gateways };
+        let claimant =
+            Claimant { agent: 2, mark, has_replicas: true, leads: true, is_new, gateways, ..Claimant::default() };
         let proof = clock.handle_claimant((cluster("east"), "blue".to_owned()), &claimant, (recorded, 10), now_ms);
+        assert_eq!(proof.must_wait, must_wait, "{name}");
+    }
+}
+
+#[test]
+fn an_agent_waits_while_other_members_prefer_a_twin_of_its_gateway() {
+    let state = latest();
+    for (name, passed_over_tenure, is_witnessed, must_wait) in [
+        ("a clone", 10, true, true),
+        ("its original", 0, true, false),
+        ("a report from before a handover", 9, true, false),
+        ("only a restricted member says so", 10, false, false),
+    ] {
+        let mut clock = LeaseClock::new(100, 0);
+        let reached = is_witnessed.then(|| (cluster("east"), Reached { tenure: 10, processes: [1].into() }));
+        let reach = Reach { agent: 1, members: reached.into_iter().collect() };
+        clock.handle_reach(&cluster("west2"), reach, state.resources(), 200);
+        let claimant = Claimant { passed_over_tenure, ..Claimant::default() };
+        let proof = clock.handle_claimant((cluster("east"), "blue".to_owned()), &claimant, (Mark::default(), 10), 200);
         assert_eq!(proof.must_wait, must_wait, "{name}");
     }
 }
@@ -151,7 +171,7 @@ fn a_restored_hub_learns_of_a_later_handover_in_either_order() {
 fn only_the_holder_writes_before_and_after_a_handover() {
     fn write_as(state: &mut State, id: &str) -> ApplyResult {
         let action = Box::new(transact(east(), id, vec![export("east", "a/a", state.revision(), &[])]));
-        apply(state, Action::OfInstance { cluster: cluster("east"), instance: id.to_owned(), action })
+        apply(state, Action::OfInstance { cluster: cluster("east"), instance: id.to_owned(), uptime: None, action })
     }
     let mut state = latest();
     for id in ["blue", "green"] {

@@ -84,7 +84,7 @@ fn member_actions() -> Vec<Action> {
         Action::NoteStoppedInstance { cluster: site(), instance: green() },
         Action::HandOver { cluster: site(), instance: green() },
         Action::NoteMark { cluster: site(), instance: green(), mark: Mark { count: 1, at_ns: 2 } },
-        Action::OfInstance { cluster: site(), instance: green(), action: Box::new(withdraw) },
+        Action::OfInstance { cluster: site(), instance: green(), uptime: Some((1, 2)), action: Box::new(withdraw) },
         remove,
         Action::DoubtScopes { count: 3 },
     ]
