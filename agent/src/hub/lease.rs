@@ -143,6 +143,9 @@ impl LeaseKeeper {
                 "this instance is fenced, because another has the cluster's name"
             );
         }
+        if response.is_outdated && !self.has_replicas {
+            tracing::warn!("the hub has seen newer state of this member, so this copy from a snapshot takes a new ID");
+        }
         if next.is_overdue && !self.own.borrow().is_overdue {
             tracing::warn!(why = next.why_unpublished(), "this agent publishes nothing");
         }

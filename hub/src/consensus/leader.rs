@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Claim, Claimant, HolderSign, Mark, Proof, Reach, Standing};
+use hub_state::{Action, AgentStart, Claim, Claimant, HolderSign, Mark, Proof, Reach, Standing};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -53,13 +53,16 @@ impl Consensus {
             return false;
         };
         let uptime = (*agent, uptime_ms.saturating_add(WRITE_LAG_MS));
-        let is_behind =
-            self.leases.is_behind(self.confirmed_leadership(), &(cluster.clone(), instance.clone()), uptime);
-        is_behind == Some(true) || self.awaits_agents(self.replica.read(|state| state.mark(cluster, instance)))
+        let holder = (cluster.clone(), instance.clone());
+        self.leases.is_behind(self.confirmed_leadership(), &holder, uptime) == Some(true)
+            || self.is_suspect(&holder, uptime)
     }
 
-    fn awaits_agents(&self, recorded: Mark) -> bool {
-        self.leases.awaits_agents(self.confirmed_leadership(), recorded, self.environment.now_ms()) == Some(true)
+    /// Whether an agent has paused, and this leader may never have heard its original.
+    fn is_suspect(&self, holder: &(ClusterName, String), uptime: (u64, u64)) -> bool {
+        let start = self.replica.read(|state| state.agent_start(&holder.0));
+        start.is_some_and(|it| it.has_paused(uptime, self.environment.now_ms()))
+            && self.leases.is_familiar(self.confirmed_leadership(), holder, uptime.0) != Some(true)
     }
 
     async fn handle_read_index(&self) -> Option<NodeResponse> {
@@ -94,15 +97,18 @@ impl Consensus {
         let NodeResponse::Claimed { standing: standing @ Standing::Serving, held_since_ms, .. } = answer else {
             return Some(answer);
         };
+        let is_suspect = self.is_suspect(&holder, uptime);
         let mut proof = self.leases.proof(self.confirmed_leadership(), holder, &claimant, (latest, held_since_ms))?;
-        if self.awaits_agents(latest) {
+        if is_suspect {
             proof = Proof { is_mark_due: false, must_wait: true };
         }
         proof.is_mark_due |=
             !proof.must_wait && self.replica.read(|state| state.instances(&cluster).is_holder_stalled());
         if mark != latest && !proof.must_wait {
+            let at_ms = self.environment.now_ms().saturating_sub(claimant.uptime_ms);
+            let start = AgentStart { agent: claimant.agent, at_ms };
             // A slow or full disk must cost no lease. The next renewal brings the mark again.
-            let note = self.propose_own(Action::NoteMark { cluster, instance, mark });
+            let note = self.propose_own(Action::NoteMark { cluster, instance, mark, start });
             let _unrecorded = tokio::time::timeout(self.leases.check_interval(), note).await;
         }
         Some(NodeResponse::Claimed { standing, held_since_ms, proof })

@@ -78,9 +78,14 @@ impl Leases {
         self.with_clock(leadership, |clock, _| clock.is_behind(instance, agent, uptime_ms))
     }
 
-    /// See [`LeaseClock::awaits_agents`]; `None` without a leadership.
-    pub(super) fn awaits_agents(&self, leadership: Option<Vote>, recorded: Mark, unix_ms: u64) -> Option<bool> {
-        self.with_clock(leadership, |clock, now| clock.awaits_agents(recorded, unix_ms, now))
+    /// See [`LeaseClock::is_familiar`]; `None` without a leadership.
+    pub(super) fn is_familiar(
+        &self,
+        leadership: Option<Vote>,
+        instance: &(ClusterName, String),
+        agent: u64,
+    ) -> Option<bool> {
+        self.with_clock(leadership, |clock, now| clock.is_familiar(instance, agent, now))
     }
 
     /// Records what the gateways of a member reach.

@@ -247,24 +247,32 @@ fn a_clone_of_an_agents_memory_publishes_nothing_even_before_its_first_claim() {
 }
 
 #[test]
-fn a_hub_with_an_old_mark_hears_the_original_before_it_believes_a_snapshot() {
-    scenario(THREE, async |world, east| {
-        // To the next leader, this looks like a backup from the time of the snapshot.
-        let in_backup = Mark { count: 4, at_ns: 1 };
-        sleep(LEASE_TTL).await;
-        assert!(may_publish(world, east, in_backup, 50_000).await);
-        [1, 2, 3].into_iter().for_each(|id| world.process(id).kill());
-        world.heal();
-        east.write(1).await;
+fn a_new_leader_waits_for_the_original_of_an_agent_that_has_paused() {
+    for has_original in [true, false] {
+        scenario(THREE, async |world, east| {
+            let mark = Mark { count: 1, at_ns: 1 };
+            let booted = Instant::now();
+            let paused = || 50_000 + booted.elapsed().as_millis() as u64;
+            let original = || paused() + 5000;
+            assert!(may_publish(world, east, mark, original()).await);
+            [1, 2, 3].into_iter().for_each(|id| world.process(id).kill());
+            world.heal();
+            east.write(1).await;
+            sleep(LEASE_TTL * 2).await;
 
-        assert!(!publish(east, "blue", 1, Some((1, 51_000))).await);
-        assert!(!may_publish(world, east, in_backup, 51_000).await);
-        let current = Mark { count: 900, at_ns: 2 };
-        may_publish(world, east, current, 9_000_000).await;
-        sleep(LEASE_TTL).await;
-        assert!(!may_publish(world, east, in_backup, 55_000).await);
-        assert!(may_publish(world, east, current, 9_004_000).await);
-    });
+            assert!(!publish(east, "blue", 1, Some((1, paused()))).await);
+            for _ in 0..5 {
+                assert!(!may_publish(world, east, mark, paused()).await);
+                sleep(LEASE_TTL / 4).await;
+            }
+            for _ in 0..2 {
+                assert!(!has_original || may_publish(world, east, mark, original()).await);
+                sleep(LEASE_TTL / 4).await;
+            }
+            assert_eq!(may_publish(world, east, mark, paused()).await, !has_original);
+            assert_eq!(publish(east, "blue", 2, Some((1, paused()))).await, !has_original);
+        });
+    }
 }
 
 #[test]

@@ -13,6 +13,25 @@ use crate::instances::Mark;
 /// The most agents of one instance that are remembered, which bounds the work for a member that invents them.
 const AGENTS_MAX: usize = 64;
 
+/// A shorter pause looks like a delayed request, or like the difference between the clocks of two hub nodes.
+const PAUSE_MIN_MS: u64 = 2000;
+
+/// When the uptime of an agent was 0, by the hub's clock. It is stored with each mark, so a new leader knows it too.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AgentStart {
+    /// See [`Claimant::agent`].
+    pub agent: u64,
+    /// In Unix milliseconds.
+    pub at_ms: u64,
+}
+
+impl AgentStart {
+    /// Whether this agent has since missed some time, as a clone has between its snapshot and its resumption.
+    pub fn has_paused(self, (agent, uptime_ms): (u64, u64), unix_ms: u64) -> bool {
+        agent == self.agent && uptime_ms > 0 && unix_ms.saturating_sub(uptime_ms) > self.at_ms + PAUSE_MIN_MS
+    }
+}
+
 /// The process that sends a claim.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claimant {
@@ -53,6 +72,7 @@ struct Agent {
     is_doubted: bool,
     /// Negative if it is older than the clock.
     started_ms: i64,
+    first_heard_ms: u64,
     heard_ms: u64,
     uptime_ms: u64,
     leads: bool,
@@ -75,8 +95,8 @@ impl Agents {
         agents.retain(|id, it| *id == claimant.agent || it.heard_ms >= alive_since_ms);
         let Claimant { leads, uptime_ms, mark: Mark { count: mark_count, .. }, .. } = *claimant;
         let started_ms = (now_ms as i64).saturating_sub_unsigned(uptime_ms);
-        let first = agents.remove(&claimant.agent).map(|it| (it.started_ms, it.first_mark_count));
-        let (started_ms, first_mark_count) = first.unwrap_or((started_ms, mark_count));
+        let first = agents.remove(&claimant.agent).map(|it| (it.started_ms, it.first_heard_ms, it.first_mark_count));
+        let (started_ms, first_heard_ms, first_mark_count) = first.unwrap_or((started_ms, now_ms, mark_count));
         let rank = (is_doubted, started_ms);
         let elders = || agents.values().filter(|it| (it.is_doubted, it.started_ms) < rank);
         let is_unproven = |first_mark_count| first_mark_count >= recorded.count;
@@ -89,8 +109,16 @@ impl Agents {
             agents.values().filter(is_waiting).any(|it| it.mark_count >= mark_count)
         };
         if agents.len() < AGENTS_MAX {
-            let agent =
-                Agent { is_doubted, started_ms, heard_ms: now_ms, uptime_ms, leads, first_mark_count, mark_count };
+            let agent = Agent {
+                is_doubted,
+                started_ms,
+                first_heard_ms,
+                heard_ms: now_ms,
+                uptime_ms,
+                leads,
+                first_mark_count,
+                mark_count,
+            };
             agents.insert(claimant.agent, agent);
         }
         Proof { is_mark_due: is_mark_due && leads, must_wait }
@@ -99,6 +127,11 @@ impl Agents {
     /// The uptime in the last claim of an agent.
     pub(crate) fn uptime_ms(&self, instance: &(ClusterName, String), agent: u64) -> Option<u64> {
         Some(self.0.get(instance)?.get(&agent)?.uptime_ms)
+    }
+
+    /// When an agent first made a claim.
+    pub(crate) fn first_heard_ms(&self, instance: &(ClusterName, String), agent: u64) -> Option<u64> {
+        Some(self.0.get(instance)?.get(&agent)?.first_heard_ms)
     }
 
     /// Forgets the instances that have lost their names. A silent holder stays, because its clone may yet call.

@@ -3,6 +3,7 @@
 use mesh::model::{ClusterName, CredentialName, Scope, TrustDomain};
 use serde::{Deserialize, Serialize};
 
+use crate::agents::AgentStart;
 use crate::authorize::Role;
 use crate::credential::IssuedCredential;
 use crate::drain::DrainOptions;
@@ -212,6 +213,8 @@ pub enum Action {
         instance: String,
         /// Ignored unless it is later than the known one.
         mark: Mark,
+        /// Of the agent that has shown it.
+        start: AgentStart,
     },
     /// A member knows of more restrictions than the backup from which the hub was restored.
     DoubtScopes {

@@ -14,9 +14,6 @@ use crate::key::{Key, Kind};
 use crate::key_range;
 use crate::resource::{Resources, Value};
 
-/// A holder marks its state every minute. If the hub's last mark is older than this, the hub may come from a backup.
-const MARK_AGE_MAX_MS: u64 = 3 * 60 * 1000;
-
 /// The leader's memory of renewals. Times are milliseconds of one monotonic clock of the caller's choice.
 #[derive(Debug, Clone)]
 pub struct LeaseClock {
@@ -143,11 +140,10 @@ impl LeaseClock {
         self.agents.uptime_ms(instance, agent).is_some_and(|latest_ms| uptime_ms < latest_ms)
     }
 
-    /// Whether a new leader must first hear from every agent of an instance, because the `recorded` mark is so old that
-    /// a snapshot would pass.
-    pub fn awaits_agents(&self, recorded: Mark, unix_ms: u64, now_ms: u64) -> bool {
-        let is_old = recorded.count > 0 && unix_ms > recorded.at_ns / 1_000_000 + MARK_AGE_MAX_MS;
-        is_old && now_ms < self.leading_since_ms + self.patience_ms()
+    /// Whether this leader has known an agent for so long that, if it were a clone, its original would have called or its
+    /// gateways would have been passed over.
+    pub fn is_familiar(&self, instance: &(ClusterName, String), agent: u64, now_ms: u64) -> bool {
+        self.agents.first_heard_ms(instance, agent).is_some_and(|it| now_ms >= it + self.ttl_ms + self.patience_ms())
     }
 
     /// Every agent that runs calls within this time.

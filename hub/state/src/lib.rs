@@ -50,7 +50,7 @@ mod visibility;
 
 pub use access::{AccessDenied, Permission};
 pub use address::{AddressRecord, SWEEP_INTERVAL, SWEEPS_UNTIL_RELEASE};
-pub use agents::{Claimant, Proof};
+pub use agents::{AgentStart, Claimant, Proof};
 pub use authorize::{Role, Verb, authorize};
 pub use command::{
     Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, NewToken, Operation, Outcome,

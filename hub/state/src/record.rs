@@ -5,6 +5,7 @@
 use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
+use crate::agents::AgentStart;
 use crate::credential::Credential;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::instances::Mark;
@@ -75,8 +76,8 @@ pub(crate) enum Record {
     TokenScope { token_id: String, scope: Scope },
     /// The scope of a cluster that left, so that it cannot shed it by joining again.
     FormerScope { cluster: ClusterName, scope: ScopeRecord },
-    /// The latest marks of the instances that have held a member's name, by id and newest first.
-    Marks { cluster: ClusterName, marks: Vec<(String, Mark)> },
+    /// The latest marks of the instances that have held a member's name, by id and newest first, and who has shown the newest.
+    Marks { cluster: ClusterName, marks: Vec<(String, Mark)>, start: AgentStart },
     /// How often a member with all rights has been restricted, and how often before the last restore.
     Restrictions { count: u64, inherited: u64 },
 }

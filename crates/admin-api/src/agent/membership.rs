@@ -58,9 +58,9 @@ impl Membership {
         let holder = self.holder.as_deref().unwrap_or("another instance");
         let evidence = match &self.witness {
             Some(witness) => Some(format!("{witness} still reaches the gateways of {holder}")),
-            None => {
-                self.is_holder_stalled.then(|| format!("an agent of {holder} runs, but may have lost its API server"))
-            }
+            None => self
+                .is_holder_stalled
+                .then(|| format!("an agent of {holder} runs, but may be unable to store its state")),
         };
         if let (Standing::Waiting, Some(evidence)) = (self.standing, evidence) {
             return Some(format!(

@@ -79,7 +79,9 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
             instances::claim(context, cluster, claim, sign.clone(), command.now_ms)
         }
         Action::NoteStoppedInstance { cluster, instance } => instances::note_stopped(context, cluster, instance),
-        Action::NoteMark { cluster, instance, mark } => instances::note_mark(context, cluster, instance, *mark),
+        Action::NoteMark { cluster, instance, mark, start } => {
+            instances::note_mark(context, cluster, instance, *mark, *start)
+        }
         Action::DoubtScopes { count } => restrictions::doubt(context, *count),
         Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
         Action::OfInstance { cluster, instance, action, .. } => {

@@ -4,6 +4,7 @@ use mesh::model::ClusterName;
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::leases;
+use crate::agents::AgentStart;
 use crate::instances::{Claim, HolderSign, Instance, Instances, Mark, Standing};
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
@@ -58,6 +59,7 @@ pub(super) fn note_mark(
     cluster: &ClusterName,
     id: &str,
     mark: Mark,
+    start: AgentStart,
 ) -> Result<CommandEffect, Refusal> {
     context.require_member(cluster)?;
     if mark.count <= context.state().mark(cluster, id).count {
@@ -65,7 +67,7 @@ pub(super) fn note_mark(
     }
     let others = context.state().marks(cluster).iter().filter(|(other, _)| other != id).cloned();
     let marks = std::iter::once((id.to_owned(), mark)).chain(others).take(MARKS_MAX).collect();
-    context.put_record(Record::Marks { cluster: cluster.clone(), marks });
+    context.put_record(Record::Marks { cluster: cluster.clone(), marks, start });
     Ok(CommandEffect::Changed(format!("instance {id} of cluster {cluster} has marked its state")))
 }
 
@@ -106,6 +108,14 @@ impl State {
     pub fn has_overtaken_holder(&self, cluster: &ClusterName, claim: &Claim, mark: Mark) -> bool {
         let descends = self.details(cluster).is_some_and(|it| it.instances.is_held_by(&claim.previous_id));
         descends && claim.instance.id != claim.previous_id && mark.count > self.mark(cluster, &claim.previous_id).count
+    }
+
+    /// The start of the agent that has shown a member's newest mark.
+    pub fn agent_start(&self, cluster: &ClusterName) -> Option<AgentStart> {
+        match self.records.get(&RecordKey::Marks(cluster.clone())) {
+            Some(Record::Marks { start, .. }) => Some(*start),
+            _ => None,
+        }
     }
 
     fn marks(&self, cluster: &ClusterName) -> &[(String, Mark)] {

@@ -194,6 +194,7 @@ struct Reports {
     membership: Membership,
     exports: Exports,
     imports: Imports,
+    has_agent_answered: bool,
     paths: Vec<PathRow>,
     reverse: Vec<ReverseRow>,
 }
@@ -202,10 +203,12 @@ impl Reports {
     async fn read(processes: &[Process]) -> Self {
         let admin = |name| processes.iter().find(|process| process.name == name).map(|process| process.admin);
         let Some((agent, gateway)) = admin(plan::AGENT).zip(admin(plan::GATEWAY)) else { return Self::default() };
+        let imports = get_document(agent, &GetImports, ADMIN_TIMEOUT).await;
         Self {
+            has_agent_answered: imports.is_ok(),
+            imports: imports.unwrap_or_default(),
             membership: get_document(agent, &GetMembership, ADMIN_TIMEOUT).await.unwrap_or_default(),
             exports: get_document(agent, &GetExports, ADMIN_TIMEOUT).await.unwrap_or_default(),
-            imports: get_document(agent, &GetImports, ADMIN_TIMEOUT).await.unwrap_or_default(),
             paths: get_document(gateway, &GetPaths { probe: true }, PROBE_TIMEOUT).await.unwrap_or_default(),
             reverse: get_document(gateway, &GetReverseConnections, ADMIN_TIMEOUT).await.unwrap_or_default(),
         }
@@ -213,6 +216,9 @@ impl Reports {
 
     async fn judge(&self, settings: &Settings, port: &ServedPort) -> Result<String, String> {
         let ServedPort { target, local, is_export, is_udp } = port;
+        if !self.has_agent_answered {
+            return Err("unknown, because the agent does not answer".to_owned());
+        }
         self.check_scope(settings, port)?;
         if *is_export {
             let own = self.exports.exports.iter().filter(|it| it.service == target.service.to_string());

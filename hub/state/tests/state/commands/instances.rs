@@ -41,7 +41,12 @@ fn a_snapshot_that_has_overtaken_its_original_is_listed_and_waits() {
     let mut state = latest();
     let snapshot = Claim { previous_id: "blue".to_owned(), ..claim("green") };
     let mark = |count| Mark { count, at_ns: 1 };
-    let note = |count| Action::NoteMark { cluster: cluster("east"), instance: "blue".to_owned(), mark: mark(count) };
+    let note = |count| Action::NoteMark {
+        cluster: cluster("east"),
+        instance: "blue".to_owned(),
+        mark: mark(count),
+        start: Default::default(),
+    };
     revision(apply(&mut state, Action::ClaimName { cluster: east.clone(), claim: claim("blue"), sign: Unheard }));
     revision(apply(&mut state, note(4)));
     assert!(state.has_overtaken_holder(&east, &snapshot, mark(5)));
@@ -200,7 +205,10 @@ fn only_the_first_to_show_the_highest_mark_speaks_for_an_id_also_after_restarts(
         ("the old snapshot is restored again", "blue", 4, 99, true),
     ] {
         let mark = Mark { count, at_ns };
-        let noted = apply(&mut state, Action::NoteMark { cluster: cluster("east"), instance: id.to_owned(), mark });
+        let noted = apply(
+            &mut state,
+            Action::NoteMark { cluster: cluster("east"), instance: id.to_owned(), mark, start: Default::default() },
+        );
         assert!(noted.changes.is_empty(), "no watcher is woken");
         state = State::from_rows(state.rows()).unwrap();
         assert_eq!(mark.is_behind(state.mark(&cluster("east"), id)), is_behind, "{name}");

@@ -1,8 +1,8 @@
 //! What the golden files are made of. Every action is accepted, and together they write every kind of row.
 
 use hub_state::{
-    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, Mark, NodeChange, Operation,
-    OperatorRole, QuotaOverrides, Refusal, Role, SignedFact, Statement,
+    Action, AgentStart, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, Mark, NodeChange,
+    Operation, OperatorRole, QuotaOverrides, Refusal, Role, SignedFact, Statement,
 };
 
 use crate::commands::support::*;
@@ -83,7 +83,12 @@ fn member_actions() -> Vec<Action> {
         Action::ClaimName { cluster: site(), claim: claim("green"), sign: HolderSign::Heard },
         Action::NoteStoppedInstance { cluster: site(), instance: green() },
         Action::HandOver { cluster: site(), instance: green() },
-        Action::NoteMark { cluster: site(), instance: green(), mark: Mark { count: 1, at_ns: 2 } },
+        Action::NoteMark {
+            cluster: site(),
+            instance: green(),
+            mark: Mark { count: 1, at_ns: 2 },
+            start: AgentStart { agent: 3, at_ms: 4 },
+        },
         Action::OfInstance { cluster: site(), instance: green(), uptime: Some((1, 2)), action: Box::new(withdraw) },
         remove,
         Action::DoubtScopes { count: 3 },
