@@ -89,6 +89,7 @@ pub(crate) fn prepare(arguments: &Arguments) {
         require_tool(name);
     }
     if arguments.needs_peers() {
+        require_tool("sysctl");
         python();
     }
 }
@@ -230,7 +231,8 @@ impl<'a> EnvoySetup<'a> {
                 .await;
             }
         }
-        for pod in [ENVOY_CLIENT, "west/egateway"] {
+        // Only for the Envoys: a release's builder may have neither `sysctl` nor a kernel that allows BBR in a namespace.
+        for pod in [ENVOY_CLIENT, "west/egateway"].into_iter().filter(|_| arguments.needs_peers()) {
             scenario.ok(&["fleet", "exec", pod, "--", "sysctl", "-qw", "net.ipv4.tcp_congestion_control=bbr"]).await;
         }
         scenario.ok(&["fleet", "apply", "east", "-f", &scenario.write_test_file("policy.yaml", POLICY)]).await;
