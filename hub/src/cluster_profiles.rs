@@ -103,8 +103,8 @@ fn members(state: &State) -> Members {
         Some(Stored::Lease(lease)) => Some(lease.clone()),
         _ => None,
     };
-    let members = state.of_kind(Kind::Cluster).filter_map(|(key, resource)| match (key, &resource.value) {
-        (Key::Cluster(name), Stored::Cluster(record)) => Some((name.clone(), record.clone(), lease(name))),
+    let members = state.of_kind(Kind::Cluster).filter_map(|(key, resource)| match (key, resource.value.cluster()) {
+        (Key::Cluster(name), Some(record)) => Some((name.clone(), record.clone(), lease(name))),
         _ => None,
     });
     members.collect()
@@ -144,10 +144,12 @@ fn profile(name: &ClusterName, mesh: &MeshId, record: &ClusterRecord, lease: Opt
 mod tests {
     use std::sync::mpsc;
 
+    use hub_state::{Action, Claim, FeatureLevel, HistoryId, HolderSign, Instance};
     use kube::client::Body;
     use tonic::codegen::http::{Method, Request, Response};
 
     use super::*;
+    use crate::test_state::{apply, join};
 
     /// The versions of the patches that an API server gets if it serves these versions.
     async fn written_versions(served: &'static [&str]) -> Vec<Value> {
@@ -174,6 +176,21 @@ mod tests {
         assert_eq!(written_versions(&["v1alpha1", "v1alpha2"]).await, ["multicluster.x-k8s.io/v1alpha2"; 2]);
         assert_eq!(written_versions(&["v1alpha1"]).await, ["multicluster.x-k8s.io/v1alpha1"; 2]);
         assert!(written_versions(&[]).await.is_empty());
+    }
+
+    #[test]
+    fn a_member_is_listed_before_and_after_its_agent_claims_the_name() {
+        let mut state = State::default();
+        let (level, history_id) = (FeatureLevel::MEMBER_CONTROLS, HistoryId([1; 16]));
+        apply(&mut state, Action::RaiseFeatureLevel { level, history_id });
+        let [east, west] = ["east", "west"].map(|name| join(&mut state, name));
+        let instance = Instance { id: "1".to_owned(), description: "the original".to_owned() };
+        let claim = Claim { instance, ..Claim::default() };
+        apply(&mut state, Action::ClaimName { cluster: east.clone(), claim, sign: HolderSign::Unheard });
+        assert!(state.details(&east).is_some() && state.details(&west).is_none(), "both forms of a member are stored");
+
+        let listed: Vec<ClusterName> = members(&state).into_iter().map(|(name, ..)| name).collect();
+        assert_eq!(listed, [east, west]);
     }
 
     #[test]

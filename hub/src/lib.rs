@@ -36,6 +36,8 @@ mod signed_facts;
 #[cfg(test)]
 mod simulation;
 mod storage;
+#[cfg(test)]
+mod test_state;
 mod timing;
 mod trust;
 mod watch;

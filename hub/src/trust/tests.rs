@@ -4,10 +4,9 @@ use std::time::{Duration, SystemTime};
 
 use api::hub as pb;
 use hub_client::{NODE_TTL, Root, RootDirectory};
-use hub_state::{Action, Command, Join, Key, NewToken, Operation, Role, State};
+use hub_state::{Action, Key, Operation, Role, State};
 use identity::ClusterCa;
-use mesh::model::{ClusterName, MeshId, TrustDomain};
-use prost::Message as _;
+use mesh::model::{MeshId, TrustDomain};
 use tempfile::TempDir;
 
 use super::files::NodeFiles;
@@ -15,6 +14,7 @@ use super::members::MemberBundles;
 use super::metrics::warnings;
 use super::own::OwnIdentity;
 use super::roots::{Roots, RootsRefusal};
+use crate::test_state::{apply, join};
 
 /// One directory as that of `hub init` and as the node's.
 struct Fixture {
@@ -127,39 +127,6 @@ fn new_files_count_on_a_node_that_missed_the_end_of_a_rotation() {
     node.refresh(day(0)).unwrap();
     assert_eq!(node.current().roots.public.roots, [new.der()]);
     node.set_roots(roots(3, &[new], &[old]), day(0)).unwrap();
-}
-
-fn apply(state: &mut State, action: Action) {
-    state.apply(&Command { actor: "test".to_owned(), now_ms: 1, action }).outcome.unwrap();
-}
-
-fn join(state: &mut State, name: &str) -> ClusterName {
-    let cluster = ClusterName::new(name).unwrap();
-    let domain = TrustDomain::of_cluster(&cluster, &mesh());
-    let ca = ClusterCa::create(tempfile::tempdir().unwrap().path(), &domain).unwrap();
-    let mut bundle = api::trust::Bundle { serial: 1, roots: vec![ca.root_der().to_vec()], ..Default::default() };
-    (bundle.cluster, bundle.trust_domain) = (name.to_owned(), domain.to_string());
-    let signed =
-        api::trust::Signed { kind: "bundle".to_owned(), payload: bundle.encode_to_vec(), ..Default::default() };
-    let token = NewToken {
-        id: name.to_owned(),
-        secret_sha256: [0; 32],
-        cluster: cluster.clone(),
-        trust_domain: domain.clone(),
-        expires_at_ms: 2,
-    };
-    apply(state, Action::CreateToken(token));
-    let join = Join {
-        token_id: name.to_owned(),
-        secret_sha256: [0; 32],
-        cluster: cluster.clone(),
-        trust_domain: domain,
-        request_id: name.to_owned(),
-        key_fingerprint: identity::sha256(ca.root_der()),
-        bundle: crate::signed_facts::decode(signed.encode_to_vec()).unwrap().fact,
-    };
-    apply(state, Action::Join(join));
-    cluster
 }
 
 #[test]
