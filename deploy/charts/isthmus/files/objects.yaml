@@ -768,7 +768,7 @@ Deployment agent:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.5.0
+          image: isthmus:0.6.0
           lifecycle:
             preStop:
               exec:
@@ -1001,7 +1001,7 @@ StatefulSet gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.5.0
+          image: isthmus:0.6.0
           lifecycle:
             preStop:
               exec:
@@ -1187,7 +1187,7 @@ Deployment dns:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.5.0
+          image: isthmus:0.6.0
           lifecycle:
             preStop:
               exec:
@@ -1412,7 +1412,7 @@ DaemonSet cni:
             valueFrom:
               fieldRef:
                 fieldPath: spec.nodeName
-          image: isthmus:0.5.0
+          image: isthmus:0.6.0
           livenessProbe:
             failureThreshold: 6
             httpGet:
@@ -1653,7 +1653,7 @@ Deployment the-gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.5.0
+          image: isthmus:0.6.0
           lifecycle:
             preStop:
               exec:
@@ -4074,7 +4074,7 @@ ValidatingAdmissionPolicy isthmus-agent with managed gateways:
       message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it protects other pods"
       reason: Forbidden
     variables:
-    - expression: "\"isthmus:0.5.0\""
+    - expression: "\"isthmus:0.6.0\""
       name: image
     - expression: dyn([])
       name: namespaces
