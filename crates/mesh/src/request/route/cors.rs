@@ -11,7 +11,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 
 use crate::model::{CorsPolicy, StringMatch};
 use crate::request::HttpRequest;
-use crate::request::header_values::{add_vary, list_contains, list_elements};
+use crate::request::http::header_values::{add_vary, list_contains, list_elements};
 
 /// What cross-origin rules do with a request.
 #[derive(Debug, Clone, PartialEq, Eq)]

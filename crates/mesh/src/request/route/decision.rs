@@ -12,7 +12,7 @@ use crate::model::{
     TrafficPolicy, View,
 };
 use crate::model::{CONNECT_TIMEOUT, RetryCondition, RetryPolicy};
-use crate::request::session::Session;
+use crate::request::balance::session::Session;
 
 /// Where a request may go. The proxy acts on it, the access log records it, `hubctl explain` prints it.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -48,7 +48,7 @@ pub struct RouteDecision {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy_origin: Option<ObjectRef>,
     /// How long connecting to one target may take.
-    #[serde(serialize_with = "crate::request::retry::as_millis")]
+    #[serde(serialize_with = "crate::request::retry::decision::as_millis")]
     pub connect_timeout: Duration,
     /// Timeout of the whole request, including retries.
     #[serde(with = "crate::model::optional_millis", skip_serializing_if = "Option::is_none")]

@@ -9,8 +9,8 @@ use super::tier::Target;
 use crate::model::{
     Destination, HttpAction, Reason, SessionCarrier, SessionPersistence, StringMatch, WeightedDestination,
 };
-use crate::request::hash::hash_of;
-use crate::request::session::Session;
+use crate::request::balance::hash::hash_of;
+use crate::request::balance::session::Session;
 
 /// Decides for the backend of the request's session, and returns its index. `None` if the request has no session, or if
 /// the rule no longer leads to its pod.

@@ -7,8 +7,8 @@ use std::sync::{Arc, OnceLock};
 use serde::Serialize;
 
 use crate::model::{ClusterName, GroupKey, SpiffeId};
-use crate::request::hash::{HashRing, hash_of};
-use crate::request::weights::Weights;
+use crate::request::balance::hash::{HashRing, hash_of};
+use crate::request::balance::weights::Weights;
 
 /// Targets of equal preference. The view keeps its tiers, and each table is built at its first use.
 #[derive(Debug, Clone, Serialize)]

@@ -6,7 +6,7 @@ use std::io::Write as _;
 
 use super::value::{AttributeValue as Value, Attributes};
 use crate::model::{Attribute, Field, FieldSource, JsonTemplate, Template, TemplatePart};
-use crate::request::strftime::format_time;
+use crate::request::http::strftime::format_time;
 
 /// Envoy's names of gRPC's status codes, by number.
 const GRPC_STATUSES: [(&str, &str); 17] = [

@@ -52,7 +52,7 @@ fn name(target: &Target) -> String {
 fn picks(view: &View, round: u64, failed: Option<&str>) -> Vec<String> {
     let load = |target: &Target| Load { tried: failed.is_some_and(|it| name(target).contains(it)), ..Load::default() };
     let one = |user: u64| {
-        let entropy = crate::request::hash::hash_of("entropy", round * REQUESTS + user);
+        let entropy = crate::request::balance::hash::hash_of("entropy", round * REQUESTS + user);
         pick(&decide(view, user, entropy), &load, entropy).map_or("none".into(), |pick| name(&pick.target))
     };
     (0..REQUESTS).map(one).collect()

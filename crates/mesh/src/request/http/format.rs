@@ -12,7 +12,7 @@ use http::HeaderMap;
 
 use crate::model::{FormatSegment, HeaderEdits, Operator, format_segments};
 use crate::request::facts::query_parameter;
-use crate::request::strftime::format_time;
+use crate::request::http::strftime::format_time;
 use crate::request::{ClientCertificate, HttpRequest};
 
 /// The values of operators.
@@ -47,7 +47,7 @@ pub fn unsupported_operators(text: &str) -> Vec<String> {
     with_blank_facts(|facts| operators_without_value(text, |operator| operator.value(facts)))
 }
 
-pub(super) fn operators_without_value(text: &str, value: impl Fn(&Operator<'_>) -> Option<String>) -> Vec<String> {
+pub(crate) fn operators_without_value(text: &str, value: impl Fn(&Operator<'_>) -> Option<String>) -> Vec<String> {
     let operators = format_segments(text).into_iter().filter_map(|part| match part {
         FormatSegment::Operator(operator) if value(&operator).is_none() => Some(operator.raw.to_owned()),
         _ => None,
@@ -56,7 +56,7 @@ pub(super) fn operators_without_value(text: &str, value: impl Fn(&Operator<'_>) 
 }
 
 /// With these facts, the value of every supported operator is present, though mostly empty.
-pub(super) fn with_blank_facts<T>(read: impl FnOnce(&FormatFacts<'_>) -> T) -> T {
+pub(crate) fn with_blank_facts<T>(read: impl FnOnce(&FormatFacts<'_>) -> T) -> T {
     let nothing = HeaderMap::new();
     read(&FormatFacts {
         request: &HttpRequest { method: "", scheme: "", authority: "", path_and_query: "", headers: &nothing },
@@ -109,7 +109,7 @@ pub fn render_format(text: &str, facts: &FormatFacts<'_>) -> String {
 }
 
 /// Values are inserted as they are: an operator within a value, which a client may have written, stays text.
-pub(super) fn render_with(text: &str, value: impl Fn(&Operator<'_>) -> Option<String>) -> String {
+pub(crate) fn render_with(text: &str, value: impl Fn(&Operator<'_>) -> Option<String>) -> String {
     let mut rendered = String::with_capacity(text.len());
     for part in format_segments(text) {
         match part {
@@ -125,7 +125,7 @@ pub(super) fn render_with(text: &str, value: impl Fn(&Operator<'_>) -> Option<St
 
 impl Operator<'_> {
     /// `None`: it is not supported.
-    pub(super) fn value(&self, facts: &FormatFacts<'_>) -> Option<String> {
+    pub(crate) fn value(&self, facts: &FormatFacts<'_>) -> Option<String> {
         let text = |value: Option<String>| Some(value.unwrap_or_default());
         let source_ip = facts.source.map(|source| source.ip().to_canonical());
         let client = facts.remote_ip.or(source_ip);

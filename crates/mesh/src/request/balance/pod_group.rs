@@ -1,6 +1,6 @@
 //! What the pods of a group in another cluster mean for the choice of that group, and of a pod in it (ADR 40).
 
-use super::balance::Load;
+use super::pick::Load;
 
 /// A request then prefers other groups, because each further pod costs a round trip between the clusters.
 pub const PODS_TRIED_MAX: usize = 3;

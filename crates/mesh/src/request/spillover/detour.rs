@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use super::balance::{Load, Pick, TieBreak, choose, tier_order};
-use super::route::{RouteDecision, RouteOutcome, Target};
 use crate::model::ClusterName;
+use crate::request::balance::pick::{Load, Pick, TieBreak, choose, tier_order};
+use crate::request::route::{RouteDecision, RouteOutcome, Target};
 
 /// How many pods are asked in one tier of one cluster. With one, a single busy pod would send requests to other clusters.
 const ASKED_PER_PLACE: usize = 2;

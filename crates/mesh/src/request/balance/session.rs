@@ -13,15 +13,15 @@ pub fn default_session_name(rule: &Origin) -> String {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Session {
     /// Identifies the backend among those of the rule.
-    pub(super) backend: u64,
+    pub(crate) backend: u64,
     /// Identifies a local endpoint or a remote group.
-    pub(super) target: u64,
+    pub(crate) target: u64,
     /// The pod of a remote group; otherwise empty.
-    pub(super) pod: String,
+    pub(crate) pod: String,
     /// Unix milliseconds of the first request.
-    pub(super) began: u64,
+    pub(crate) began: u64,
     /// Unix milliseconds at which the token was made.
-    pub(super) renewed: u64,
+    pub(crate) renewed: u64,
 }
 
 impl Session {

@@ -5,7 +5,7 @@ use std::time::Duration;
 const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
 /// Formats a time since the Unix epoch. An unknown specifier is copied.
-pub(super) fn format_time(format: &str, since: Duration) -> String {
+pub(crate) fn format_time(format: &str, since: Duration) -> String {
     let stamp = rfc3339(since);
     if format.is_empty() {
         return stamp;

@@ -7,7 +7,7 @@ use std::time::Instant;
 use super::tests::{decide, round_trip, three_clusters};
 use super::*;
 use crate::fixture::Random;
-use crate::request::spillover::fraction;
+use crate::request::spillover::local_share::fraction;
 use crate::request::{Answer, Health, ServerLoad, Ticket};
 
 /// The clients' cluster has pods 0 to 2, the near one 3 to 5, and the far one 6 to 8.

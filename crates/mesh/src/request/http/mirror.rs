@@ -3,8 +3,8 @@
 use http::Version;
 use http::uri::Authority;
 
-use super::RouteDecision;
 use crate::model::Destination;
+use crate::request::RouteDecision;
 
 /// The authority of the copy for one of a decision's mirrors.
 pub fn mirror_authority(decision: &RouteDecision, destination: &Destination, original: &Authority) -> Authority {

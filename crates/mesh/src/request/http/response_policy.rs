@@ -10,7 +10,7 @@ use http::header::{
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 
 use crate::model::{Compression, ContentEncoding, ResponseRules};
-use crate::request::header_values::{add_vary, list_contains, list_elements, media_type, parse_value};
+use crate::request::http::header_values::{add_vary, list_contains, list_elements, media_type, parse_value};
 
 /// The encoding for the response to a request, if that response turns out to be compressible.
 pub fn accepted_encoding(rules: &ResponseRules, method: &Method, request: &HeaderMap) -> Option<ContentEncoding> {

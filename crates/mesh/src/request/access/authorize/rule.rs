@@ -12,7 +12,7 @@ use crate::model::{
     AnyNot, AuthorizationRule, AuthorizationRules, Condition, ConditionKey, ConditionValue, Effect, OperationMatch,
     Origin, PathMatch, SourceMatch, StringMatch,
 };
-use crate::request::forwarded::UNKNOWN_CLIENT;
+use crate::request::http::forwarded::UNKNOWN_CLIENT;
 
 use super::attributes::{Http, Readings, RequestAttributes};
 use super::identity::Part;

@@ -37,7 +37,7 @@ pub(super) fn media_type(headers: &HeaderMap) -> Option<&[u8]> {
 }
 
 /// Tells caches that a response depends on this request header, unless its `Vary` already does.
-pub(super) fn add_vary(response: &mut HeaderMap, name: &'static str) {
+pub(crate) fn add_vary(response: &mut HeaderMap, name: &'static str) {
     if !list_contains(response, VARY, name) && !list_contains(response, VARY, "*") {
         response.append(VARY, HeaderValue::from_static(name));
     }

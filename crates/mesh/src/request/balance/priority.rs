@@ -1,6 +1,6 @@
 //! How load moves to the next locality as the endpoints of a nearer one fail (Envoy's priority levels).
 
-use super::spillover::LocalHealth;
+use crate::request::spillover::local_share::LocalHealth;
 
 /// A locality is taken to have this capacity, in percent of the load (Envoy's overprovisioning factor).
 const OVERPROVISIONING: usize = 140;

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use super::route::Target;
 use crate::model::Denial;
+use crate::request::route::Target;
 
 /// How far apart two proxies of one cluster may get the same change.
 const LOCAL_PROPAGATION: Duration = Duration::from_secs(2);

@@ -141,7 +141,7 @@ fn prime_from(number: u64) -> u64 {
 }
 
 /// FNV-1a with a final mix (MurmurHash3's), so that names that differ in one digit spread.
-pub(super) fn hash_of(name: &str, number: u64) -> u64 {
+pub(crate) fn hash_of(name: &str, number: u64) -> u64 {
     let bytes = name.bytes().chain(number.to_le_bytes());
     let mut hash = bytes
         .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3));

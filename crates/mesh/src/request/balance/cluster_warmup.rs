@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use super::balance::warmup_share;
-use super::route::{RouteDecision, RouteOutcome, Target};
-use super::spillover::fraction;
+use super::pick::warmup_share;
 use crate::model::{ClusterName, View};
+use crate::request::route::{RouteDecision, RouteOutcome, Target};
+use crate::request::spillover::local_share::fraction;
 
 /// The clusters that serve one destination. The local one is `None`.
 #[derive(Debug, Default)]

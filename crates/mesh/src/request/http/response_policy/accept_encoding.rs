@@ -4,7 +4,7 @@ use http::HeaderMap;
 use http::header::ACCEPT_ENCODING;
 
 use crate::model::ContentEncoding;
-use crate::request::header_values::list_elements;
+use crate::request::http::header_values::list_elements;
 
 /// The offered encoding with the highest weight, and among equal weights the first. `None` if the client accepts none of
 /// them or prefers `identity`, and also without the header: such clients rarely decode anything.

@@ -15,7 +15,7 @@ pub const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-pro
 
 /// Stands for a client that a trusted proxy reported in an unreadable form. It meets no condition on addresses in an ALLOW
 /// rule, and all of them in other rules.
-pub(super) const UNKNOWN_CLIENT: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
+pub(crate) const UNKNOWN_CLIENT: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
 
 /// The address of the client: the entry of `x-forwarded-for` that the outermost of `hops` trusted proxies wrote, which is
 /// the `hops`th from the right. With fewer entries the request skipped the outer proxies, and the first entry is the client.

@@ -9,9 +9,9 @@
 use std::time::Duration;
 
 use super::failure::{Failure, is_unreachable};
-use super::outlier::Outcome;
 use super::stale_target::propagation_time;
 use crate::model::Denial;
+use crate::request::balance::outlier::Outcome;
 
 /// A server that fails after it has waited this long for its client, in all pauses together, may only have stopped waiting.
 const STALLED_AFTER: Duration = Duration::from_secs(1);
@@ -61,7 +61,7 @@ pub struct FailureFacts {
     pub denial: Option<Denial>,
     /// The state of the request's body.
     pub upload: Upload,
-    /// The [deadline that the client chose](super::RouteDecision::client_deadline) has passed.
+    /// The [deadline that the client chose](crate::request::RouteDecision::client_deadline) has passed.
     pub is_past_deadline: bool,
     /// The head of the response has arrived. The client's reading sets the pace from then on.
     pub has_response: bool,

@@ -1,10 +1,10 @@
 //! Values of the headers that are added to the check of an HTTP authorizer (`includeAdditionalHeadersInCheck`).
 //!
-//! They have the operators of [`super::format`], and others about the proxy itself. Only
+//! They have the operators of [`crate::request::http::format`], and others about the proxy itself. Only
 //! MeshConfig defines authorizers, so they may read the proxy's environment, which the routes of a namespace may not.
 
-use super::format::{FormatFacts, operators_without_value, render_with, with_blank_facts};
 use crate::model::Operator;
+use crate::request::http::format::{FormatFacts, operators_without_value, render_with, with_blank_facts};
 
 /// The values of operators in a check.
 #[derive(Debug, Clone, Copy)]
@@ -80,6 +80,6 @@ mod tests {
     fn routes_cannot_read_the_environment_and_checks_have_no_route() {
         let text = "%ENVIRONMENT(A)% %ROUTE_NAME% %REQ(a)%";
         assert_eq!(unsupported_check_operators(text), ["%ROUTE_NAME%"]);
-        assert_eq!(crate::request::format::unsupported_operators(text), ["%ENVIRONMENT(A)%"]);
+        assert_eq!(crate::request::http::format::unsupported_operators(text), ["%ENVIRONMENT(A)%"]);
     }
 }

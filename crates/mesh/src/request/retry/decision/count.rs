@@ -1,7 +1,7 @@
 //! `counts_as_attempt()`: which failed attempts use up the retry policy's attempts.
 
 use crate::model::Denial;
-use crate::request::failure::{Failure, is_unreachable};
+use crate::request::retry::failure::{Failure, is_unreachable};
 
 /// From this number on every attempt counts, however many targets refuse connections.
 const ATTEMPTS_MAX: u32 = 12;
