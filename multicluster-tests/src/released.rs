@@ -34,10 +34,12 @@ impl Released {
     pub const THIRD: Self = Self { commit: "9a0535f1", version: "0.2.0", feature_level: 2 };
     /// The last release at feature level 2.
     pub const FOURTH: Self = Self { commit: "5d682314", version: "0.3.0", feature_level: 2 };
+    /// The only release at feature level 3.
+    pub const FIFTH: Self = Self { commit: "41017ec5", version: "0.4.0", feature_level: 3 };
     /// The latest release. Upgrade tests start from it.
-    pub const LATEST: Self = Self { commit: "41017ec5", version: "0.4.0", feature_level: 3 };
+    pub const LATEST: Self = Self { commit: "ed6c70d3", version: "0.5.0", feature_level: 4 };
     /// All releases, oldest first.
-    pub const ALL: [Self; 5] = [Self::FIRST, Self::SECOND, Self::THIRD, Self::FOURTH, Self::LATEST];
+    pub const ALL: [Self; 6] = [Self::FIRST, Self::SECOND, Self::THIRD, Self::FOURTH, Self::FIFTH, Self::LATEST];
 
     /// Unpacks the fleet and claims the addresses that its data name. Nothing runs yet.
     pub async fn open(self) -> Scenario {

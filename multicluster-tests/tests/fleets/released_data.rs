@@ -96,6 +96,11 @@ async fn the_data_of_the_fourth_release_opens_whole() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_data_of_the_fifth_release_opens_whole() {
+    opens_whole(Released::FIFTH).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_data_of_the_latest_release_opens_whole() {
     opens_whole(Released::LATEST).await;
 }
@@ -159,6 +164,14 @@ async fn opens_whole(released: Released) {
     })
     .await;
     scenario.start(&[ProcessKind::Agent]).await;
+    // Unpacked data is a new instance, which publishes only when the lease of the stored instance has ended.
+    for agent in ["east/agent", "west/agent"] {
+        eventually("the agent holds its cluster's name", Duration::from_secs(60), async || {
+            let membership = try_admin(&scenario, agent, "/debug/membership").await?;
+            if membership["standing"] == "serving" { Ok(()) } else { Err(format!("{agent}: {membership}")) }
+        })
+        .await;
+    }
     if !is_first {
         step("the stored backup and revocation");
         scenario.ok(&["hub", "verify", scenario.path().join("hub.backup").to_str().unwrap()]).await;

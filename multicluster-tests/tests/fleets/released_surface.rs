@@ -140,6 +140,11 @@ async fn command_lines_of_the_fourth_release_work() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn command_lines_of_the_fifth_release_work() {
+    command_lines_work(Released::FIFTH).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn command_lines_of_the_latest_release_work() {
     command_lines_work(Released::LATEST).await;
 }

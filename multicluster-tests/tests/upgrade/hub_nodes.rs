@@ -84,6 +84,8 @@ impl<'a> HubNodes<'a> {
             if can_be_raised() {
                 let refusal = self.fleet.scenario.fails(&RAISE).await;
                 assert!(refusal.contains("upgrade"), "{refusal}");
+            }
+            if release().feature_level < 4 {
                 // An older leader must not take it for a plain drain.
                 let refusal = self.fleet.scenario.fails(&["drain", "west", "--all"]).await;
                 assert!(refusal.contains("feature level 4"), "{refusal}");

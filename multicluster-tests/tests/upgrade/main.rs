@@ -183,7 +183,7 @@ async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocati
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_scope_restricts_a_released_member_which_is_named_as_enforcing_none() {
+async fn a_scope_restricts_a_released_member_which_is_named_if_it_enforces_none() {
     let fleet = &MixedFleet { scenario: Scenario::up(scopes::FLEET).await };
     let build = |process: &str| if process.starts_with("acme/") { Build::Released } else { Build::Current };
     for process in fleet.processes(&[Agent, Gateway, Dns, Sidecar]).iter().filter(|it| build(it) == Build::Released) {
@@ -191,5 +191,6 @@ async fn a_scope_restricts_a_released_member_which_is_named_as_enforcing_none() 
     }
     scopes::assert_enforced(&fleet.scenario, async |process| fleet.start(process, build(process)).await).await;
     let said = fleet.hubctl(Build::Current, &["cluster", "scope", "partner", "--may-import=shop"]).await.unwrap();
-    assert!(said.contains("scopes are not enforced by acme/agent"), "{said}");
+    let lacks_scopes = mixed::release().feature_level < 4;
+    assert_eq!(said.contains("scopes are not enforced by acme/agent"), lacks_scopes, "{said}");
 }
