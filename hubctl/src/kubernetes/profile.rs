@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 pub(crate) use fields::read_values;
+pub(crate) use gateways::STATUS_PORT;
 pub(crate) use read::{Request, read};
 
 /// A profile with the operator's changes. The default is what `join-cluster` alone installs.

@@ -1953,6 +1953,10 @@ spec:
     port: 443
     protocol: TCP
     targetPort: 8443
+  - name: status-port
+    port: 15021
+    protocol: TCP
+    targetPort: 15021
   selector:
     app.kubernetes.io/name: isthmus-istio-ingressgateway
   type: LoadBalancer

@@ -112,7 +112,7 @@ async fn a_gateway_is_deployed_changed_and_removed() {
     step("a listener is removed without a restart, and a mistake in the parameters deletes nothing");
     let remove = r#"[{"op": "remove", "path": "/spec/listeners/1"}]"#;
     scenario.sh(&format!("east -n shop patch gateways.gateway.networking.k8s.io web --type json -p '{remove}'")).await;
-    scenario.until("east -n shop get service web-isthmus -o 'jsonpath=[{.spec.ports[*].port}]'", "[80]").await;
+    scenario.until("east -n shop get service web-isthmus -o 'jsonpath=[{.spec.ports[*].port}]'", "[80 15021]").await;
     let patch = |text: &str| format!(r#"east -n shop patch configmap web -p '{{"data": {{"deployment": "{text}"}}}}'"#);
     scenario.sh(&patch("spec: {template: {spec: {hostNetwork: true}}}")).await;
     scenario.until(conditions, "Accepted=False InvalidParameters").await;

@@ -14,6 +14,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use mesh::CollectTree as _;
 use mesh::model::Labels;
 use serde_json::{Value, json};
+use telemetry::STATUS_PORT;
 
 use super::metadata::{MANAGED_BY, digest, is_harmless, is_inherited, is_reserved, object_name};
 use super::mirror::Part;
@@ -212,6 +213,12 @@ fn service(gateway: &ApiGateway, status: &GatewayStatus, metadata: &Value) -> Va
         let transport = if *is_udp { "UDP" } else { "TCP" };
         json!({"name": format!("{protocol}-{number}"), "port": number, "targetPort": number, "protocol": transport})
     };
+    let mut ports: Vec<_> = status.ports.iter().map(port).collect();
+    // No listener can have this number. Some clouds reject a load balancer with both TCP and UDP, so UDP alone stays alone.
+    if status.ports.keys().any(|it| !it.is_udp) {
+        ports.push(json!({"name": "status-port", "port": STATUS_PORT, "targetPort": STATUS_PORT, "protocol": "TCP"}));
+    }
+
     let mut metadata = metadata.clone();
     for (field, own) in [("labels", &gateway.metadata.labels), ("annotations", &gateway.metadata.annotations)] {
         for (key, value) in inherited(own.as_ref()) {
@@ -225,7 +232,7 @@ fn service(gateway: &ApiGateway, status: &GatewayStatus, metadata: &Value) -> Va
         "spec": {
             "type": metadata["annotations"][SERVICE_TYPE_ANNOTATION].as_str().unwrap_or(SERVICE_TYPES[0]),
             "selector": selector(gateway),
-            "ports": status.ports.iter().map(port).collect::<Vec<_>>(),
+            "ports": ports,
         },
     })
 }

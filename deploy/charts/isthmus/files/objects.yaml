@@ -1572,6 +1572,11 @@ Service the-gateway:
     name: the-gateway
     namespace: the-namespace
   spec:
+    ports:
+    - name: status-port
+      port: 15021
+      protocol: TCP
+      targetPort: 15021
     selector:
       app.kubernetes.io/name: isthmus-the-gateway
 PodDisruptionBudget the-gateway:

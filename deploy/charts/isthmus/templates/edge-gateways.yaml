@@ -14,6 +14,7 @@
   {{- end }}
 
   {{- $service := $own.Service }}
+  {{- $statusPort := first $service.spec.ports }}
   {{- $_ := set $service "spec" (set (deepCopy .service) "selector" $service.spec.selector) }}
   {{- $_ = merge $service.metadata.labels .labels }}
   {{- with .serviceAnnotations }}{{ $_ = set $service.metadata "annotations" . }}{{ end }}
@@ -34,6 +35,18 @@
   {{- end }}
   {{- $sorted := list }}
   {{- range $ports }}{{ $sorted = append $sorted . }}{{ end }}
+
+  {{- /* Load balancers check the health of an ingress gateway at the status port. */}}
+  {{- $needsStatusPort := eq .role "ingress" }}
+  {{- range $service.spec.ports }}
+    {{- if has 15021 (list (int .port) (int .targetPort)) }}{{ $needsStatusPort = false }}{{ end }}
+    {{- if eq (toString .name) "status-port" }}{{ $_ = set $statusPort "name" "port-15021" }}{{ end }}
+  {{- end }}
+  {{- if $needsStatusPort }}
+    {{- /* Kubernetes requires names as soon as a Service has two ports. */}}
+    {{- range $service.spec.ports }}{{ $_ = set . "name" (.name | default (printf "port-%d" (int .port))) }}{{ end }}
+    {{- $_ = set $service.spec "ports" (append ($service.spec.ports | default list) $statusPort) }}
+  {{- end }}
 
   {{- $spec := $own.Deployment.spec }}
   {{- $container := first $spec.template.spec.containers }}

@@ -270,3 +270,23 @@ fn a_service_port_for_15020_leads_to_the_health_check() {
     let service = objects.iter().find(|it| it["kind"] == "Service" && it["metadata"]["name"] == "edge").unwrap();
     assert_eq!(service["spec"]["ports"], json!([{"port": 15020, "targetPort": 15021}]));
 }
+
+#[test]
+#[ignore = "needs helm"]
+fn an_ingress_service_gets_the_health_port_once() {
+    for (ports, expected) in [
+        ("{port: 80, targetPort: 8080}", json!([["port-80", 80], ["status-port", 15021]])),
+        ("{name: status-port, port: 80, targetPort: 8080}", json!([["status-port", 80], ["port-15021", 15021]])),
+        ("{name: own, port: 15021, targetPort: 8080}", json!([["own", 15021]])),
+    ] {
+        let gateway =
+            format!("{{name: edge, namespace: b, role: ingress, labels: {{}}, service: {{ports: [{ports}]}}}}");
+        let values = format!("{{cluster: a, crds: false, edgeGateways: [{gateway}]}}");
+        let rendered = helm(&["template", "release"], "isthmus", &values).unwrap();
+
+        let objects: Vec<Value> = serde_saphyr::from_multiple(&rendered).unwrap();
+        let service = objects.iter().find(|it| it["kind"] == "Service" && it["metadata"]["name"] == "edge").unwrap();
+        let found = service["spec"]["ports"].as_array().unwrap().iter().map(|it| json!([it["name"], it["port"]]));
+        assert_eq!(Value::from_iter(found), expected, "{ports}");
+    }
+}

@@ -8,24 +8,27 @@ use k8s_openapi::api::autoscaling::v2::{
     CrossVersionObjectReference, HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec,
 };
 use k8s_openapi::api::core::v1::{
-    ConfigMap, ContainerPort, PodTemplateSpec, Service, ServiceAccount, ServiceSpec, Sysctl,
+    ConfigMap, ContainerPort, PodTemplateSpec, Service, ServiceAccount, ServicePort, ServiceSpec, Sysctl,
 };
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::CollectTree as _;
+use mesh::model::EdgeRole;
 
 use super::drain::{DRAIN_SECONDS, GatewayConfig};
 use super::parts::{PART_OF, config_map, name_label, profile_metadata, selector, service_account, to_map};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files};
 use super::rollout::{disruption_budget, placed, replaceable, strategy};
 use crate::kubernetes::object::Object;
-use crate::kubernetes::profile::{Autoscaling, EdgeGateway, Profile};
+use crate::kubernetes::profile::{Autoscaling, EdgeGateway, Profile, STATUS_PORT};
 use crate::kubernetes::settings::{MemberSettings, Workloads};
 
 /// The label of its pods, with `ingress` or `egress`.
 pub(crate) const ROLE_LABEL: &str = config::GATEWAY_ROLE_LABEL;
 const MTLS: u16 = 15008;
+/// Istio's name for the port of health checks.
+const STATUS_PORT_NAME: &str = "status-port";
 
 pub(super) fn objects(
     gateway: &EdgeGateway,
@@ -77,8 +80,27 @@ fn service(gateway: &EdgeGateway, mut metadata: ObjectMeta) -> Service {
     metadata.annotations = Some(gateway.service_annotations.clone()).filter(|annotations| !annotations.is_empty());
     metadata.labels =
         Some(gateway.labels.clone().into_iter().chain(metadata.labels.into_iter().flatten()).collect_tree());
-    let spec = ServiceSpec { selector: Some(name_label(&gateway.name)), ..gateway.service.clone() };
+
+    let mut spec = ServiceSpec { selector: Some(name_label(&gateway.name)), ..gateway.service.clone() };
+    if gateway.role == EdgeRole::Ingress {
+        add_status_port(spec.ports.get_or_insert_default());
+    }
     Service { metadata, spec: Some(spec), ..Service::default() }
+}
+
+/// Adds the port for the health checks of load balancers, unless a port has its number or leads to it. It comes last, so that
+/// the other ports keep their positions. The chart's `edge-gateways.yaml` does the same.
+fn add_status_port(ports: &mut Vec<ServicePort>) {
+    let number = i32::from(STATUS_PORT);
+    let target_port = Some(IntOrString::Int(number));
+    if ports.iter().any(|it| it.port == number || it.target_port == target_port) {
+        return;
+    }
+
+    let is_name_taken = ports.iter().any(|it| it.name.as_deref() == Some(STATUS_PORT_NAME));
+    let name = if is_name_taken { format!("port-{number}") } else { STATUS_PORT_NAME.to_owned() };
+    let protocol = Some("TCP".to_owned());
+    ports.push(ServicePort { name: Some(name), port: number, target_port, protocol, ..ServicePort::default() });
 }
 
 fn template(gateway: &EdgeGateway, image: &str, config: &GatewayConfig, all: &Workloads) -> PodTemplateSpec {
@@ -150,4 +172,49 @@ fn autoscaler(name: &str, autoscaling: &Autoscaling, metadata: ObjectMeta) -> Ho
         behavior: None,
     };
     HorizontalPodAutoscaler { metadata, spec, ..HorizontalPodAutoscaler::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::kubernetes::profile;
+    use crate::manifests::SourceText;
+
+    /// The name, number and target of each port, for the default ingress gateway and an egress gateway.
+    fn service_ports(ingress_ports: &Value) -> Vec<Value> {
+        let mut spec = json!({"components": {"egressGateways": [{"name": "istio-egressgateway", "enabled": true}]}});
+        if !ingress_ports.is_null() {
+            spec["components"]["ingressGateways"] = json!([{"k8s": {"service": {"ports": ingress_ports}}}]);
+        }
+        let text =
+            json!({"apiVersion": "install.istio.io/v1alpha1", "kind": "IstioOperator", "spec": spec}).to_string();
+        let request = profile::read(&[SourceText { source: "-".to_owned(), text }], &[]).unwrap();
+
+        let ports = |gateway| service(gateway, ObjectMeta::default()).spec.unwrap().ports.unwrap();
+        let describe = |it: ServicePort| json!([it.name, it.port, it.target_port]);
+        request.profile.edge_gateways.iter().map(|it| ports(it).into_iter().map(describe).collect()).collect()
+    }
+
+    #[test]
+    fn every_ingress_service_has_the_health_port_once() {
+        let status = json!(["status-port", 15021, 15021]);
+        let [ingress, egress] = service_ports(&Value::Null).try_into().unwrap();
+        assert_eq!(ingress, json!([["http2", 80, 8080], ["https", 443, 8443], status]));
+        assert!(!egress.to_string().contains("15021"), "{egress}");
+
+        for (listed, expected) in [
+            (json!([{"port": 81}]), json!([["port-81", 81, 81], status])),
+            (json!([{"port": 15021}]), json!([["port-15021", 15021, 15021]])),
+            (json!([{"port": 81, "targetPort": 15020}]), json!([["port-81", 81, 15021]])),
+            (json!([{"port": 15021, "targetPort": 81}]), json!([["port-15021", 15021, 81]])),
+            (
+                json!([{"name": "status-port", "port": 81}]),
+                json!([["status-port", 81, 81], ["port-15021", 15021, 15021]]),
+            ),
+        ] {
+            assert_eq!(service_ports(&listed)[0], expected, "{listed}");
+        }
+    }
 }

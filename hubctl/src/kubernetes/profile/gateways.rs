@@ -20,7 +20,7 @@ const MTLS_PORT: u16 = 15008;
 /// Older profiles use it for health checks. Here it also has debug pages, which no Service may expose.
 const ADMIN_PORT: u16 = 15020;
 /// Serves only the health check.
-const STATUS_PORT: u16 = 15021;
+pub(crate) const STATUS_PORT: u16 = 15021;
 /// The hint for a `targetPort` without effect.
 pub(super) const TARGET_PORT_HINT: &str = "port 15020 serves debug pages, so this Service port leads to the health check \
      on 15021 instead; scrape metrics from the pods";

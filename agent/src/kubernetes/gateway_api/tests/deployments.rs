@@ -40,7 +40,21 @@ fn a_listener_without_its_certificate_changes_only_the_service() {
     let before = Cluster::with(&[gateway()]).applied();
     let [service] = Cluster::with(&[vec![changed], before].concat()).applied().try_into().unwrap();
     let ports: Vec<_> = service["spec"]["ports"].as_array().unwrap().iter().map(|port| &port["name"]).collect();
-    assert_eq!(ports, ["http-80", "https-443"]);
+    assert_eq!(ports, ["http-80", "https-443", "status-port"]);
+}
+
+#[test]
+fn the_health_port_belongs_to_no_listener_and_is_left_out_of_a_service_for_udp() {
+    let ports_with = |listeners: Value| {
+        let mut gateway = gateway();
+        gateway["spec"]["listeners"] = listeners;
+        let service = Cluster::with(&[gateway]).applied().into_iter().find(|it| it["kind"] == "Service").unwrap();
+        Value::from_iter(service["spec"]["ports"].as_array().unwrap().iter().map(|it| it["name"].clone()))
+    };
+    let listener = |protocol: &str, port: u16| json!({"name": format!("l{port}"), "port": port, "protocol": protocol});
+
+    assert_eq!(ports_with(json!([listener("HTTP", 80), listener("HTTP", 15021)])), json!(["http-80", "status-port"]));
+    assert_eq!(ports_with(json!([listener("UDP", 53)])), json!(["udp-53"]));
 }
 
 #[test]
@@ -70,14 +84,16 @@ fn patches_change_the_listed_fields() {
     let containers = "[{name: istio-proxy, resources: {limits: {cpu: 4}}}]";
     let cluster = with_patches(json!({
         "deployment": format!("spec: {{replicas: 3, template: {{spec: {{containers: {containers}}}}}}}"),
-        "service": "spec: {type: NodePort, ports: [{port: 80, nodePort: 30080}, {port: 81, nodePort: 30081}]}",
+        "service": "spec: {type: NodePort, ports: [{port: 80, nodePort: 30080}, {port: 81, nodePort: 30081}, {port: 15021, nodePort: 30021}]}",
     }));
     let [_, deployment, service] = cluster.applied().try_into().unwrap();
     assert_eq!(deployment["spec"]["replicas"], 3);
     let container = &deployment["spec"]["template"]["spec"]["containers"][0];
     assert_eq!(container["resources"]["limits"], json!({"cpu": "4", "memory": "1Gi"}));
     let port = json!({"name": "http-80", "port": 80, "targetPort": 80, "protocol": "TCP", "nodePort": 30080});
-    assert_eq!((&service["spec"]["type"], &service["spec"]["ports"]), (&json!("NodePort"), &json!([port])));
+    let status =
+        json!({"name": "status-port", "port": 15021, "targetPort": 15021, "protocol": "TCP", "nodePort": 30021});
+    assert_eq!((&service["spec"]["type"], &service["spec"]["ports"]), (&json!("NodePort"), &json!([port, status])));
 }
 
 #[test]
