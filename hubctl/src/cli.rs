@@ -228,7 +228,7 @@ pub(crate) struct Drain {
     /// Evacuate the cluster: also move its own callers and the visitors of its ingress gateways
     #[arg(long)]
     pub(crate) all: bool,
-    /// Evacuate even if the other clusters lack AuthorizationPolicies of this one
+    /// Evacuate even if the other clusters lack AuthorizationPolicies of this one, or all other clusters with ingress gateways are evacuated
     #[arg(long, requires = "all")]
     pub(crate) force: bool,
     /// Change nothing, and show which services would fail if the cluster were switched off

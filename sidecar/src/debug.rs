@@ -3,7 +3,7 @@
 use std::future::ready;
 
 use admin_api::Failure;
-use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetView, ProxyView, RequestQuery};
+use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetStreams, GetView, ProxyView, RequestQuery};
 use admin_api::sidecar::{Authorize, GetPlainText};
 use discovery::Client;
 use mesh::request::PortScope;
@@ -27,9 +27,11 @@ pub(crate) fn admin_api(
     let (explained, explaining) = (client.clone(), outbound.clone());
     let (authorized, viewed) = (client.clone(), client.clone());
     let (pooled, endpoints) = (outbound.clone(), outbound.clone());
+    let streaming = outbound.clone();
     let inbound = inbound.clone();
     Admin::new(registry, readiness)
         .document(move |GetPlainText| ready(inbound.plain_text_clients()))
+        .document(move |GetStreams| ready(streaming.streams()))
         .document(move |Explain(query)| {
             let (client, outbound) = (explained.clone(), explaining.clone());
             async move { explain(&client, &outbound, scope, &query).await.into() }

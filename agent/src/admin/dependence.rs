@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use admin_api::agent::{Dependence, ServiceDependence};
+use admin_api::agent::{Dependence, IngressDependence, ServiceDependence};
 use config::{GATEWAY_ROLE_LABEL, SharedInventory};
 use discovery::Kind;
 use discovery::server::Snapshot;
 use mesh::CollectTree as _;
-use mesh::model::{ClusterName, Labels, Service, View};
+use mesh::model::{ClusterName, Labels, Service, View, Workload};
+use mesh::request::{GatewayBackends, Visitors};
 
 use super::restrictions::Policies;
 
@@ -17,7 +18,9 @@ pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster
     let cluster: ClusterName = if cluster.is_empty() { own.cluster.clone() } else { cluster.parse().ok()? };
     own.evacuation = (own.cluster == cluster).then_some(0);
     let drained = view.clusters.values().filter(|it| it.share_percent < 100).map(|it| it.name.to_string()).collect();
-    let mut document = Dependence { drained, ..Dependence::default() };
+    let relay_clients = view.clusters.values().filter(|it| it.peering.is_relay_client);
+    let relay_for = Some(relay_clients.map(|it| it.name.to_string()).collect());
+    let mut document = Dependence { drained, relay_for, ..Dependence::default() };
     let policies = Policies::of(inventory);
     for (name, service) in view.services.iter().filter(|(_, it)| !is_gateway(it)) {
         let ready = service.endpoints.iter().filter(|it| it.ready).count();
@@ -41,8 +44,26 @@ pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster
         for (service, obstacle) in mesh::request::gateway_obstacles(&view, &cluster) {
             document.services.entry(service.to_string()).and_modify(|row| _ = row.obstacle.get_or_insert(obstacle));
         }
+        if view.cluster() == Some(&cluster) && !is_egress(gateway) {
+            document.ingress.extend(ingress_dependence(&view, gateway));
+        }
     }
     Some(document)
+}
+
+/// `None` if the gateway's visitors have another cluster. The agent knows no paths, so it goes by the leases.
+fn ingress_dependence(view: &View, gateway: &Workload) -> Option<IngressDependence> {
+    let obstacle = match GatewayBackends::of(view).visitors(view, |_| None) {
+        Visitors::Leave => return None,
+        Visitors::LeaveUnverified => None,
+        Visitors::Stay(why) => Some(why.to_string()),
+    };
+    Some(IngressDependence { gateway: format!("{}/{}", gateway.namespace, gateway.name), obstacle })
+}
+
+fn is_egress(gateway: &Workload) -> bool {
+    let role = gateway.labels.get(GATEWAY_ROLE_LABEL).or_else(|| gateway.labels.get("istio"));
+    role.is_some_and(|it| it.contains("egress"))
 }
 
 /// Its visitors are moved by a load balancer.

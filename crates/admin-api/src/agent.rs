@@ -10,7 +10,7 @@ mod trust;
 
 use crate::route::route;
 use crate::view::MeshIdentity;
-pub use dependence::{Dependence, GetDependence, Restriction, ServiceDependence};
+pub use dependence::{Dependence, GetDependence, IngressDependence, Restriction, ServiceDependence};
 pub use discovery::{Addresses, Client, Clients, Progress, Snapshot, VirtualPort};
 pub use exports::{
     Condition, Export, ExportContent, ExportedWeights, Exports, Gateway, GatewaySet, Group, SplitWeight,

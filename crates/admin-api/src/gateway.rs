@@ -34,6 +34,10 @@ route! {
     GetReverseConnections, "/debug/reverse-connections", Vec<ReverseRow>
 }
 route! {
+    /// The clusters between which this gateway relays a tunnel now. Gateways before 0.6.0 lack this route.
+    GetRelayedTunnels, "/debug/relayed-tunnels", Vec<RelayedRow>
+}
+route! {
     /// The state of each other cluster.
     GetClusters, "/debug/clusters", Vec<ClusterRow>
 }
@@ -104,6 +108,16 @@ pub struct ReverseRow {
     pub transport: Option<Open<Transport>>,
     /// Why there is none.
     pub last_error: Option<String>,
+}
+
+/// Two outbound-only clusters with an open tunnel through this gateway. A relay cannot see the flows in a tunnel.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RelayedRow {
+    /// The cluster of the clients.
+    pub from: String,
+    /// The cluster of the servers.
+    pub to: String,
 }
 
 /// One connection of a path.

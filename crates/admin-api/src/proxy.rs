@@ -7,6 +7,7 @@ mod explain;
 use serde::{Deserialize, Serialize};
 
 use crate::lenient::present;
+use crate::live::{Observer, Peer};
 use crate::raw::Raw;
 use crate::route::route;
 use crate::view::View;
@@ -28,6 +29,10 @@ route! {
 route! {
     /// The open outbound connections.
     GetPools, "/debug/pools", Vec<PoolEntry>
+}
+route! {
+    /// The WebSockets, gRPC calls and streamed responses that are open. Proxies before 0.6.0 lack this route.
+    GetStreams, "/debug/streams", Vec<StreamRow>
 }
 
 /// A proxy's configuration and its age.
@@ -73,4 +78,23 @@ pub struct PoolEntry {
     pub path: String,
     /// Requests and flows in flight on it.
     pub active: usize,
+}
+
+/// The open streams from one workload to another. Live traffic counts a stream only when it ends.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StreamRow {
+    /// The end at which the proxy is.
+    pub observer: Observer,
+    /// The client.
+    pub source: Peer,
+    /// The server.
+    pub destination: Peer,
+    /// `<namespace>/<name>`; empty if the streams are for no service.
+    pub service: String,
+    /// Whether client and server have authenticated with mutual TLS.
+    pub mtls: bool,
+    /// The number of open streams.
+    pub open: u64,
+    /// The time since any of them last carried data. A WebSocket reports its data up to 10 seconds late.
+    pub idle_seconds: u64,
 }

@@ -144,6 +144,13 @@ impl Mesh {
         self
     }
 
+    /// Makes a cluster reachable only through relays.
+    pub(crate) fn relayed(mut self, name: &str, relays: &[&str]) -> Self {
+        let remote = Arc::make_mut(self.view.clusters.get_mut(&cluster(name)).unwrap());
+        remote.peering.reach = Reach::Relayed(relays.iter().map(|it| cluster(it)).collect());
+        self
+    }
+
     pub(crate) fn draining(mut self, name: &str, share_percent: u32) -> Self {
         let mut remote = self.view.clusters[&cluster(name)].as_ref().clone();
         remote.share_percent = share_percent;

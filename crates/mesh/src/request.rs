@@ -73,10 +73,11 @@ pub use retry::stale_target::{StaleTarget, pause_after_stale_target, propagation
 pub use retry::upstream_wait::{NoHealthyUpstream, UpstreamWait, wait_for_healthy_upstream};
 pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, Dependence, ENVOY_HEADER_PREFIX, EntryPoint,
-    InjectedFault, Inspection, LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, ResumedSession,
-    RouteDecision, RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier, abandoned_session, apply_cors,
-    apply_headers, cors, dependence, gateway_obstacles, has_address, header_operations, inspection, must_reroute,
-    retarget, rewrite, route, route_call, route_check, route_to, session_after, session_cookie, turns_visitors_away,
+    GatewayBackends, InjectedFault, Inspection, LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits,
+    ResumedSession, RouteDecision, RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier, Visitors,
+    WhyVisitorsStay, abandoned_session, apply_cors, apply_headers, cors, dependence, gateway_obstacles, has_address,
+    header_operations, inspection, must_reroute, retarget, rewrite, route, route_call, route_check, route_to,
+    session_after, session_cookie,
 };
 pub use spillover::detour::{Detour, DetourFacts, SpillBudget};
 pub use spillover::local_share::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};

@@ -11,8 +11,10 @@ pub mod debug;
 mod decide;
 mod explain;
 mod flows;
+mod kept_backends;
 mod remote;
 mod requests;
+mod serving;
 mod sessions;
 mod target_key;
 mod targets;
@@ -47,6 +49,7 @@ use crate::transport::resolve::Resolve;
 pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext, gateway_source};
 pub use flows::datagrams::REFUSED_FOR;
 
+use kept_backends::KeptBackends;
 use remote::dialer::RemoteDialer;
 use remote::flows::RemoteFlows;
 use remote::path_events::on_path_event;
@@ -103,6 +106,7 @@ pub(crate) struct Engine {
     pending_checks: PendingChecks,
     /// The workload in records, by its identity.
     own_party: PerView<Option<SpiffeId>, Party>,
+    backends: KeptBackends,
 }
 
 /// Mirrored requests in flight at once.
@@ -173,6 +177,7 @@ impl Outbound {
             route_checks: OnceLock::new(),
             pending_checks: PendingChecks::default(),
             own_party: PerView::default(),
+            backends: KeptBackends::default(),
             config,
         });
         telemetry::spawn(sweep_pools(

@@ -121,6 +121,7 @@ pub(crate) async fn forward_upgrade(
             })
         }));
     }
+    record.list_as_stream();
     let server = hyper::upgrade::on(&mut response);
     telemetry::spawn(async move {
         join(client, (server, abort_server), record, denied).await;
@@ -164,7 +165,7 @@ fn client_stream(request: &mut Request<Body>) -> ClientStream {
 async fn join(
     client: ClientStream,
     (server, abort_server): (hyper::upgrade::OnUpgrade, CancellationToken),
-    record: OpenRecord,
+    mut record: OpenRecord,
     denied: UntilDenied,
 ) {
     let client = async { client.await.map_err(|error| BodyOutcome::Broken(Failure::Cancelled, error)) };
@@ -176,13 +177,13 @@ async fn join(
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
     let mut server = TokioIo::new(server);
     let share = record.share();
-    let (copied, denied) = copy_reporting(&mut *client, &mut server, &share, None, drop, denied).await;
+    let activity = record.list_as_stream().clone();
+    let (copied, denied) = copy_reporting(&mut *client, &mut server, &share, None, |_| activity.note(), denied).await;
     if copied.error.is_some() {
         client.abort();
         abort_server.cancel();
     }
     drop((client, server));
-    let mut record = record;
     record.count_received(move || copied.a_to_b);
     let error = copied.error.filter(|_| denied.is_none());
     if let Some(denied) = denied {

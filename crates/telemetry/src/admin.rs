@@ -61,6 +61,7 @@ type HandlerFuture = Pin<Box<dyn Future<Output = String> + Send>>;
 type Handler = Arc<dyn Fn(Query) -> HandlerFuture + Send + Sync>;
 type SubtreeFuture = Pin<Box<dyn Future<Output = (StatusCode, String)> + Send>>;
 type SubtreeHandler = Arc<dyn Fn(String, HeaderMap) -> SubtreeFuture + Send + Sync>;
+type ServingCheck = Arc<dyn Fn() -> Pin<Box<dyn Future<Output = bool> + Send>> + Send + Sync>;
 type MergeFuture = Pin<Box<dyn Future<Output = (Format, MetricsText)> + Send>>;
 type Merge = Arc<dyn Fn(HeaderMap, Format) -> MergeFuture + Send + Sync>;
 
@@ -72,7 +73,7 @@ pub struct Admin {
     routes: BTreeMap<&'static str, Handler>,
     subtrees: BTreeMap<&'static str, SubtreeHandler>,
     merge: Option<Merge>,
-    is_evacuated: Option<Arc<dyn Fn() -> bool + Send + Sync>>,
+    is_evacuated: Option<ServingCheck>,
     access: Access,
 }
 
@@ -127,10 +128,15 @@ impl Admin {
         Self { access: Access::ReadAndQuit, ..self }
     }
 
-    /// Adds `/healthz/serving`, which fails like `/healthz/ready` and also in an evacuation.
+    /// Adds `/healthz/serving`, which fails like `/healthz/ready` and also while `is_evacuated` returns true. That function
+    /// limits its own time.
     #[must_use]
-    pub fn with_serving(self, is_evacuated: impl Fn() -> bool + Send + Sync + 'static) -> Self {
-        Self { is_evacuated: Some(Arc::new(is_evacuated)), ..self }
+    pub fn with_serving<F, A>(self, is_evacuated: F) -> Self
+    where
+        F: Fn() -> A + Send + Sync + 'static,
+        A: Future<Output = bool> + Send + 'static,
+    {
+        Self { is_evacuated: Some(Arc::new(move || Box::pin(is_evacuated()))), ..self }
     }
 
     /// Serves only the health paths. The process does not depend on it, so a port that is taken is only a warning.
@@ -292,7 +298,10 @@ impl AdminService {
             (STATUS_PATH, &Method::GET | &Method::HEAD, _) => return self.ready(),
             // HAProxy checks with OPTIONS by default.
             (SERVING_PATH, &Method::GET | &Method::HEAD | &Method::OPTIONS, _) if self.admin.is_evacuated.is_some() => {
-                let is_evacuated = self.admin.is_evacuated.as_ref().is_some_and(|ask| ask());
+                let is_evacuated = match &self.admin.is_evacuated {
+                    Some(ask) => ask().await,
+                    None => false,
+                };
                 return self.health("serving", is_evacuated.then_some("the cluster is evacuated"));
             }
             (_, _, Access::Status) => return response(StatusCode::NOT_FOUND, TEXT, "not found\n".to_owned()),
@@ -500,12 +509,19 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_status_listener_shows_nothing_but_readiness() {
-        let admin = Admin { access: Access::Status, ..Admin::new(Registry::default(), Readiness::new()) };
-        let address = start(admin, &Shutdown::manual()).await;
-        for (path, expected) in [("/healthz/ready", 200), ("/metrics", 404), ("/debug", 404)] {
-            assert_eq!(ask(address, "GET", path).await.0, expected, "{path}");
+    async fn the_status_listener_shows_nothing_but_health() {
+        let admin = Admin::new(Registry::default(), Readiness::new())
+            .route("/debug/view", |_| async { json!({}) })
+            .subtree("/app/", |_, _| async { (StatusCode::OK, String::new()) })
+            .with_serving(|| async { true });
+        let address = start(Admin { access: Access::Status, ..admin }, &Shutdown::manual()).await;
+
+        assert_eq!(ask(address, "GET", STATUS_PATH).await.0, 200);
+        assert_eq!(ask(address, "GET", SERVING_PATH).await.0, 503);
+        for path in ["/metrics", "/stats/prometheus", "/debug", "/debug/view", "/app/a", "/healthz/../metrics"] {
+            assert_eq!(ask(address, "GET", path).await.0, 404, "{path}");
         }
+        assert_eq!(ask(address, "POST", QUIT_PATH).await.0, 404);
     }
 
     #[tokio::test]

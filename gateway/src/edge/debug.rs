@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use admin_api::edge::GetListeners;
-use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetView, ProxyView, RequestQuery};
+use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetStreams, GetView, ProxyView, RequestQuery};
 use admin_api::{Failure, Raw};
 use mesh::model::{Listener, ServerTlsMode};
 use mesh::request::{EXTERNAL_ADDRESS, client_scheme, remote_ip};
@@ -26,8 +26,13 @@ impl Edge {
         let [listed, viewed, ranked, pooled] = [self.clone(), self.clone(), self.clone(), self.clone()];
         let explaining = self.clone();
         let checked = self.clone();
+        let streaming = self.clone();
         admin
-            .with_serving(move || checked.outbound.turns_visitors_away())
+            .with_serving(move || {
+                let outbound = checked.outbound.clone();
+                async move { outbound.turns_visitors_away().await }
+            })
+            .document(move |GetStreams| ready(streaming.outbound.streams()))
             .document(move |Explain(query)| {
                 let edge = explaining.clone();
                 async move { edge.explain(&query).await.into() }

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use admin_api::gateway::{GetClusters, GetListeners, GetPaths, GetReverseConnections, GetView};
+use admin_api::gateway::{GetClusters, GetListeners, GetPaths, GetRelayedTunnels, GetReverseConnections, GetView};
 use discovery::{Client, ClientConfig, Role, TrafficReporter};
 use identity::Credentials;
 use identity::bootstrap::Credential;
@@ -309,7 +309,9 @@ impl RunningGateway {
         let view = Arc::clone(&self.context);
         let context = Arc::clone(&self.context);
         let reverse = self.reverse.clone();
+        let relaying = Arc::clone(&self.context);
         admin
+            .document(move |GetRelayedTunnels| ready(relaying.relayed_rows()))
             .document(move |GetReverseConnections| ready(reverse.rows()))
             .document(move |GetPaths { probe }| {
                 let paths = Arc::clone(&paths.paths);

@@ -1,6 +1,11 @@
 //! `hubctl drain`: moves the callers of other clusters away from a cluster, or with `--all` every caller.
 
+mod callers;
 mod forecast;
+mod open;
+mod remains;
+mod sites;
+mod times;
 mod wait;
 
 use std::time::Duration;
@@ -20,7 +25,7 @@ use crate::context::Context;
 use crate::installation::{Cluster, Installation};
 use crate::output::{self, note};
 use forecast::Forecast;
-use wait::PATIENCE;
+use times::PATIENCE;
 
 /// How long an agent may take to answer.
 const AGENT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -39,6 +44,9 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
     if options.wait && !context.has_installation() {
         context.installation().await?;
     }
+    if options.all && !options.force {
+        sites::check_other_site(context, &client, cluster.as_str()).await?;
+    }
     if options.all {
         Box::pin(check_evacuation(context, &cluster, options.force)).await?;
     }
@@ -53,6 +61,7 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
         if !context.output.is_document() {
             remains.print()?;
         }
+        remains.incomplete.iter().for_each(|gap| note(&format!("warning: {gap}")));
         note(&remains.conclusion(cluster.as_str()));
         document["idle"] = is_done.into();
         document["remaining"] = serde_json::to_value(remains)?;
@@ -109,7 +118,9 @@ fn announce(cluster: &ClusterName, Drain { over, all, drill, .. }: &Drain) {
          serve"
     ));
     if *all {
-        note("its own callers move too, and its ingress gateways fail /healthz/serving");
+        note(
+            "its own callers move too, and its ingress gateways fail /healthz/serving while another cluster can serve their routes",
+        );
     } else {
         note("its own callers and visitors stay; to move them too, add --all");
     }
@@ -119,15 +130,22 @@ fn announce(cluster: &ClusterName, Drain { over, all, drill, .. }: &Drain) {
     note(&format!("run `hubctl clusters` to see the progress, or `hubctl undrain {cluster}` to stop draining"));
 }
 
-/// Exit code 1 if the answer is incomplete.
+/// Exit code 1 if the outcomes of the services are incomplete.
 async fn dry_run(context: &Context, cluster: &ClusterName) -> Result<u8> {
-    let forecast = forecast(context, &context.partial_installation().await?, cluster, AGENT_TIMEOUT).await?;
+    let installation = context.partial_installation().await?;
+    let mut forecast = forecast(context, &installation, cluster, AGENT_TIMEOUT).await?;
+    if let Ok(own) = installation.cluster(cluster.as_str()) {
+        let streams = open::streams(own, true).await;
+        forecast.open_streams = callers::rows(streams.found.open);
+        forecast.incomplete.extend(streams.gap);
+    }
+
     output::print(context.output, &forecast.table(), &forecast)?;
     forecast.warnings().iter().for_each(|line| note(line));
-    if forecast.failing.is_empty() && forecast.unanswered.is_empty() {
+    if forecast.failing.is_empty() && forecast.is_complete() {
         note(&format!("no service fails if {cluster} is switched off"));
     }
-    Ok(u8::from(!forecast.unanswered.is_empty()))
+    Ok(u8::from(!forecast.is_complete()))
 }
 
 async fn forecast(

@@ -69,6 +69,13 @@ pub(super) async fn members(client: &HubClient) -> Result<Vec<String>> {
     Ok(records(client).await?.into_iter().map(|cluster| cluster.name).collect())
 }
 
+/// The names of the members that are evacuated.
+pub(super) async fn evacuated(client: &HubClient) -> Result<Vec<String>> {
+    let request = ReadRequest { kind: Kind::Drain.into(), cluster: String::new(), stale: false };
+    let drains = of_kind::<Drain>(&client.read(request).await?.resources, Kind::Drain)?;
+    Ok(drains.into_iter().filter(|(.., drain)| drain.all).map(|(cluster, ..)| cluster).collect())
+}
+
 /// The record of one member among all.
 pub(super) fn record_of<'a>(records: &'a [Cluster], name: &ClusterName) -> Result<&'a Cluster> {
     records

@@ -15,6 +15,7 @@ mod demo;
 mod differential;
 mod docs_examples;
 mod envoy_edges;
+mod evacuation;
 mod exported_routing;
 mod failing_store;
 mod foreign;

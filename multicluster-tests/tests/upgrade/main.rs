@@ -194,3 +194,19 @@ async fn a_scope_restricts_a_released_member_which_is_named_if_it_enforces_none(
     let lacks_scopes = mixed::release().feature_level < 4;
     assert_eq!(said.contains("scopes are not enforced by acme/agent"), lacks_scopes, "{said}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_dry_run_of_an_evacuation_says_what_released_processes_cannot_tell() {
+    let fleet = &MixedFleet { scenario: Scenario::up(multicluster_tests::SMALL).await };
+    let dry_run = async || fleet.hubctl(Build::Current, &["drain", "west", "--all", "--dry-run"]).await;
+    let is_older =
+        Vec::from_iter(mixed::release().version.split('.').map(|it| it.parse::<u32>().unwrap())) < vec![0, 6];
+
+    fleet.replace("west/reviews-1/sidecar", Build::Released).await;
+    let said = dry_run().await.unwrap();
+    assert_eq!(said.contains("the list of WebSockets and streams is incomplete: 1 of"), is_older, "{said}");
+
+    fleet.replace("east/agent", Build::Released).await;
+    let said = dry_run().await;
+    assert_eq!(said.as_ref().is_err_and(|it| it.contains("the result is incomplete: east")), is_older, "{said:?}");
+}

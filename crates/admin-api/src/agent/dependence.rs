@@ -39,6 +39,10 @@ pub struct Dependence {
     pub drained: Vec<String>,
     /// The AuthorizationPolicies on the pods of each exported or imported Service in the agent's own cluster.
     pub restrictions: BTreeMap<String, Vec<Restriction>>,
+    /// The clusters for which the agent's own cluster relays. Agents before 0.6.0 omit it, and ignore relays and caps.
+    pub relay_for: Option<Vec<String>>,
+    /// The ingress gateways whose visitors are not known to have another cluster. Only for the agent's own cluster.
+    pub ingress: Vec<IngressDependence>,
 }
 
 /// An AuthorizationPolicy that keeps some requests from a service.
@@ -65,4 +69,15 @@ pub struct ServiceDependence {
     pub global: bool,
     /// Whether callers dial single pods.
     pub headless: bool,
+}
+
+/// What the health check of one ingress gateway would answer in an evacuation.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+pub struct IngressDependence {
+    /// `<namespace>/<pod>`.
+    pub gateway: String,
+    /// Why it would keep passing the check. Without a reason it would fail the check, although no export shows that another
+    /// cluster serves its routes.
+    pub obstacle: Option<String>,
 }

@@ -37,6 +37,7 @@ mod rollout;
 mod rules;
 mod scope;
 mod server_identity;
+mod serving;
 mod sessions;
 mod splits;
 mod targets;
@@ -57,12 +58,13 @@ pub use decision::{
     ServiceScope, SetCookie,
 };
 pub use edits::{RequestEdits, apply_headers, header_operations, rewrite};
-pub use evacuation::{Dependence, dependence, gateway_obstacles, turns_visitors_away};
+pub use evacuation::{Dependence, dependence, gateway_obstacles};
 pub use index::has_address;
 pub use inspection::{Inspection, inspection};
 pub use newer_view::{must_reroute, retarget};
 pub use request::{EntryPoint, RouteRequest};
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
+pub use serving::{GatewayBackends, Visitors, WhyVisitorsStay};
 pub use sessions::{abandoned_session, session_after, session_cookie};
 pub use tier::{Target, Tier};
 

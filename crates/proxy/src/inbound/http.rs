@@ -198,6 +198,10 @@ impl Engine {
             response_headers.apply(response.headers_mut());
             return response;
         }
+        if grpc {
+            // A server may send no headers until its first message, or until the client's last.
+            record.list_as_stream();
+        }
         load.begin();
         let oversize = Oversize::of(request.extensions());
         // `select!` would copy it.

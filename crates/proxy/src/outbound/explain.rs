@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use admin_api::proxy::{Division, EndpointRow, PoolEntry};
+use admin_api::proxy::{Division, EndpointRow, PoolEntry, StreamRow};
 use mesh::request::{ConnectionFacts, EntryPoint, RouteDecision};
 
 use super::Outbound;
@@ -101,14 +101,9 @@ impl Outbound {
         })
     }
 
-    /// Whether load balancers should send visitors to other clusters.
-    pub fn turns_visitors_away(&self) -> bool {
-        let view = self.0.view();
-        let gateways = &self.0.remote_dialer.gateways;
-        if view.evacuation().is_some() {
-            gateways.follow_reports(&view);
-        }
-        mesh::request::turns_visitors_away(&view, |cluster| gateways.has_path(cluster))
+    /// The open streams of the whole proxy, in both directions.
+    pub fn streams(&self) -> Vec<StreamRow> {
+        self.0.config.recorder.live.open_streams()
     }
 
     /// The connections that are open, for the debug pages.

@@ -13,7 +13,7 @@ mod move_count;
 mod open;
 mod otlp;
 mod outcome;
-mod party;
+pub(crate) mod party;
 pub(crate) mod record;
 mod record_telemetry;
 pub(crate) mod workload_metadata;

@@ -1,6 +1,7 @@
-//! Live traffic (ADR 22): the counts that a proxy reports to its agent, and taps.
+//! Live traffic (ADR 22): the counts that a proxy reports to its agent, open streams, and taps.
 
 mod edge;
+mod streams;
 mod tally;
 mod tap;
 
@@ -8,10 +9,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::live::EdgeCounts;
+use admin_api::proxy::StreamRow;
 
 use super::access::record::Record;
 use crate::error::flag;
 use edge::Class;
+use streams::Streams;
+pub(crate) use streams::{Activity, Listing};
 use tally::Tally;
 use tap::Taps;
 
@@ -19,6 +23,7 @@ use tap::Taps;
 #[derive(Default)]
 pub struct Live {
     tally: Tally,
+    streams: Streams,
     taps: Arc<Taps>,
 }
 
@@ -26,6 +31,15 @@ impl Live {
     /// What happened since the previous call.
     pub fn take(&self) -> Vec<EdgeCounts> {
         self.tally.take()
+    }
+
+    /// The WebSockets, gRPC calls and streamed responses that are open.
+    pub fn open_streams(&self) -> Vec<StreamRow> {
+        self.streams.rows()
+    }
+
+    pub(super) fn stream_opened(&self, record: &Record, activity: &Activity) -> Listing {
+        self.streams.list(record, activity)
     }
 
     /// What the control listener calls to start a tap.

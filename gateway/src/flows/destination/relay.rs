@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use admin_api::gateway::RelayedRow;
 use api::tunnel::{Accepted, RelayTarget};
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
 use mesh::timers::HANDSHAKE_TIMEOUT;
@@ -40,6 +41,17 @@ struct Onward {
     share: TunnelShare,
     _flow: FlowGuard,
     _permit: QuotaPermit<(ClusterName, ClusterName, String)>,
+}
+
+impl Context {
+    /// The pairs of clusters that have a tunnel through this gateway.
+    pub(crate) fn relayed_rows(&self) -> Vec<RelayedRow> {
+        let tunnels = self.relayed_tunnels.holders(|_| true).into_iter();
+        let mut rows: Vec<_> =
+            tunnels.map(|(from, to, _)| RelayedRow { from: from.to_string(), to: to.to_string() }).collect();
+        rows.dedup();
+        rows
+    }
 }
 
 fn is_allowed(view: &View, from: &ClusterName, to: &ClusterName) -> bool {

@@ -2,24 +2,35 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use admin_api::agent::Dependence;
+use admin_api::agent::{Dependence, IngressDependence};
 use mesh::CollectTree as _;
-use mesh::model::SYSTEM_NAMESPACE;
 use serde::Serialize;
 
+use super::callers::{Caller, is_infrastructure};
 use crate::output::Table;
 
 /// The most services that a warning names.
 const NAMED_MAX: usize = 10;
 
 #[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(super) struct Forecast {
     cluster: String,
     /// The services that fail without the cluster.
     pub(super) failing: Vec<String>,
     services: Vec<ServiceForecast>,
     /// The clusters whose callers are not covered.
-    pub(super) unanswered: Vec<String>,
+    unanswered: Vec<String>,
+    /// The clusters whose agents ignore relays, caps and ingress gateways.
+    outdated: Vec<String>,
+    /// The clusters that use the cluster as a relay.
+    relay_for: Vec<String>,
+    /// The ingress gateways whose visitors are not known to have another cluster.
+    ingress: Vec<IngressDependence>,
+    /// The WebSockets and streams that the cluster serves now. They do not move.
+    pub(super) open_streams: Vec<Caller>,
+    /// Why that list may be incomplete.
+    pub(super) incomplete: Vec<String>,
     /// Other clusters that may be about to be switched off too.
     drained: Vec<String>,
     /// The policies that the cluster's own callers would escape.
@@ -57,7 +68,17 @@ impl Forecast {
         services.sort_by_key(|it| it.outcome);
         let drained: BTreeSet<_> =
             known.iter().flat_map(|(_, it)| &it.drained).filter(|it| *it != cluster).collect_tree();
+        let own = answers.get(cluster).and_then(Option::as_ref);
         Self {
+            outdated: known
+                .iter()
+                .filter(|(_, it)| it.relay_for.is_none())
+                .map(|(name, _)| (*name).to_owned())
+                .collect(),
+            relay_for: own.and_then(|it| it.relay_for.clone()).unwrap_or_default(),
+            ingress: own.map(|it| it.ingress.clone()).unwrap_or_default(),
+            open_streams: Vec::new(),
+            incomplete: Vec::new(),
             drained: drained.into_iter().cloned().collect(),
             cluster: cluster.to_owned(),
             unprotected: missing_policies(cluster, &known),
@@ -65,6 +86,11 @@ impl Forecast {
             services,
             unanswered: answers.iter().filter(|(_, it)| it.is_none()).map(|(name, _)| name.clone()).collect(),
         }
+    }
+
+    /// Whether the outcomes cover the callers of all clusters.
+    pub(super) fn is_complete(&self) -> bool {
+        self.unanswered.is_empty() && self.outdated.is_empty()
     }
 
     pub(super) fn table(&self) -> Table {
@@ -79,10 +105,28 @@ impl Forecast {
     pub(super) fn warnings(&self) -> Vec<String> {
         let cluster = &self.cluster;
         let staying = self.services.iter().filter(|it| it.outcome == Outcome::Stays).map(|it| it.service.clone());
+        let kept = self.ingress.iter().filter_map(|it| Some(format!("{} ({})", it.gateway, it.obstacle.as_ref()?)));
+        let unverified = self.ingress.iter().filter(|it| it.obstacle.is_none()).map(|it| it.gateway.clone());
+        let streams = self.open_streams.iter().map(|it| format!("{} from {} to {}", it.count, it.caller, it.service));
+
         let lists = [
             (format!("these services fail if {cluster} is switched off"), &self.failing),
             (format!("calls to these services stay in {cluster}"), &staying.collect()),
             (format!("other clusters lack AuthorizationPolicies of {cluster}"), &self.unprotected),
+            ("these ingress gateways keep passing /healthz/serving".to_owned(), &kept.collect()),
+            (
+                "no backend of these ingress gateways runs both here and in a cluster that exports it, so /healthz/serving may miss the \
+                 loss of the other site"
+                    .to_owned(),
+                &unverified.collect(),
+            ),
+            (format!("{cluster} stays a relay for these clusters until it is switched off"), &self.relay_for),
+            ("open WebSockets and streams do not move".to_owned(), &streams.collect()),
+            (
+                "the agents of these clusters are older than 0.6.0 and ignore relays and caps, so the result is incomplete"
+                    .to_owned(),
+                &self.outdated,
+            ),
             ("the remaining pods include those of clusters that are drained too".to_owned(), &self.drained),
             (
                 "the agents of these clusters are unreachable or older than 0.5.0, so the result is incomplete"
@@ -95,7 +139,7 @@ impl Forecast {
             let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
             (!names.is_empty()).then(|| format!("warning: {text}: {}{more}", named.join(", ")))
         };
-        lists.into_iter().filter_map(line).collect()
+        lists.into_iter().filter_map(line).chain(self.incomplete.iter().map(|gap| format!("warning: {gap}"))).collect()
     }
 }
 
@@ -141,12 +185,6 @@ fn judge(service: &str, cluster: &str, answers: &[(&str, &Dependence)]) -> Servi
     ServiceForecast { service: service.to_owned(), outcome, pods: own_pods, remaining_pods, why }
 }
 
-/// Whether every cluster needs this Service for as long as it runs.
-pub(super) fn is_infrastructure(service: &str) -> bool {
-    let namespace = service.split('/').next().unwrap_or_default();
-    service == "default/kubernetes" || ["kube-system", SYSTEM_NAMESPACE].contains(&namespace)
-}
-
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -168,5 +206,18 @@ mod tests {
         assert_eq!(Vec::from_iter(rows), ["a/db Fails 0", "a/pinned Fails 2", "a/cache Stays 1", "a/api Moves 3"]);
         assert_eq!(forecast.unanswered, ["south"]);
         assert_eq!(forecast.drained, ["north"]);
+    }
+
+    #[test]
+    fn an_agent_that_ignores_relays_makes_the_result_incomplete() {
+        let forecast = |west| {
+            let answers = json!({"east": {"relayFor": ["west"]}, "west": west});
+            Forecast::of("east", &serde_json::from_value(answers).unwrap())
+        };
+        assert!(forecast(json!({"relayFor": []})).is_complete());
+
+        let with_old_agent = forecast(json!({}));
+        assert!(!with_old_agent.is_complete());
+        assert!(with_old_agent.warnings().iter().any(|it| it.ends_with("the result is incomplete: west")));
     }
 }

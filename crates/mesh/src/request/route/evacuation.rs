@@ -1,4 +1,4 @@
-//! Whether a cluster can be left: by the callers of a service, and by the visitors of its gateways.
+//! How the callers of a service depend on one cluster, for the dry run of an evacuation.
 
 use std::collections::BTreeMap;
 
@@ -10,67 +10,64 @@ use super::tier::Target;
 use super::weighted::route_to_destination;
 use super::{EntryPoint, RouteRequest, clusters, destination};
 use crate::model::{
-    ClusterMode, ClusterName, Destination, Host, HostRoutes, HttpAction, MESH_GATEWAY, Reason, RemoteCluster, Service,
-    ServiceName, View,
+    ClusterMode, ClusterName, Destination, Host, HostRoutes, HttpAction, MESH_GATEWAY, Reason, Service, ServiceName,
+    View,
 };
-
-/// Whether load balancers should keep visitors away from the local cluster: it is evacuated, and another one can serve.
-/// `has_path` is what the gateways report about a cluster.
-pub fn turns_visitors_away(view: &View, has_path: impl Fn(&ClusterName) -> Option<bool>) -> bool {
-    // Members that export nothing here, such as laptops, count only if no other does.
-    let imports = view.clusters.values().any(|it| it.imported);
-    let can_serve = |it: &RemoteCluster| {
-        let is_reached = has_path(&it.name).filter(|_| it.imported).unwrap_or(it.stale_since_ms.is_none());
-        it.imported == imports && it.share_percent > 0 && is_reached
-    };
-    view.evacuation().is_some() && (view.clusters.is_empty() || view.clusters.values().any(|it| can_serve(it)))
-}
 
 /// How the local callers of a service depend on one cluster.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Dependence {
     /// The ready pods that they can reach in each cluster. Clusters whose lease has expired are left out.
     pub pods: BTreeMap<ClusterName, usize>,
-    /// Why some of their calls have no other cluster.
+    /// Why some of their calls cannot do without the cluster.
     pub obstacle: Option<String>,
 }
 
 /// Routes a call to each port and each destination of the service's rules. If `cluster` is the local one, the view must have it
-/// evacuated. `None` if no call leads there.
+/// evacuated. `None` if no call leads there, and none needs it as a relay.
 pub fn dependence(view: &View, service: &Service, cluster: &ClusterName) -> Option<Dependence> {
     let mut found = Dependence::default();
     for decision in decisions(view, service) {
-        let pods = pods_by_cluster(view, &decision, cluster);
-        if pods.keys().eq([cluster]) {
-            found.obstacle.get_or_insert_with(|| obstacle(service, &decision, cluster));
-        }
-        for (name, count) in pods {
+        found.obstacle = found.obstacle.or_else(|| obstacle(view, service, &decision, cluster));
+        for (name, count) in pods_by_cluster(view, &decision, cluster) {
             found.pods.entry(name).or_insert(count);
         }
     }
-    found.pods.contains_key(cluster).then_some(found)
+
+    (found.pods.contains_key(cluster) || found.obstacle.is_some()).then_some(found)
 }
 
-/// The services to which a route of the view's gateway leads only in `cluster`, and why.
+/// The services to which a route of the view's gateway cannot lead without `cluster`, and why.
 pub fn gateway_obstacles(view: &View, cluster: &ClusterName) -> BTreeMap<ServiceName, String> {
     let mut obstacles = BTreeMap::new();
-    let gateway = view.workload.as_ref().and_then(|it| it.config.gateway.as_ref());
-    for listener in gateway.iter().flat_map(|it| &it.listeners) {
-        let hosts = listener.servers.iter().flat_map(|server| &server.routes);
-        for (rule, chosen) in hosts.flat_map(|it| destinations_of(&it.routes)) {
-            let request = RouteRequest {
-                entry_point: EntryPoint::Gateway(listener.port),
-                ..RouteRequest::to(&chosen.host, listener.port)
-            };
-            let decision = by_rule(&Context::new(view, &request), rule, chosen, None);
-            if let Some(service) = decision.service.as_ref().and_then(|name| view.services.get(name))
-                && pods_by_cluster(view, &decision, cluster).keys().eq([cluster])
-            {
-                obstacles.entry(service.name.clone()).or_insert_with(|| obstacle(service, &decision, cluster));
+    for_each_backend(view, |context, rule, chosen| {
+        let decision = by_rule(context, rule, chosen, None);
+        if let Some(service) = decision.service.as_ref().and_then(|name| view.services.get(name))
+            && let Some(obstacle) = obstacle(view, service, &decision, cluster)
+        {
+            obstacles.entry(service.name.clone()).or_insert(obstacle);
+        }
+    });
+    obstacles
+}
+
+/// Visits the destination of every rule of the view's gateway, with the context of a request that the rule matches.
+pub(super) fn for_each_backend<'a>(
+    view: &'a View,
+    mut visit: impl FnMut(&Context<'_>, RuleDestinations<'a>, &'a Destination),
+) {
+    let Some(gateway) = view.workload.as_ref().and_then(|it| it.config.gateway.as_ref()) else { return };
+    for (listeners, is_udp) in [(&gateway.listeners, false), (&gateway.udp_listeners, true)] {
+        let servers = listeners.iter().flat_map(|listener| listener.servers.iter().map(|it| (listener.port, it)));
+        for (port, server) in servers {
+            for (rule, chosen) in server.routes.iter().flat_map(|it| destinations_of(&it.routes)) {
+                let mut request = RouteRequest::to(&chosen.host, port);
+                request.entry_point = EntryPoint::Gateway(port);
+                request.connection.udp = is_udp;
+                visit(&Context::new(view, &request).at(server), rule, chosen);
             }
         }
     }
-    obstacles
 }
 
 fn pods_by_cluster(view: &View, decision: &RouteDecision, cluster: &ClusterName) -> BTreeMap<ClusterName, usize> {
@@ -88,7 +85,34 @@ fn pods_by_cluster(view: &View, decision: &RouteDecision, cluster: &ClusterName)
     pods
 }
 
-fn obstacle(service: &Service, decision: &RouteDecision, cluster: &ClusterName) -> String {
+/// Why some calls with this decision cannot do without the cluster.
+fn obstacle(view: &View, service: &Service, decision: &RouteDecision, cluster: &ClusterName) -> Option<String> {
+    let pods = pods_by_cluster(view, decision, cluster);
+    if pods.keys().eq([cluster]) {
+        return Some(why_confined(service, decision, cluster));
+    }
+
+    let others: Vec<_> = pods.keys().filter(|it| *it != cluster).collect();
+    if !others.is_empty() && others.iter().all(|other| is_only_relay(view, cluster, other)) {
+        let others: Vec<_> = others.iter().map(|it| it.as_str()).collect();
+        return Some(format!("{cluster} is the only relay to {}", others.join(", ")));
+    }
+
+    // `cap.maxSharePercent` limits only spillover, so an evacuation ignores it.
+    let rules = &decision.cross_cluster.as_ref().filter(|it| it.is_evacuated && view.cluster() == Some(cluster))?.rules;
+    let (policy, limit) = rules.origin.as_ref().zip(rules.max_requests)?;
+    Some(format!("{policy} has cap.maxRequests, so each proxy moves at most {limit} calls at a time"))
+}
+
+/// Whether `other` can be reached only through `relay`. A relay whose lease has expired is no alternative.
+fn is_only_relay(view: &View, relay: &ClusterName, other: &ClusterName) -> bool {
+    let relays = view.clusters.get(other).map_or(&[][..], |it| it.peering.reach.relays());
+    let is_stale = |name| view.clusters.get(name).is_none_or(|it| it.stale_since_ms.is_some());
+    relays.contains(relay) && relays.iter().all(|name| name == relay || is_stale(name))
+}
+
+/// Why a decision has targets only in one cluster.
+fn why_confined(service: &Service, decision: &RouteDecision, cluster: &ClusterName) -> String {
     let rules = clusters::rules(service);
     if let Some(policy) = rules.origin.as_ref().filter(|_| rules.mode == ClusterMode::LocalOnly) {
         return format!("{policy} is local-only");
@@ -140,7 +164,8 @@ fn decisions(view: &View, service: &Service) -> Vec<RouteDecision> {
     decisions
 }
 
-fn by_rule(
+/// The decision for one destination of a rule.
+pub(super) fn by_rule(
     context: &Context<'_>,
     rule: RuleDestinations<'_>,
     chosen: &Destination,
@@ -168,22 +193,47 @@ fn destinations_of(routes: &HostRoutes) -> impl Iterator<Item = (RuleDestination
 
 #[cfg(test)]
 mod tests {
+    use std::sync::Arc;
+
     use super::super::tests::language;
     use super::*;
     use crate::fixture::{Mesh, cluster, service};
+    use crate::model::{ClusterTraffic, ObjectRef};
+    use crate::request::route;
+
+    fn obstacle_of(mesh: Mesh, left: &str) -> Option<String> {
+        let view = mesh.view();
+        dependence(&view, &view.services[&service("api")], &cluster(left))?.obstacle
+    }
 
     #[test]
-    fn visitors_return_when_no_other_cluster_can_serve() {
-        let mesh = Mesh::east().import("api", "west", 1);
-        assert!(!turns_visitors_away(&mesh.clone().view(), |_| None));
-        let evacuated = mesh.evacuated(100);
-        let by_path = |mesh: Mesh| {
-            let view = mesh.view();
-            [Some(true), None, Some(false)].map(|has_path| turns_visitors_away(&view, |_| has_path))
-        };
-        assert_eq!(by_path(evacuated.clone()), [true, true, false]);
-        assert_eq!(by_path(evacuated.clone().stale("west")), [true, false, false]);
-        assert_eq!(by_path(evacuated.draining("west", 0)), [false; 3]);
+    fn the_only_relay_to_the_pods_of_a_service_is_an_obstacle() {
+        let site =
+            |relays| Mesh::east().import("db", "north", 1).import("api", "factory", 1).relayed("factory", relays);
+        let only_relay = Some("west is the only relay to factory".to_owned());
+
+        assert_eq!(obstacle_of(site(&["west"]), "west"), only_relay);
+        assert_eq!(obstacle_of(site(&["west"]).import("api", "west", 1), "west"), only_relay);
+        assert_eq!(obstacle_of(site(&["west", "north"]).stale("north"), "west"), only_relay);
+        assert_eq!(obstacle_of(site(&["west", "north"]), "west"), None);
+        assert_eq!(obstacle_of(site(&["west"]), "north"), None);
+        assert_eq!(obstacle_of(site(&["west"]).local("api", 1), "west"), None);
+    }
+
+    #[test]
+    fn a_cap_on_requests_is_an_obstacle_and_a_cap_on_the_share_is_not() {
+        let policy = ObjectRef { kind: "ClusterTrafficPolicy".into(), namespace: "default".into(), name: "api".into() };
+        let plain = ClusterTraffic { origin: Some(Arc::new(policy)), ..ClusterTraffic::default() };
+        let capped = |rules| Mesh::east().local("api", 2).import("api", "west", 3).clusters("api", rules).evacuated(0);
+
+        let by_requests = capped(ClusterTraffic { max_requests: Some(4), ..plain.clone() });
+        assert!(obstacle_of(by_requests.clone(), "east").unwrap().ends_with("at most 4 calls at a time"));
+        assert_eq!(obstacle_of(by_requests, "west"), None);
+
+        let by_share = capped(ClusterTraffic { max_share_percent: 10, ..plain });
+        assert_eq!(obstacle_of(by_share.clone(), "east"), None);
+        let decision = route(&by_share.view(), &RouteRequest::to(&Host::Clusterset(service("api")), 9080));
+        assert!(decision.cross_cluster.is_some_and(|it| it.is_evacuated && it.local.is_none()), "nothing spills over");
     }
 
     #[test]

@@ -15,6 +15,7 @@ use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, UploadWat
 use crate::http::{headers, reply};
 use crate::http2::WAN_STREAM_WINDOW;
 use crate::overload::{Cost, Direction, OverShare, SHED, Share, Shares, Source};
+use crate::records::live::{Activity, Listing};
 use crate::records::metrics::HeadSizes;
 use crate::records::trace::OpenSpan;
 
@@ -34,13 +35,27 @@ pub struct OpenRecord {
     messages: Option<[MessageCount; 2]>,
     /// Only the metrics count heads. The record's byte counts are those of the bodies.
     heads: HeadSizes,
+    /// Set for a request that may stay open for long.
+    activity: Option<Activity>,
+    /// Set once such a request is among the open streams.
+    listing: Option<Listing>,
 }
 
 impl OpenRecord {
     pub(super) fn new(record: Box<Record>, recorder: Recorder) -> Self {
         let messages = (record.protocol == "grpc").then(Default::default);
-        let (attempted, upload, heads) = Default::default();
-        Self { record: Some(record), recorder, messages, received: None, attempted, upload, share: None, heads }
+        Self {
+            record: Some(record),
+            recorder,
+            activity: messages.as_ref().map(|_| Activity::default()),
+            listing: None,
+            messages,
+            received: None,
+            attempted: AttemptedServer::default(),
+            upload: UploadWatch::default(),
+            share: None,
+            heads: HeadSizes::default(),
+        }
     }
 
     /// Changes the record.
@@ -130,14 +145,28 @@ impl OpenRecord {
 
     /// Counts the messages of the request's body, if it is gRPC.
     pub(crate) fn count_request_messages(&self, body: Body) -> Body {
-        match &self.messages {
-            Some([request, _]) => request.wrap(body),
+        match self.messages.as_ref().zip(self.activity.as_ref()) {
+            Some(([request, _], activity)) => activity.watch(request.wrap(body)),
             None => body,
         }
     }
 
-    /// Counts the gRPC messages of the response. The record must name the server by now.
-    pub(crate) fn count_response_messages(&mut self, body: Body) -> Body {
+    /// Lists the request among the open streams until it ends. The record must name the server by now.
+    pub(crate) fn list_as_stream(&mut self) -> &Activity {
+        let activity = self.activity.get_or_insert_default();
+        if let (None, Some(record)) = (&self.listing, &self.record) {
+            self.listing = Some(self.recorder.live.stream_opened(record, activity));
+        }
+        activity
+    }
+
+    /// Counts the gRPC messages of the response, and lists a response of unknown length as a stream. The record must name the
+    /// server by now.
+    pub(crate) fn count_response_messages(&mut self, mut body: Body) -> Body {
+        if !body.is_end_stream() && body.size_hint().exact().is_none() {
+            body = self.list_as_stream().watch(body);
+        }
+
         let Some([_, response]) = &self.messages else { return body };
         let body = response.wrap(body);
         self.report_messages();

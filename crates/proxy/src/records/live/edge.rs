@@ -88,11 +88,12 @@ fn version(party: &WorkloadMetadata) -> &str {
 }
 
 fn service(record: &Record) -> String {
-    match &record.service {
-        Some(service) if service.is_service_entry() => service.name().to_owned(),
-        Some(service) => service.to_string(),
-        None => outside_host(record).to_ascii_lowercase(),
-    }
+    record.service.as_ref().map_or_else(|| outside_host(record).to_ascii_lowercase(), service_name)
+}
+
+/// `<namespace>/<name>`, or the host of a ServiceEntry.
+pub(super) fn service_name(service: &ServiceName) -> String {
+    if service.is_service_entry() { service.name().to_owned() } else { service.to_string() }
 }
 
 /// The host outside the mesh that the workload called. Hosts that no route matches are left out, because any client of

@@ -12,7 +12,7 @@ use super::edge::{self, Class};
 use crate::records::access::record::Record;
 
 /// Worker threads count in different shards.
-const SHARDS: usize = 4;
+pub(super) const SHARDS: usize = 4;
 /// The most edges in a shard. Additional edges are counted together as [`OTHER`].
 pub(super) const EDGES_MAX: usize = 2000;
 /// An edge is forgotten after this many reports without traffic.
@@ -22,6 +22,11 @@ static NEXT_SHARD: AtomicUsize = AtomicUsize::new(0);
 
 thread_local! {
     static SHARD: usize = NEXT_SHARD.fetch_add(1, Ordering::Relaxed) % SHARDS;
+}
+
+/// The shard of the current thread.
+pub(super) fn own_shard() -> usize {
+    SHARD.with(|shard| *shard)
 }
 
 /// Entries by [`edge::hash`].
@@ -51,7 +56,7 @@ impl Tally {
     /// Changes the entry of a record's edge.
     pub(super) fn update(&self, record: &Record, change: impl FnOnce(&mut Entry)) {
         let hash = edge::hash(record, &self.hasher);
-        let mut entries = self.shards[SHARD.with(|shard| *shard)].lock();
+        let mut entries = self.shards[own_shard()].lock();
         match entries.get_mut(&hash) {
             Some(entry) => change(entry),
             None => change(self.insert(&mut entries, hash, record)),
