@@ -42,6 +42,7 @@ fn world() -> &'static World {
                 clusterset_addresses: Vec::new(),
                 listeners: Default::default(),
                 cluster_addresses: service.addresses.clone(),
+                is_defined_locally: false,
                 ports: service.ports.clone(),
                 endpoints: service.endpoints.clone(),
                 export: None,

@@ -66,6 +66,7 @@ fn view(app: SocketAddr, protocol: Protocol) -> View {
         clusterset_addresses: Vec::new(),
         listeners: Default::default(),
         cluster_addresses: Vec::new(),
+        is_defined_locally: false,
         ports: vec![ServicePort { name: "main".into(), number: 9080, protocol }],
         endpoints: vec![endpoint],
         export: Some(ExportPolicy::Everyone),

@@ -82,6 +82,7 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
         headless,
         clusterset_addresses: inputs.sources.clusterset_addresses(name).filter(|_| shared).cloned().unwrap_or_default(),
         cluster_addresses: local.map(|local| local.addresses.clone()).unwrap_or_default(),
+        is_defined_locally: local.is_some(),
         ports: ports.into_values().collect(),
         endpoints,
         export: local.and_then(export_policy),

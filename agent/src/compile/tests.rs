@@ -198,6 +198,18 @@ fn local_and_imported_services_become_one() {
 }
 
 #[test]
+fn proxies_learn_that_their_cluster_has_a_service_without_addresses_pods_or_export() {
+    let headless =
+        "{apiVersion: v1, kind: Service, metadata: {name: db}, spec: {clusterIP: None, ports: [{port: 5432}]}}";
+    let mut fixture = fixture_of(headless);
+    fixture.import("west", vec![export("db", 5432, 5, &[]), export("reviews", 9080, 5, &[])]);
+
+    let snapshot = fixture.compile();
+    assert!(service(&snapshot, "default/db").unwrap().exists_locally());
+    assert!(!service(&snapshot, "default/reviews").unwrap().exists_locally());
+}
+
+#[test]
 fn an_export_to_another_cluster_is_invisible() {
     let mut fixture = ClusterFixture::new();
     fixture.import("west", vec![export("secret", 80, 5, &["north"])]);

@@ -51,6 +51,9 @@ pub struct Service {
     /// Service port -> port on which the gateways of the cluster accept connections of unmeshed clients for it.
     #[prost(btree_map = "uint32, uint32", tag = "12")]
     pub listeners: ::prost::alloc::collections::BTreeMap<u32, u32>,
+    /// The cluster has the Service object itself, with or without pods.
+    #[prost(bool, tag = "13")]
+    pub defined_locally: bool,
 }
 /// Sent in place of a Service or an Entry, under its name, to a client of level 3 that already has the other fields.
 /// Replaces the `endpoints` and `imports` fields of that resource.

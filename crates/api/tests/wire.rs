@@ -64,6 +64,7 @@ fn service(
         clusterset_addresses: vec!["243.0.0.1".parse().unwrap()],
         listeners: Default::default(),
         cluster_addresses: Vec::new(),
+        is_defined_locally: false,
         ports: vec![ServicePort { name: "http".into(), number: 80, protocol: Protocol::Grpc }],
         endpoints: vec![endpoint],
         export: Some(ExportPolicy::Only(clusters.iter().cloned().collect())).filter(|_| !clusters.is_empty()),

@@ -54,6 +54,7 @@ fn view(endpoints: u16, rules: usize, condition: impl Fn(usize) -> serde_json::V
         clusterset_addresses: Vec::new(),
         listeners: Default::default(),
         cluster_addresses: Vec::new(),
+        is_defined_locally: false,
         ports: vec![ServicePort { name: "http".into(), number: 80, protocol: Protocol::Http }],
         endpoints: (0..endpoints).map(endpoint).collect(),
         export: None,

@@ -188,6 +188,7 @@ impl Mesh {
             clusterset_addresses: Vec::new(),
             listeners: Default::default(),
             cluster_addresses: Vec::new(),
+            is_defined_locally: false,
             ports: vec![ServicePort { name: "http".into(), number: 9080, protocol: Protocol::Http }],
             endpoints: Vec::new(),
             export: None,

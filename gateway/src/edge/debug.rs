@@ -89,7 +89,10 @@ impl Edge {
         let decision = self.outbound.explain_at_gateway(&described.request, request_context, http).await;
         let limits = decision.rule.as_ref().and_then(|rule| rule.limits.as_deref());
         let admission = Raw::new(&debug::describe_policy(&view, &workload, &described, port, scheme, limits));
-        Ok(Explanation { admission: Some(admission), ..debug::describe_route(&described, &decision, http, None) })
+        Ok(Explanation {
+            admission: Some(admission),
+            ..debug::describe_route(&self.outbound, &described, &decision, http, None)
+        })
     }
 }
 

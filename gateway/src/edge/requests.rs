@@ -7,8 +7,8 @@ use http::{HeaderMap, HeaderValue, Request, Response, StatusCode, Version};
 use identity::PeerIdentity;
 use mesh::model::{Denial, Reason, View};
 use mesh::request::{
-    Claims, Doubts, HeadRules, InboundPeer, PortScope, client_scheme, edit_response_headers, is_anonymous_in_istio,
-    parse_value,
+    Claims, Doubts, HeadRules, Home, InboundPeer, PortScope, client_scheme, edit_response_headers,
+    is_anonymous_at_home, is_anonymous_in_istio, parse_value,
 };
 use proxy::error::flag;
 use proxy::hbone::Incoming;
@@ -300,7 +300,10 @@ impl MeshConnection {
             );
             return None;
         }
-        let doubts = Doubts { peer_identity: is_anonymous_in_istio(view, listener, &peer.id), ..Doubts::default() };
+
+        let at_home = |home| Arc::new(Home { peer_identity: is_anonymous_at_home(view, listener), ..Home::from(home) });
+        let peer_identity = is_anonymous_in_istio(view, listener, &peer.id);
+        let doubts = Doubts { peer_identity, home: report.home.map(at_home), ..Doubts::default() };
         Some(ConnectionInfo { reported_sni: report.sni, doubts, ..self.at_port(port, peer) })
     }
 

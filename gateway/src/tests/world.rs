@@ -141,6 +141,7 @@ fn reviews(name: &str) -> Service {
         clusterset_addresses: Vec::new(),
         listeners: Default::default(),
         cluster_addresses: Vec::new(),
+        is_defined_locally: false,
         ports: [("http", Protocol::Http), ("datagrams", Protocol::Udp)]
             .map(|(name, protocol)| ServicePort { name: name.into(), number: 9080, protocol })
             .to_vec(),

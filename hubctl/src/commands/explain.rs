@@ -109,7 +109,8 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
     let targets = targets(installation, from.cluster, &decision).await;
     // Several at once, so that the timeouts of stalled servers do not add up.
     for some in targets.chunks(16) {
-        servers.extend(futures_util::future::join_all(some.iter().map(|target| ask(&from, target, &query))).await);
+        let asked = some.iter().map(|target| ask(&from, target, &query, explained.home.as_deref()));
+        servers.extend(futures_util::future::join_all(asked).await);
     }
     let (gateways, membership) =
         tokio::join!(gateways(from.cluster), from.cluster.agent.get_document(&GetMembership, ADMIN_TIMEOUT));
@@ -140,6 +141,8 @@ struct ServerCandidate<'a> {
     port: u16,
     /// It is connected to with mTLS.
     mutual: bool,
+    /// Whether it is in another cluster than the caller.
+    is_remote: bool,
 }
 
 /// The sidecars behind the decision's targets: of each local pod, and of the first one of each remote group.
@@ -160,7 +163,8 @@ async fn targets<'a>(
             && let Some(sidecar) = &pod.sidecar
         {
             let name = format!("{}/{}", cluster.name, pod.name);
-            candidates.push(ServerCandidate { name, admin: &sidecar.admin, port: decision.port, mutual });
+            let is_remote = cluster.name != own.name;
+            candidates.push(ServerCandidate { name, admin: &sidecar.admin, port: decision.port, mutual, is_remote });
         }
         if candidates.len() == SERVERS_MAX {
             break;
@@ -184,9 +188,19 @@ async fn remote_pod<'a>(
     Some((cluster, pod?))
 }
 
-async fn ask(from: &Proxy<'_>, candidate: &ServerCandidate<'_>, request: &RequestQuery) -> ServerAuthorization {
+/// Asks a server for its verdict. `home` is what the caller's proxy reports to servers in other clusters.
+async fn ask(
+    from: &Proxy<'_>,
+    candidate: &ServerCandidate<'_>,
+    request: &RequestQuery,
+    home: Option<&str>,
+) -> ServerAuthorization {
     let peer = candidate.mutual.then(|| from.identity.clone());
-    let headers = if from.edge { Some(headers_after_gateway(request)) } else { request.headers.clone() };
+    let mut headers = if from.edge { Some(headers_after_gateway(request)) } else { request.headers.clone() };
+    if let Some(home) = home.filter(|_| candidate.is_remote) {
+        headers.get_or_insert_default().push_str(&format!("\nx-isthmus-home: {home}"));
+    }
+
     let query = Authorize(RequestQuery { port: Some(candidate.port), peer, headers, ..request.clone() });
     let answer = candidate.admin.get_raw(&query, ADMIN_TIMEOUT).await.map_err(|error| error.to_string());
     ServerAuthorization { role: "server", name: candidate.name.clone(), answer }

@@ -10,6 +10,7 @@
 mod cases;
 mod ground;
 mod live;
+mod moved_calls;
 mod names;
 mod overload;
 mod partial_faults;

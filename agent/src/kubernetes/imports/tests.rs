@@ -65,6 +65,7 @@ fn reviews(exports: &[ClusterExport]) -> ClustersetService {
         clusterset_addresses: vec![],
         listeners: BTreeMap::new(),
         cluster_addresses: vec![],
+        is_defined_locally: false,
         ports: merged.ports.clone(),
         endpoints: vec![],
         export: None,

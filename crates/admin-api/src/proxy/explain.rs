@@ -104,6 +104,9 @@ pub struct Explanation {
     /// The verdict of the proxy's own policies. Only gateways report it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub admission: Option<Raw<Authorization>>,
+    /// The value of `x-isthmus-home` for servers in other clusters. Set if the proxy's own cluster has the Service too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub home: Option<String>,
 }
 
 /// How requests are divided between clusters right now.

@@ -46,6 +46,7 @@ fn service(name: &ServiceName, local: &LocalService, compiled: &Compiled) -> Ser
         ports: local.ports.clone(),
         endpoints,
         cluster_addresses: local.addresses.clone(),
+        is_defined_locally: false,
         config: compiled.services.get(name).cloned().unwrap_or_default().into(),
         global: false,
         headless: local.headless,

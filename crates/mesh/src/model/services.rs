@@ -117,6 +117,9 @@ pub struct Service {
     pub listeners: BTreeMap<u16, u16>,
     /// Addresses of the local cluster's Service.
     pub cluster_addresses: Vec<IpAddr>,
+    /// Whether the agent has said that the local cluster has the Service object; see [`Self::exists_locally`].
+    #[serde(skip)]
+    pub is_defined_locally: bool,
     /// The union of the ports.
     pub ports: Vec<ServicePort>,
     /// Endpoints in the local cluster.
@@ -130,6 +133,15 @@ pub struct Service {
 }
 
 impl Service {
+    /// Whether the local cluster has the Service object, with or without pods. An agent before 0.6.0 does not say so, but its
+    /// addresses, endpoints or export show it.
+    pub fn exists_locally(&self) -> bool {
+        self.is_defined_locally
+            || !self.cluster_addresses.is_empty()
+            || !self.endpoints.is_empty()
+            || self.export.is_some()
+    }
+
     /// The TCP port with this number.
     pub fn port(&self, number: u16) -> Option<&ServicePort> {
         self.port_over(number, false)

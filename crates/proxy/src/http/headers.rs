@@ -24,6 +24,8 @@ pub(crate) const CLIENT: HeaderName = HeaderName::from_static("x-isthmus-client"
 pub(crate) const GATEWAY: HeaderName = HeaderName::from_static("x-isthmus-gateway");
 /// Between proxies: the result of `mesh::request::reported_server_name`.
 pub(crate) const SNI: HeaderName = HeaderName::from_static("x-isthmus-sni");
+/// To a server in another cluster: the caller's own cluster has the Service too (`mesh::request::HomeReport`).
+pub(crate) const HOME: HeaderName = HeaderName::from_static("x-isthmus-home");
 /// Set on a local reply that a limit has caused.
 pub(crate) const OVERLOADED: HeaderName = HeaderName::from_static("x-envoy-overloaded");
 /// The identity that the server's sidecar verified, for its application.

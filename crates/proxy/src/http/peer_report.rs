@@ -2,10 +2,15 @@
 
 use std::sync::Arc;
 
-use http::HeaderMap;
-use mesh::request::Forwarder;
+use http::{HeaderMap, HeaderValue};
+use mesh::request::{Forwarder, HomeReport, list_contains, list_elements, parse_value};
 
-use super::headers::{CLIENT, GATEWAY, SNI};
+use super::headers::{CLIENT, GATEWAY, HOME, SNI, address_value};
+
+/// In [`HOME`], stands for an address that the client's proxy does not know.
+const UNKNOWN_ADDRESS: &str = "unknown";
+/// In [`HOME`], follows the address if the call would have no mTLS in the caller's cluster.
+const PLAIN_TEXT: &str = "plain";
 
 /// Read it only from the head of a peer's own stream: a request inside a flow is written by the peer's application.
 #[derive(Debug, Clone, Default)]
@@ -14,6 +19,8 @@ pub struct PeerReport {
     pub forwarder: Forwarder,
     /// The SNI that Istio would send, in lower case.
     pub sni: Option<Arc<str>>,
+    /// Set if the call has moved from a cluster that has the Service too.
+    pub home: Option<HomeReport>,
 }
 
 impl PeerReport {
@@ -35,6 +42,49 @@ impl PeerReport {
             None => Forwarder::Sidecar,
         };
         let sni = headers.get(SNI).map(|name| String::from_utf8_lossy(name.as_bytes()).to_ascii_lowercase().into());
-        Self { forwarder, sni }
+        Self { forwarder, sni, home: read_home(headers) }
+    }
+}
+
+/// The value of [`HOME`]: a list of the caller's address and flags.
+pub(crate) fn home_value(report: HomeReport) -> HeaderValue {
+    let address = report.address.map_or(HeaderValue::from_static(UNKNOWN_ADDRESS), address_value);
+    if !report.is_plain_text {
+        return address;
+    }
+    HeaderValue::from_bytes(&[address.as_bytes(), b",", PLAIN_TEXT.as_bytes()].concat()).unwrap_or(address)
+}
+
+/// Reads [`HOME`]. Any value marks the call as moved, and unknown flags are ignored.
+fn read_home(headers: &HeaderMap) -> Option<HomeReport> {
+    headers.contains_key(HOME).then(|| HomeReport {
+        address: list_elements(headers, HOME).next().and_then(parse_value),
+        is_plain_text: list_contains(headers, HOME, PLAIN_TEXT),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(value: HeaderValue) -> Option<HomeReport> {
+        PeerReport::of_request(&HeaderMap::from_iter([(HOME, value)])).home
+    }
+
+    #[test]
+    fn the_server_reads_the_home_that_the_client_wrote() {
+        for address in [None, "10.1.0.7".parse().ok(), "fd00::7".parse().ok()] {
+            for is_plain_text in [false, true] {
+                let report = HomeReport { address, is_plain_text };
+                assert_eq!(read(home_value(report)), Some(report));
+            }
+        }
+    }
+
+    #[test]
+    fn an_unreadable_home_still_marks_the_call_as_moved() {
+        assert_eq!(read(HeaderValue::from_static("")), Some(HomeReport::default()));
+        assert_eq!(read(HeaderValue::from_static("somewhere,newer-flag")), Some(HomeReport::default()));
+        assert_eq!(PeerReport::of_request(&HeaderMap::new()).home, None);
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use http::{HeaderMap, Request};
 use mesh::model::{InboundPolicy, Protocol, View};
-use mesh::request::{Doubts, client_scheme, remote_ip, server_names_at_sidecar, trusts_forwarder};
+use mesh::request::{Doubts, Home, client_scheme, remote_ip, server_names_at_sidecar, trusts_forwarder};
 
 use super::{AdmittedPort, Caller, Ends, Engine};
 use crate::http::peer_report::PeerReport;
@@ -45,6 +45,20 @@ pub(super) fn add_server_names(
     let workload = view.workload.as_deref().filter(|_| downstream.peer.is_some());
     downstream.doubts.server_names =
         workload.map(|workload| server_names_at_sidecar(workload, &admitted.port, authority, report.sni.as_deref()));
+}
+
+/// Adds how the caller's own cluster would have seen a flow that has moved.
+pub(super) fn add_home_of_flow(
+    downstream: &mut DownstreamInfo,
+    view: &View,
+    admitted: &AdmittedPort,
+    report: &PeerReport,
+) {
+    downstream.doubts.home = report.home.map(|home| {
+        // Within a cluster, a flow names the pod's address instead of a Service.
+        let names = |workload| server_names_at_sidecar(workload, &admitted.port, "", report.sni.as_deref());
+        Arc::new(Home { server_names: view.workload.as_deref().map(names), ..home.into() })
+    });
 }
 
 /// Adds the client that a trusted gateway describes in the headers of a request.

@@ -10,7 +10,7 @@ use mesh::model::{Denial, Protocol, Reason, View};
 use mesh::request::InboundDecision;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::downstream::add_server_names;
+use super::downstream::{add_home_of_flow, add_server_names};
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::flag;
 use crate::hbone::Incoming;
@@ -56,6 +56,7 @@ impl Engine {
         let (report, source) = (PeerReport::of_flow(head), caller.share_source(head));
         let mut downstream = Box::new(caller.downstream_info(&self.ends(&view, &caller), admitted.port.number));
         add_server_names(&mut downstream, &view, &admitted, &record.authority, &report);
+        add_home_of_flow(&mut downstream, &view, &admitted, &report);
         InboundConnection { caller, admitted, downstream, report, record, view, share: Share::default(), source }
     }
 

@@ -115,6 +115,7 @@ impl Engine {
         let mut downstream = caller.downstream_info(&ends, admitted.port.number);
         if let Some(report) = flow.map(|(_, report)| report).or(own_report.as_ref()) {
             add_forwarded_client(&mut downstream, &view, request.headers(), report);
+            downstream.doubts.home = report.home.map(|home| Arc::new(home.into()));
             // A tunnel is also subject to later policies.
             if switch.is_some() || policy.is_some_and(InboundPolicy::reads_sni) {
                 add_server_names(&mut downstream, &view, &admitted, authority.as_str(), report);

@@ -2,17 +2,19 @@
 //! counted: identity and claims are taken as given.
 
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use admin_api::Failure;
 use admin_api::proxy::{Authorization, Explanation, RequestQuery, TokenRule};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use mesh::model::{PathNormalization, Protocol, Reason, RouteLimits, SpiffeId, View, Workload, WorkloadPort};
 use mesh::request::{
-    AccessRequest, Claims, ConnectionFacts, Doubts, FORWARDED_FOR, InboundPeer, PortScope, RouteDecision,
+    AccessRequest, Claims, ConnectionFacts, Doubts, FORWARDED_FOR, HomeReport, InboundPeer, PortScope, RouteDecision,
+    RouteOutcome,
 };
 
-use crate::http::peer_report::PeerReport;
-use crate::outbound::ExplainRequest;
+use crate::http::peer_report::{PeerReport, home_value};
+use crate::outbound::{ExplainRequest, Outbound};
 
 /// A request as the parameters of a page describe it.
 #[derive(Debug, Clone)]
@@ -61,11 +63,12 @@ impl DebugRequest {
     /// The request as a sidecar would see it at this port.
     fn at_sidecar(&self, view: &View, workload: &Workload, port: Option<&WorkloadPort>) -> Self {
         let ExplainRequest { host, headers, sni, .. } = &self.request;
-        let forwarder = PeerReport::of_request(headers).forwarder;
+        let PeerReport { forwarder, home, .. } = PeerReport::of_request(headers);
         let is_trusted = mesh::request::trusts_forwarder(view, self.peer.as_ref(), forwarder);
         let names = |port| mesh::request::server_names_at_sidecar(workload, port, host, sni.as_deref());
         let server_names = self.peer.as_ref().and(port).map(names);
-        let doubts = Doubts { forwarded_headers: !is_trusted, server_names, ..Doubts::default() };
+        let home = home.map(|home| Arc::new(home.into()));
+        let doubts = Doubts { forwarded_headers: !is_trusted, server_names, home, ..Doubts::default() };
         Self { hops: is_trusted.into(), doubts, ..self.clone() }
     }
 
@@ -86,6 +89,7 @@ impl DebugRequest {
 /// The route. `http` tells whether it was decided as a request or as a connection, `age` (ms) is the time since the
 /// last message of the agent, if it is disconnected.
 pub fn describe_route(
+    outbound: &Outbound,
     debug_request: &DebugRequest,
     decision: &RouteDecision,
     http: bool,
@@ -101,7 +105,17 @@ pub fn describe_route(
         because: reason_texts(&decision.reasons),
         division: None,
         admission: None,
+        home: reported_home(&outbound.0.view(), decision),
     }
+}
+
+/// What the proxy would tell a server in another cluster, if the decision has one as a target.
+fn reported_home(view: &View, decision: &RouteDecision) -> Option<String> {
+    let RouteOutcome::Forward { tiers } = &decision.outcome else { return None };
+    tiers.iter().flat_map(|tier| &tier.targets).find_map(|target| target.cluster())?;
+
+    let value = home_value(HomeReport::of_call(view, decision, None)?);
+    Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
 }
 
 /// What a sidecar would decide: the transport it requires, the verdict of the policies, the limits that apply.

@@ -113,6 +113,7 @@ impl ViewBuilder {
             clusterset_addresses: Vec::new(),
             listeners: Default::default(),
             cluster_addresses: Vec::new(),
+            is_defined_locally: false,
             ports: Vec::new(),
             endpoints: Vec::new(),
             export: Some(ExportPolicy::Everyone),

@@ -170,6 +170,7 @@ fn service(name: &str, own: [&str; 2], (number, port): (u16, u16), protocol: Pro
         clusterset_addresses: Vec::new(),
         listeners: Default::default(),
         cluster_addresses: addresses(own),
+        is_defined_locally: false,
         ports: vec![ServicePort { name: "main".to_owned(), number, protocol }],
         endpoints: addresses(["10.77.0.2", "fd77::2"]).into_iter().map(endpoint).collect(),
         export: None,

@@ -121,6 +121,7 @@ impl Cluster {
                 clusterset_addresses: Vec::new(),
                 listeners: BTreeMap::new(),
                 cluster_addresses: service.addresses.clone(),
+                is_defined_locally: false,
                 ports: service.ports.clone(),
                 endpoints: Vec::new(),
                 export: None,

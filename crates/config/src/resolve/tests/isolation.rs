@@ -167,6 +167,7 @@ fn view(local: &LocalCluster, found: &Compiled, workload: Workload) -> View {
         clusterset_addresses: Vec::new(),
         listeners: BTreeMap::new(),
         cluster_addresses: service.addresses.clone(),
+        is_defined_locally: false,
         ports: service.ports.clone(),
         endpoints: service.endpoints.clone(),
         export: None,

@@ -7,6 +7,7 @@
 mod attributes;
 mod doubts;
 mod federated;
+mod home;
 mod identity;
 mod inbound;
 mod path;
@@ -27,8 +28,9 @@ use crate::model::{
 use attributes::Readings;
 use rule::{granting_rule, restricting_rule};
 
-pub use doubts::{Doubts, Forwarder, imitates_member, is_anonymous_in_istio, trusts_forwarder};
+pub use doubts::{Doubts, Forwarder, imitates_member, is_anonymous_at_home, is_anonymous_in_istio, trusts_forwarder};
 pub use federated::policy_for_peer;
+pub use home::{Home, HomeReport};
 pub use inbound::{
     InboundDecision, InboundPeer, PortScope, authorize_inbound, authorize_inbound_udp, reauthorize_inbound,
 };
@@ -51,6 +53,10 @@ pub struct AccessDecision {
 
 /// Maximum of policies without a matching rule that the reasons name.
 const NAMED_MAX: usize = 8;
+
+/// Explains a denial that only the [`Home`] of a request causes.
+const DENIED_AT_HOME: &str =
+    "the caller's own cluster has this Service too, and these policies would deny the call there";
 
 /// Decides on authorization alone, for a request that neither authorizers nor token rules change.
 pub fn authorize(policy: &InboundPolicy, request: &AccessRequest<'_>) -> AccessDecision {
@@ -82,14 +88,19 @@ pub fn authorize_locally(policy: &InboundPolicy, request: &AccessRequest<'_>) ->
     let readings = Readings::of(policy, request);
     let mut reasons = Vec::new();
     let audit = audit(policy, &readings, &mut reasons);
-    let mut outcome = deny(policy, &readings, &mut reasons);
-    if outcome.is_ok() {
-        outcome = allow(policy, &readings, &mut reasons);
-    }
+    let outcome = deny_or_allow(policy, &readings, &mut reasons);
+
     if let Err(denial) = outcome {
+        if readings.without_home().is_some_and(|here| deny_or_allow(policy, &here, &mut Vec::new()).is_ok()) {
+            reasons.push(Reason::Note { text: DENIED_AT_HOME.to_owned() });
+        }
         reasons.push(Reason::Denied { denial });
     }
     AccessDecision { outcome, external_authorizers, audit, reasons }
+}
+
+fn deny_or_allow(policy: &InboundPolicy, readings: &Readings<'_>, reasons: &mut Vec<Reason>) -> Result<(), Denial> {
+    deny(policy, readings, reasons).and_then(|()| allow(policy, readings, reasons))
 }
 
 /// The authorizers of the CUSTOM policies that match, each once, ordered by name as Istio orders them.
@@ -98,7 +109,7 @@ fn custom(policy: &InboundPolicy, readings: &Readings<'_>, reasons: &mut Vec<Rea
     for rules in &policy.authorization {
         let AuthorizationAction::Custom(authorizer) = &rules.action else { continue };
         // Such a service can check HTTP only, so Istio ignores the policy for other connections.
-        if readings.verified.http.is_none() && matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. }) {
+        if !readings.is_http() && matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. }) {
             continue;
         }
         let Some(origin) = restricting_rule(rules, readings) else { continue };

@@ -12,14 +12,14 @@ use mesh::timers::AVOIDED_FOR_TCP;
 use tokio_util::sync::CancellationToken;
 
 use crate::error::UpstreamError;
-use crate::hbone::{H2Client, H2Io, Settings};
+use crate::hbone::{H2Io, Settings};
 use crate::http::body::UploadWatch;
-use crate::http::headers::{CLIENT, GATEWAY, SNI};
+use crate::http::headers::{CLIENT, GATEWAY, HOME, SNI};
 use crate::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
 use crate::io::stream::BoxedStream;
 use crate::outbound::context::IngressKind;
 use crate::outbound::remote::dialer::RemoteServers;
-use crate::outbound::requests::exchange::{is_pod_ending, reported_sni};
+use crate::outbound::requests::exchange::{is_pod_ending, reported_home, reported_sni};
 use crate::outbound::requests::upstream::Origin;
 use crate::outbound::targets::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use crate::outbound::targets::servers::{connected_server, server_party, unreached_server};
@@ -249,8 +249,7 @@ impl Engine {
                 let lease =
                     self.opaque.get(&key, || self.dial_local(decision, &key, endpoint, Settings::default())).await?;
                 let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
-                let io =
-                    send_connect(&lease.client, (&host, address.port()), (view, decision), ingress, None, early).await;
+                let io = send_connect(&lease, (&host, address.port()), (view, decision), ingress, None, early).await;
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
@@ -311,7 +310,7 @@ impl Engine {
                 None => None,
             };
             let channel = first.as_mut().and_then(|channel| channel.take());
-            let io = send_connect(&lease.client, (&host, key.port), (view, decision), ingress, pings, early).await?;
+            let io = send_connect(&lease, (&host, key.port), (view, decision), ingress, pings, early).await?;
             Ok((io, channel))
         };
         let opened: Result<_, UpstreamError> = tokio::select! {
@@ -378,7 +377,7 @@ fn note_refusal(attempted: &AttemptedServer, server: &Server, error: &UpstreamEr
 
 /// Sends the CONNECT of a flow, and waits until the server side is connected. That is asked to use `pings`.
 async fn send_connect(
-    hbone: &H2Client,
+    connection: &PeerConnection,
     (host, port): (&str, u16),
     (view, decision): (&View, &RouteDecision),
     ingress: &IngressKind,
@@ -392,6 +391,9 @@ async fn send_connect(
     headers.extend(ingress.outside_client().map(|client| (CLIENT, client)));
     headers.extend(ingress.gateway_kind(decision).map(|kind| (GATEWAY, kind)));
     headers.extend(reported_sni(view, decision).map(|name| (SNI, name)));
+    headers.extend(reported_home(view, decision, connection).map(|home| (HOME, home)));
+
+    let hbone = &connection.client;
     let connecting = match decision.protocol {
         Protocol::Udp => hbone.connect_udp(&host, port, headers).await,
         _ => {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use http::uri::Scheme;
 use http::{HeaderMap, HeaderValue, Response, StatusCode};
 use mesh::model::{Denial, ServiceName, View};
-use mesh::request::{Failure, RouteDecision, propagation_time};
+use mesh::request::{Failure, HomeReport, RouteDecision, propagation_time};
 use mesh::timers::AVOIDED_FOR_TCP;
 
 use super::outgoing::OutgoingRequest;
@@ -13,6 +13,7 @@ use super::upstream::{Unmeshed, Upstream};
 use crate::error::UpstreamError;
 use crate::http::body::Body;
 use crate::http::headers;
+use crate::http::peer_report::home_value;
 use crate::http::timing::TimingRequest;
 use crate::outbound::Engine;
 use crate::outbound::targets::attempt::{Attempts, SelectedTarget};
@@ -37,6 +38,12 @@ pub(crate) fn is_pod_ending(error: &UpstreamError) -> bool {
 /// The value of [`headers::SNI`].
 pub(crate) fn reported_sni(view: &View, decision: &RouteDecision) -> Option<HeaderValue> {
     HeaderValue::try_from(mesh::request::reported_server_name(view, decision)?.into_owned()).ok()
+}
+
+/// The value of [`headers::HOME`], if the connection leads to another cluster and the local cluster has the Service too.
+pub(crate) fn reported_home(view: &View, decision: &RouteDecision, connection: &PeerConnection) -> Option<HeaderValue> {
+    connection.via.as_ref()?;
+    HomeReport::of_call(view, decision, connection.own_address).map(home_value)
 }
 
 impl Engine {
@@ -94,6 +101,9 @@ impl Engine {
             }
             if let Some(name) = reported_sni(outgoing.view, attempts.decision) {
                 request.headers_mut().insert(headers::SNI, name);
+            }
+            if let Some(home) = reported_home(outgoing.view, attempts.decision, lease) {
+                request.headers_mut().insert(headers::HOME, home);
             }
             if let Some(mark) = attempts.mark() {
                 mark.add_to(request.headers_mut());

@@ -220,6 +220,7 @@ async fn open_through(
     );
     let link_rate = Some(accepted.link_rate).filter(|rate| *rate > 0);
     let mut lease = tunnel.hold;
+    let own_address = lease.own_address();
     lease.set_accepted(&accepted, path_down);
     let via = GatewayPath {
         source_gateway: gateway.name.clone(),
@@ -248,6 +249,7 @@ async fn open_through(
         Settings { round_trip: io.round_trip(), link_rate, watchdog: Some(watchdog), ..request.settings.clone() };
     let mut connection = PeerConnection::handshake(io, &settings.for_client_across_clusters()).await?;
     connection.via = Some(Arc::new(via));
+    connection.own_address = own_address;
     connection.endpoint = accepted.endpoint;
     connection.hold = Some(Arc::new(hold));
     connection.path_down = lost;

@@ -216,8 +216,9 @@ impl Gateways {
         let is_removed = IsRemoved::new(move || view().gateways.values().all(|it| it.hbone_address != address));
         let settings = Settings { stream_window: STREAM_WINDOW, is_removed, ..Settings::default() };
         let key = LocalKey { address, expected: gateway.identity.clone() };
-        let hbone =
-            local::connect(self.dialer, &self.credentials, (&key, &upstream), timeout, None, settings).await?.client;
+        let connection =
+            local::connect(self.dialer, &self.credentials, (&key, &upstream), timeout, None, settings).await?;
+        let (hbone, own_address) = (connection.client, connection.own_address);
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
         let paths = UsablePaths::new(self.near.clone());
         let reported = paths.reported.clone();
@@ -225,7 +226,13 @@ impl Gateways {
         let announced = departures.clone();
         let events =
             telemetry::spawn(async move { follow_events(&watched, &name, &on_path_event, paths, &announced).await });
-        Ok(GatewayConnection { hbone, paths: reported, departures, _events: AbortOnDropHandle::new(events) })
+        Ok(GatewayConnection {
+            hbone,
+            own_address,
+            paths: reported,
+            departures,
+            _events: AbortOnDropHandle::new(events),
+        })
     }
 
     /// Closes unused connections; called every few seconds.

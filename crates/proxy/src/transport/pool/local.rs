@@ -45,10 +45,12 @@ pub async fn connect(
     settings: Settings,
 ) -> Result<PeerConnection, UpstreamError> {
     wait_for_identity(credentials).await?;
+    let mut own_address = None;
     let dial = async {
         // A workload can be an endpoint of the service that it calls.
         let connected = dialer.chosen_by(Chooser::Proxy).connect(key.address).await;
         let stream = connected.map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
+        own_address = stream.local_addr().ok().map(|address| address.ip());
         let _ = stream.set_nodelay(true);
         if let Some(keep_alive) = keep_alive {
             set_keep_alive(&stream, keep_alive).map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
@@ -63,7 +65,9 @@ pub async fn connect(
     let (io, identity) =
         tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(peer))??;
     let settings = Settings { round_trip: io.round_trip(), ..settings };
-    Ok(PeerConnection::handshake(io, &settings).await?.authenticated(credentials.clone(), identity))
+    let mut connection = PeerConnection::handshake(io, &settings).await?;
+    connection.own_address = own_address;
+    Ok(connection.authenticated(credentials.clone(), identity))
 }
 
 /// Waits briefly for the proxy's own certificate: without one every peer would reject the connection and count as failed.

@@ -1,5 +1,6 @@
 //! A pooled HTTP/2 connection: to a sidecar in any cluster, a local gateway, or a server without a sidecar.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Waker};
@@ -33,6 +34,8 @@ pub struct PeerConnection {
     pub peer: Option<PeerIdentity>,
     /// The path to another cluster.
     pub via: Option<Arc<GatewayPath>>,
+    /// The address under which the local cluster sees this proxy: the source of the connection, or of its connection to a gateway.
+    pub(crate) own_address: Option<IpAddr>,
     /// The pod at the other end, when it is known.
     pub endpoint: String,
     /// What records say about the server, as a member of this service.
@@ -80,6 +83,7 @@ impl PeerConnection {
             opening: Arc::default(),
             peer: None,
             via: None,
+            own_address: None,
             endpoint: String::new(),
             server: PerView::default(),
             introduced: AtomicBool::new(false),

@@ -1,5 +1,6 @@
 //! What a flow holds of its connection to a local gateway.
 
+use std::net::IpAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -17,6 +18,8 @@ use crate::transport::health::LoadGuard;
 /// A connection to a gateway. Its events are followed for as long as it is in the pool or has a flow.
 pub(super) struct GatewayConnection {
     pub(super) hbone: H2Client,
+    /// The source address of the connection.
+    pub(super) own_address: Option<IpAddr>,
     pub(super) paths: ReportedPaths,
     pub(super) departures: Departures,
     pub(super) _events: AbortOnDropHandle<()>,
@@ -78,6 +81,11 @@ impl TunnelLease {
             tunnel: 0,
             is_departing: AtomicBool::new(false),
         }
+    }
+
+    /// The address from which this proxy has connected to the gateway.
+    pub(super) fn own_address(&self) -> Option<IpAddr> {
+        self.lease.own_address
     }
 
     /// Whether the gateway, and the connection behind it, still accept flows; if not, requests should move to another flow

@@ -2,10 +2,13 @@
 //!
 //! Policies are written for the trust domain that the cluster had in Istio, usually `cluster.local`. A list that grants access
 //! matches no more than it did there. A list that restricts also matches what its author probably meant.
+//!
+//! A value that would mean the local trust domain in any cluster also gets the name [`HOME_TRUST_DOMAIN`]. With that name, a
+//! proxy reads a request that has moved as the caller's own cluster would (ADR 39).
 
 use std::collections::BTreeSet;
 
-use mesh::model::{ConditionKey, ConditionValue, Effect, InboundPolicy, Pattern, StringMatch};
+use mesh::model::{ConditionKey, ConditionValue, Effect, HOME_TRUST_DOMAIN, InboundPolicy, Pattern, StringMatch};
 
 use crate::resolve::Resolved;
 
@@ -38,42 +41,54 @@ impl<'a> LocalNames<'a> {
         let (domain, path) = value.split_at(value.find('/').unwrap_or(value.len()));
         let written = StringMatch::of_policy_value(value);
         if path.is_empty() {
-            let is_local = matches!(written, StringMatch::Prefix(_)) && self.is_meant(domain, effect, false);
-            return [written]
-                .into_iter()
-                .chain(is_local.then(|| StringMatch::Prefix(format!("{}/", self.own))))
-                .collect();
+            let is_prefix = matches!(written, StringMatch::Prefix(_));
+            let names = self.names_meant(domain, effect, false).into_iter().filter(|_| is_prefix);
+            let prefixes = names.map(|name| StringMatch::Prefix(format!("{name}/")));
+            return [written].into_iter().chain(prefixes).collect();
         }
+
         // Istio replaces an alias only in a principal that has all five parts.
-        if domain.ends_with('*') || !self.is_meant(domain, effect, value.split('/').count() == 5) {
+        let names = self.names_meant(domain, effect, value.split('/').count() == 5);
+        if domain.ends_with('*') || names.is_empty() {
             return vec![written];
         }
-        self.with_every_name(domain, path, effect)
+        self.with_every_name(&names, domain, path, effect)
     }
 
     /// What one value of `trustDomains` matches.
     pub(super) fn trust_domain(&self, value: &str, effect: Effect) -> Vec<StringMatch> {
-        if self.is_meant(value, effect, true) {
-            return self.with_every_name(value, "", effect);
+        let names = self.names_meant(value, effect, true);
+        if names.is_empty() {
+            return vec![StringMatch::of_policy_value(value)];
         }
-        vec![StringMatch::of_policy_value(value)]
+        self.with_every_name(&names, value, "", effect)
     }
 
-    /// Whether a trust domain, which may have a star at one end, stands for the local one.
-    fn is_meant(&self, domain: &str, effect: Effect, with_aliases: bool) -> bool {
+    /// The names for which a trust domain stands, apart from aliases. It may have a star at one end. Empty if it is not local.
+    fn names_meant(&self, domain: &str, effect: Effect, with_aliases: bool) -> Vec<&'a str> {
+        if self.is_local_in_any_cluster(domain, effect, with_aliases) {
+            vec![self.own, HOME_TRUST_DOMAIN]
+        } else if StringMatch::of_policy_value(domain).matches(self.own) {
+            vec![self.own]
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Whether a trust domain stands for the local one in every cluster that has this MeshConfig.
+    fn is_local_in_any_cluster(&self, domain: &str, effect: Effect, with_aliases: bool) -> bool {
         let written = StringMatch::of_policy_value(domain);
         let restricts = effect == Effect::Restricts;
         // `trustDomain` alone grants nothing, because it may be the name of another cluster.
         let is_adopted = self.in_istio == GENERIC_NAME || self.aliases.iter().any(|alias| alias == self.in_istio);
         domain == GENERIC_NAME
-            || written.matches(self.own)
             || ((restricts || is_adopted) && written.matches(self.in_istio))
             || ((restricts || with_aliases) && self.aliases.iter().any(|alias| written.matches(alias)))
     }
 
-    fn with_every_name(&self, domain: &str, path: &str, effect: Effect) -> Vec<StringMatch> {
+    fn with_every_name(&self, names: &[&str], domain: &str, path: &str, effect: Effect) -> Vec<StringMatch> {
         let written = StringMatch::of_policy_value(domain);
-        let names = [self.own].into_iter().chain(self.aliases.iter().map(String::as_str));
+        let names = names.iter().copied().chain(self.aliases.iter().map(String::as_str));
         // After a star at the start, a star at the end is literal. Only a restriction may read it as a wildcard.
         let is_literal = effect == Effect::Grants && domain.starts_with('*') && path.ends_with('*');
         let names = names.map(|name| if is_literal || written.matches(name) { domain } else { name });
@@ -95,7 +110,8 @@ impl<'a> LocalNames<'a> {
         for value in lists.flat_map(|list| list.any.iter().chain(&list.not)).chain(of_conditions) {
             let (StringMatch::Exact(text) | StringMatch::Prefix(text)) = value else { continue };
             let domain = text.split('/').next().unwrap_or_default();
-            if !domain.ends_with(&self.mesh_suffix) && !self.is_meant(domain, Effect::Restricts, true) {
+            let is_local = domain == HOME_TRUST_DOMAIN || !self.names_meant(domain, Effect::Restricts, true).is_empty();
+            if !is_local && !domain.ends_with(&self.mesh_suffix) {
                 partners.insert(domain.to_owned());
             }
         }

@@ -1,4 +1,5 @@
 mod as_in_istio;
+mod moved_calls;
 
 use std::collections::BTreeMap;
 
@@ -49,25 +50,25 @@ pub(crate) fn mesh_info() -> MeshInfo {
 
 /// Compiles policies for the cluster above, in the given and in the reverse order.
 fn compile(policies: &str) -> Compiled {
-    let text = [
-        CLUSTER,
-        &slice("default", "backend"),
-        &slice("default", "frontend"),
-        &slice("shop", "cart"),
-        "---\n",
-        policies,
-    ]
-    .concat();
-    let mut manifests =
-        federation_crds::parse_manifests(&text, "test.yaml").unwrap_or_else(|errors| panic!("{errors}"));
+    let mut manifests = manifests_with(policies);
     let compiled = compile_manifests(&manifests);
     manifests.reverse();
     assert_eq!(compile_manifests(&manifests), compiled, "the order matters");
     compiled
 }
 
+/// The objects of the cluster above, and these policies.
+fn manifests_with(policies: &str) -> Vec<federation_crds::Manifest> {
+    let slices = [slice("default", "backend"), slice("default", "frontend"), slice("shop", "cart")];
+    let text = format!("{CLUSTER}{}---\n{policies}", slices.concat());
+    federation_crds::parse_manifests(&text, "test.yaml").unwrap_or_else(|errors| panic!("{errors}"))
+}
+
 fn compile_manifests(manifests: &[federation_crds::Manifest]) -> Compiled {
-    let mesh = mesh_info();
+    compile_in(mesh_info(), manifests)
+}
+
+fn compile_in(mesh: MeshInfo, manifests: &[federation_crds::Manifest]) -> Compiled {
     let local = local::build(&crate::Inventory::from_manifests(manifests.to_vec()), &mesh.trust_domain);
     assert_eq!(local.problems, Vec::<String>::new());
     crate::compile(&Input { manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() })
@@ -210,8 +211,8 @@ fn the_example_of_an_authorization_policy_means_what_it_says() {
     assert_eq!((&policy.action, policy.dry_run), (&AuthorizationAction::Allow, false));
     let rule = &policy.rules[0];
     assert_eq!(rule.origin.to_string(), "AuthorizationPolicy default/backend-policy spec.rules[0]");
-    let frontend = StringMatch::Exact("east.demo/ns/default/sa/frontend".to_owned());
-    assert_eq!(rule.from[0].principals.any, [frontend]);
+    let frontend = |domain| StringMatch::Exact(format!("{domain}/ns/default/sa/frontend"));
+    assert_eq!(rule.from[0].principals.any, ["east.demo", "(home)"].map(frontend));
     let methods = ["GET", "POST"].map(|method| StringMatch::Exact(method.to_owned()));
     assert_eq!(rule.to[0].methods.any, methods);
     assert_eq!(rule.to[0].paths.any, [PathMatch::Text(StringMatch::Prefix("/api/".to_owned()))]);
@@ -279,20 +280,18 @@ fn a_policy_for_a_gateway_applies_only_to_pods_of_its_own_namespace() {
 fn principals_have_every_name_of_the_own_trust_domain() {
     let exact = |text: &str| StringMatch::Exact(text.to_owned());
     let suffix = |text: &str| StringMatch::Suffix(text.to_owned());
+    let local = |path: &str| ["east.demo", "(home)", "old.demo"].map(|domain| format!("{domain}{path}"));
     let cases = [
-        ("principals: [cluster.local/ns/a/sa/b]", vec![exact("east.demo/ns/a/sa/b"), exact("old.demo/ns/a/sa/b")]),
+        ("principals: [cluster.local/ns/a/sa/b]", local("/ns/a/sa/b").map(StringMatch::Exact).into()),
         ("principals: [east.demo/ns/a/sa/b]", vec![exact("east.demo/ns/a/sa/b"), exact("old.demo/ns/a/sa/b")]),
-        ("principals: [old.demo/ns/a/sa/b]", vec![exact("east.demo/ns/a/sa/b"), exact("old.demo/ns/a/sa/b")]),
+        ("principals: [old.demo/ns/a/sa/b]", local("/ns/a/sa/b").map(StringMatch::Exact).into()),
         ("principals: [west.demo/ns/a/sa/b]", vec![exact("west.demo/ns/a/sa/b")]),
         ("principals: ['*/ns/a/sa/b']", vec![suffix("/ns/a/sa/b")]),
         ("principals: ['*']", vec![StringMatch::Present]),
-        (
-            "principals: ['cluster.local/ns/a/*']",
-            vec![StringMatch::Prefix("east.demo/ns/a/".into()), StringMatch::Prefix("old.demo/ns/a/".into())],
-        ),
-        ("principals: ['*.demo/ns/a/sa/b']", vec![suffix(".demo/ns/a/sa/b")]),
+        ("principals: ['cluster.local/ns/a/*']", local("/ns/a/").map(StringMatch::Prefix).into()),
+        ("principals: ['*.demo/ns/a/sa/b']", vec![suffix(".demo/ns/a/sa/b"), exact("(home)/ns/a/sa/b")]),
         ("serviceAccounts: [b, c/d]", vec![exact("default/b"), exact("c/d")]),
-        ("trustDomains: [cluster.local]", vec![exact("east.demo"), exact("old.demo")]),
+        ("trustDomains: [cluster.local]", local("").map(StringMatch::Exact).into()),
         ("trustDomains: [west.demo]", vec![exact("west.demo")]),
         ("namespaces: ['a*']", vec![StringMatch::Prefix("a".into())]),
         ("requestPrincipals: ['*']", vec![StringMatch::Present]),

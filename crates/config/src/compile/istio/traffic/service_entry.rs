@@ -198,6 +198,7 @@ pub(super) fn service(name: ServiceName, config: ServiceConfig) -> Service {
         clusterset_addresses: Vec::new(),
         listeners: Default::default(),
         cluster_addresses: Vec::new(),
+        is_defined_locally: false,
         ports: Vec::new(),
         endpoints: Vec::new(),
         export: None,

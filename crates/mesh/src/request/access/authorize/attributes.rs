@@ -6,14 +6,22 @@ use std::net::IpAddr;
 use crate::model::{Effect, InboundPolicy, StringMatch};
 use crate::request::{Claims, EXTERNAL_ADDRESS, FORWARDED_FOR, HttpRequest, client_scheme, list_elements, parse_value};
 
+use super::home::Home;
 use super::identity::{MeshIdentity, Part, Partner};
 use super::path::escaped;
 use super::request::AccessRequest;
 
 /// The ways to read one request. Policies must allow each of them, so a forged header gains nothing, and a request that
-/// Istio denies is denied.
+/// Istio or the caller's own cluster denies is denied.
 pub(super) struct Readings<'a> {
-    pub(super) verified: RequestAttributes<'a>,
+    here: ClusterReadings<'a>,
+    /// The readings in the caller's own cluster, if the request has moved from there.
+    at_home: Option<Box<ClusterReadings<'a>>>,
+}
+
+/// The ways in which a server in one cluster reads a request.
+struct ClusterReadings<'a> {
+    verified: RequestAttributes<'a>,
     /// What Istio would see, if that differs.
     as_in_istio: Option<RequestAttributes<'a>>,
 }
@@ -22,8 +30,10 @@ pub(super) struct Readings<'a> {
 pub(super) struct RequestAttributes<'a> {
     peer: Option<MeshIdentity<'a>>,
     partner: Option<Partner<'a>>,
-    /// These headers count as absent.
-    hidden_headers: &'static [&'static str],
+    /// Whether `x-forwarded-for` and `x-envoy-external-address` count as absent.
+    hides_forwarded_client: bool,
+    /// Whether `x-forwarded-client-cert` counts as absent.
+    hides_certificate: bool,
     scheme: &'a str,
     pub(super) port: u16,
     pub(super) http: Option<Http<'a>>,
@@ -47,22 +57,69 @@ pub(super) struct Http<'a> {
 impl<'a> Readings<'a> {
     pub(super) fn of(policy: &'a InboundPolicy, request: &AccessRequest<'a>) -> Self {
         let read = || RequestAttributes::of(policy, request);
-        if request.doubts.is_some_and(|doubts| doubts.peer_identity) {
-            let anonymous = RequestAttributes { peer: None, hidden_headers: &["x-forwarded-client-cert"], ..read() };
-            return Self { verified: read(), as_in_istio: Some(anonymous) };
-        }
-        let may_be_forged = request.doubts.is_some_and(|doubts| doubts.forwarded_headers);
-        let Some(http) = request.http.filter(|http| may_be_forged && describes_a_client(http)) else {
-            return Self { verified: read(), as_in_istio: None };
+        let Some(doubts) = request.doubts else {
+            return Self { here: ClusterReadings::certain(read()), at_home: None };
         };
-        let verified = RequestAttributes { hidden_headers: &["x-forwarded-for", "x-envoy-external-address"], ..read() };
+
+        let here = if doubts.peer_identity {
+            ClusterReadings::also_anonymous(read)
+        } else if doubts.forwarded_headers {
+            ClusterReadings::also_as_claimed(read, request)
+        } else {
+            ClusterReadings::certain(read())
+        };
+
+        let at_home = doubts.home.as_deref().map(|home| {
+            let read = || read().at_home(request, home);
+            Box::new(if home.peer_identity {
+                ClusterReadings::also_anonymous(read)
+            } else if doubts.forwarded_headers || home.report.is_plain_text {
+                ClusterReadings::also_as_claimed(read, request)
+            } else {
+                ClusterReadings::certain(read())
+            })
+        });
+        Self { here, at_home }
+    }
+
+    /// Whether the request is HTTP, as opposed to a connection with opaque bytes.
+    pub(super) fn is_http(&self) -> bool {
+        self.here.verified.http.is_some()
+    }
+
+    /// The readings that the request would have if it had not moved. `None` if it has not.
+    pub(super) fn without_home(self) -> Option<Self> {
+        self.at_home.map(|_| Self { here: self.here, at_home: None })
+    }
+
+    /// All readings, the verified one first.
+    pub(super) fn iter(&self) -> impl Iterator<Item = &RequestAttributes<'a>> {
+        self.here.iter().chain(self.at_home.iter().flat_map(|at_home| at_home.iter()))
+    }
+}
+
+impl<'a> ClusterReadings<'a> {
+    fn certain(verified: RequestAttributes<'a>) -> Self {
+        Self { verified, as_in_istio: None }
+    }
+
+    /// The readings of a request whose peer Istio would not know.
+    fn also_anonymous(read: impl Fn() -> RequestAttributes<'a>) -> Self {
+        Self { verified: read(), as_in_istio: Some(read().anonymous()) }
+    }
+
+    /// The readings of a request whose caller may have forged the headers that describe a client.
+    fn also_as_claimed(read: impl Fn() -> RequestAttributes<'a>, request: &AccessRequest<'a>) -> Self {
+        let Some(http) = request.http.filter(|http| describes_a_client(http)) else { return Self::certain(read()) };
+
+        let verified = RequestAttributes { hides_forwarded_client: true, ..read() };
         let claimed = list_elements(http.headers, FORWARDED_FOR).next_back().and_then(parse_value::<IpAddr>);
         let remote_ip = claimed.map(|ip| ip.to_canonical()).or(verified.remote_ip);
         let as_claimed = RequestAttributes { remote_ip, scheme: client_scheme(http.headers, "http", 1), ..read() };
         Self { verified, as_in_istio: Some(as_claimed) }
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &RequestAttributes<'a>> {
+    fn iter(&self) -> impl Iterator<Item = &RequestAttributes<'a>> {
         std::iter::once(&self.verified).chain(&self.as_in_istio)
     }
 }
@@ -81,7 +138,8 @@ impl<'a> RequestAttributes<'a> {
         Self {
             peer: request.peer.map(MeshIdentity::of),
             partner: request.certificate.map(|certificate| Partner { certificate, domains }),
-            hidden_headers: &[],
+            hides_forwarded_client: false,
+            hides_certificate: false,
             scheme: request.http.map_or("", |http| http.scheme),
             port: request.port,
             http: request.http.map(|http| Http {
@@ -98,6 +156,24 @@ impl<'a> RequestAttributes<'a> {
         }
     }
 
+    /// The same attributes without the peer's identity.
+    fn anonymous(self) -> Self {
+        Self { peer: None, hides_certificate: true, ..self }
+    }
+
+    /// The attributes that a server in the caller's own cluster would have verified.
+    fn at_home(self, request: &AccessRequest<'a>, home: &'a Home) -> Self {
+        // Here the source is a gateway. It is also the remote address, unless a trusted proxy has named its own client.
+        let source_ip = home.report.address.map(|ip| ip.to_canonical()).or(self.source_ip);
+        let remote_ip = if self.remote_ip == self.source_ip { source_ip } else { self.remote_ip };
+
+        if home.report.is_plain_text {
+            return Self { source_ip, remote_ip: source_ip, server_names: None, ..self.anonymous() };
+        }
+        let server_names = home.server_names.as_deref().or(self.server_names);
+        Self { peer: request.peer.map(MeshIdentity::at_home), source_ip, remote_ip, server_names, ..self }
+    }
+
     /// Whether an identity of the client matches an element of a list with this effect.
     pub(super) fn has_identity(&self, part: Part, wanted: &StringMatch, effect: Effect) -> bool {
         self.peer.as_ref().is_some_and(|peer| peer.matches(part, wanted))
@@ -112,7 +188,8 @@ impl<'a> RequestAttributes<'a> {
             ":path" => Some(request.path_and_query.to_owned()),
             ":authority" | "host" => Some(request.authority.to_owned()),
             ":scheme" => Some(self.scheme.to_owned()),
-            _ if self.hidden_headers.contains(&name) => None,
+            "x-forwarded-for" | "x-envoy-external-address" if self.hides_forwarded_client => None,
+            "x-forwarded-client-cert" if self.hides_certificate => None,
             _ => request.header(name),
         }
     }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::home::Home;
 use crate::model::{InboundPolicy, Listener, ServerTlsMode, SpiffeId, View, Workload};
 use crate::request::ClientCertificate;
 
@@ -16,6 +17,8 @@ pub struct Doubts {
     pub certificate: bool,
     /// The values that `connection.sni` may have, in place of the connection's. If it is empty, any value is possible.
     pub server_names: Option<Arc<[String]>>,
+    /// Set if the request has moved here from a cluster that has the Service too.
+    pub home: Option<Arc<Home>>,
 }
 
 /// What a peer's proxy says about itself.
@@ -50,11 +53,20 @@ pub fn trusts_forwarder(view: &View, peer: Option<&SpiffeId>, forwarder: Forward
 /// mTLS. Egress gateways and callers from other clusters rely on the identity at every port, unless MeshConfig says
 /// otherwise.
 pub fn is_anonymous_in_istio(view: &View, listener: &Listener, peer: &SpiffeId) -> bool {
+    let is_local = view.mesh.as_ref().is_some_and(|mesh| mesh.trust_domain == *peer.trust_domain());
+    is_anonymous(view, listener, is_local)
+}
+
+/// Returns what [`is_anonymous_in_istio`] would return at the same gateway in the caller's own cluster.
+pub fn is_anonymous_at_home(view: &View, listener: &Listener) -> bool {
+    is_anonymous(view, listener, true)
+}
+
+fn is_anonymous(view: &View, listener: &Listener, is_local: bool) -> bool {
     let is_ingress = |gateway: &Workload| {
         let role = gateway.labels.get("gateway.isthmus.dev/role").or(gateway.labels.get("istio"));
         role.is_some_and(|role| role.contains("ingress"))
     };
-    let is_local = view.mesh.as_ref().is_some_and(|mesh| mesh.trust_domain == *peer.trust_domain());
     view.workload.as_deref().is_some_and(|it| it.config.inbound.grants_as_istio || (is_local && is_ingress(it)))
         && listener.servers.iter().flat_map(|server| &server.tls).all(|tls| tls.mode != ServerTlsMode::IstioMutual)
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::{Effect, SpiffeId, StringMatch};
+use crate::model::{CLUSTER_ZONE, Effect, HOME_TRUST_DOMAIN, SpiffeId, StringMatch};
 use crate::request::ClientCertificate;
 
 /// A part of an identity that rules compare.
@@ -24,22 +24,59 @@ pub(super) struct MeshIdentity<'a> {
     principal: String,
     /// `<namespace>/<account>`.
     service_account: String,
+    /// Set in the reading as in the caller's own cluster.
+    at_home: Option<LocalPrincipals>,
+}
+
+/// The additional principals that an identity has in its own cluster.
+struct LocalPrincipals {
+    /// The principal in [`HOME_TRUST_DOMAIN`].
+    marked: String,
+    /// The principal in `cluster.local`.
+    generic: String,
 }
 
 impl<'a> MeshIdentity<'a> {
     pub(super) fn of(id: &'a SpiffeId) -> Self {
         let (namespace, account) = (id.namespace().as_str(), id.account());
         let principal = format!("{}/ns/{namespace}/sa/{account}", id.trust_domain());
-        Self { id, principal, service_account: format!("{namespace}/{account}") }
+        Self { id, principal, service_account: format!("{namespace}/{account}"), at_home: None }
+    }
+
+    /// The identity as its own cluster sees it, where the names of the local trust domain also match it.
+    pub(super) fn at_home(id: &'a SpiffeId) -> Self {
+        let principal = |domain: &str| format!("{domain}/ns/{}/sa/{}", id.namespace(), id.account());
+        let at_home = LocalPrincipals { marked: principal(HOME_TRUST_DOMAIN), generic: principal(CLUSTER_ZONE) };
+        Self { at_home: Some(at_home), ..Self::of(id) }
     }
 
     pub(super) fn matches(&self, part: Part, wanted: &StringMatch) -> bool {
+        self.matches_verified(part, wanted) || self.at_home.as_ref().is_some_and(|local| local.matches(part, wanted))
+    }
+
+    fn matches_verified(&self, part: Part, wanted: &StringMatch) -> bool {
         wanted.matches(match part {
             Part::Principal => &self.principal,
             Part::TrustDomain => self.id.trust_domain().as_str(),
             Part::Namespace => self.id.namespace().as_str(),
             Part::ServiceAccount => &self.service_account,
         })
+    }
+}
+
+impl LocalPrincipals {
+    /// Agents before 0.6.0 write no [`HOME_TRUST_DOMAIN`], but they keep `cluster.local` in the lists that restrict.
+    fn matches(&self, part: Part, wanted: &StringMatch) -> bool {
+        match (part, wanted) {
+            (Part::Principal, StringMatch::Exact(text) | StringMatch::Prefix(text))
+                if text.split_once('/').is_some_and(|(domain, _)| domain == CLUSTER_ZONE) =>
+            {
+                wanted.matches(&self.generic)
+            }
+            (Part::Principal, _) => wanted.matches(&self.marked),
+            (Part::TrustDomain, StringMatch::Exact(name)) => [HOME_TRUST_DOMAIN, CLUSTER_ZONE].contains(&name.as_str()),
+            (Part::TrustDomain | Part::Namespace | Part::ServiceAccount, _) => false,
+        }
     }
 }
 

@@ -7,6 +7,7 @@ mod conditions;
 mod connections;
 mod doubts;
 mod federation;
+mod moved;
 mod newer;
 mod operations;
 mod order;
@@ -276,6 +277,10 @@ impl Request {
             "plain-server" => self.doubts.peer_identity = true,
             "imitation" => self.doubts.certificate = true,
             "names" => self.doubts.server_names = Some(value.split_terminator(',').map(Into::into).collect()),
+            "home" => self.home().report.address = value.parse().ok(),
+            "home-plain" => self.home().report.is_plain_text = true,
+            "home-plain-server" => self.home().peer_identity = true,
+            "home-names" => self.home().server_names = Some(value.split_terminator(',').map(Into::into).collect()),
             "claims" => {
                 let all: Map<String, Value> = serde_json::from_str(value).unwrap_or_else(|_| panic!("{word}"));
                 self.claims = Some(Claims { all });
@@ -286,6 +291,10 @@ impl Request {
                 self.headers.append(name, HeaderValue::from_str(value).unwrap());
             }
         }
+    }
+
+    fn home(&mut self) -> &mut Home {
+        Arc::make_mut(self.doubts.home.get_or_insert_default())
     }
 
     fn with<T>(&self, decide: impl FnOnce(&AccessRequest<'_>) -> T) -> T {

@@ -151,6 +151,7 @@ impl Builder {
             clusterset_addresses: addresses(words, "vip"),
             listeners: Default::default(),
             cluster_addresses: addresses(words, "ip"),
+            is_defined_locally: false,
             endpoints: pods(words.0[1], &words.0[2..], &ports),
             ports,
             export: words.has("export").then_some(ExportPolicy::Everyone),

@@ -4,7 +4,7 @@ use mesh::request::{AccessRequest, authorize};
 
 use super::*;
 
-fn settings(text: &str) -> String {
+pub(super) fn settings(text: &str) -> String {
     format!(
         "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {{name: istio, namespace: istio-system}}\ndata: {{mesh: '{{{text}}}'}}\n"
     )
