@@ -1,5 +1,6 @@
 //! The agent's output under `/debug`.
 
+mod access;
 mod dependence;
 mod facts;
 mod restrictions;

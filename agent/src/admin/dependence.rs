@@ -39,6 +39,7 @@ pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster
             document.services.insert(name.to_string(), row);
         }
     }
+    document.access = super::access::describe(&view, snapshot, inventory);
     for gateway in snapshot.gateways() {
         let view = View { workload: Some(Arc::new(gateway.clone())), ..view.clone() };
         for (service, obstacle) in mesh::request::gateway_obstacles(&view, &cluster) {

@@ -50,7 +50,7 @@ impl Policies {
         let restrictions = enforced.filter_map(|rules| {
             let name = format!("{}/{}", rules.origin.namespace, rules.origin.name);
             let digest = match rules.action {
-                // What another cluster's ALLOW policies admit, its operator has meant to admit.
+                // The dry run compares what ALLOW policies admit by their decisions (`super::access`).
                 AuthorizationAction::Allow => "allow".to_owned(),
                 AuthorizationAction::Deny | AuthorizationAction::Custom(_) => {
                     let known = self.0.get(&name).filter(|_| rules.origin.kind == "AuthorizationPolicy");
@@ -74,7 +74,8 @@ fn merge(of_pods: &[BTreeMap<String, String>]) -> Vec<Restriction> {
     all.into_iter().map(restriction).collect()
 }
 
-fn workload(snapshot: &Snapshot, key: &str) -> Option<Workload> {
+/// The workload of a pod, with a sidecar or served by a gateway.
+pub(super) fn workload(snapshot: &Snapshot, key: &str) -> Option<Workload> {
     let message = match snapshot.get(Kind::Workload, key) {
         Some(resource) => api::discovery::Workload::decode(resource.bytes.as_slice()).ok()?,
         None => {

@@ -23,6 +23,7 @@ mod hosts;
 mod http_only_rules;
 mod istio_differences;
 pub mod migration;
+mod moved_calls;
 mod mtls;
 mod objects;
 mod pods;

@@ -22,6 +22,7 @@ pub use access::authorize::{
 };
 pub use access::check_format::{CheckFacts, render_check_header, unsupported_check_operators};
 pub use access::external_auth::{is_reserved_for_proxies, may_authorizer_edit, route_authorizer};
+pub use access::move_effects::{CallerNames, ClusterAccess, Move, MoveEffects};
 pub use access::rate_limit::{ApplicableRateLimit, applicable_rate_limits, body_limit, with_route_limits};
 pub use access::token_keys::{KeyType, without_secret_keys};
 pub use balance::address_family::{in_other_family, order_addresses};

@@ -3,6 +3,7 @@
 mod callers;
 mod forecast;
 mod open;
+mod policies;
 mod remains;
 mod sites;
 mod times;

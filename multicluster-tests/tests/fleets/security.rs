@@ -3,6 +3,7 @@
 mod agent_outage;
 mod federation;
 mod instances;
+mod moved_calls;
 mod open_flows;
 mod policy_changes;
 mod psql;

@@ -43,6 +43,10 @@ pub struct Dependence {
     pub relay_for: Option<Vec<String>>,
     /// The ingress gateways whose visitors are not known to have another cluster. Only for the agent's own cluster.
     pub ingress: Vec<IngressDependence>,
+    /// The cluster's callers and compiled policies, as a [`mesh::request::ClusterAccess`]. Agents before 0.6.0 have none. It
+    /// stays JSON, so that a rule of a newer agent cannot make the whole answer unreadable.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub access: Option<serde_json::Value>,
 }
 
 /// An AuthorizationPolicy that keeps some requests from a service.
@@ -51,7 +55,8 @@ pub struct Dependence {
 pub struct Restriction {
     /// `<namespace>/<name>`.
     pub policy: String,
-    /// Equal for policies that have the same action, provider and rules, and for all ALLOW policies.
+    /// Equal for policies that have the same action, provider and rules, and for all ALLOW policies, which
+    /// [`Dependence::access`] tells apart.
     pub digest: String,
     /// Whether every pod of the service is known to have such a policy.
     pub is_on_all_pods: bool,

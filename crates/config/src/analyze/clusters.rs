@@ -12,6 +12,7 @@ use super::credentials;
 use super::excerpt::{self, Gaps};
 use super::exported_routing::Hashing;
 use super::findings::Findings;
+use super::moved_calls::SharedServices;
 use crate::finding::Finding;
 use crate::finding::codes;
 use crate::inventory::Inventory;
@@ -132,17 +133,22 @@ pub fn analyze_mesh(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<
     let check = |ClusterManifests { manifests, local, mesh, gaps, .. }: &ClusterManifests| {
         let input = Input { manifests, local, mesh, imported: &imports(clusters, &mesh.cluster) };
         let analyzer = Analyzer::of(&input, gaps);
-        (analyzer.excused_findings(), Hashing::of(&input, analyzer.configured()))
+        let configured = analyzer.configured();
+        (analyzer.excused_findings(), Hashing::of(&input, configured), SharedServices::of(&input, configured))
     };
-    let (findings, hashing): (Vec<_>, Vec<_>) = clusters.iter().map(check).unzip();
+    let (findings, hashing, shared): (Vec<_>, Vec<_>, Vec<_>) = clusters.iter().map(check).collect();
+
     let mut all = BTreeMap::new();
-    for ((cluster, here), findings) in clusters.iter().zip(&hashing).zip(findings) {
+    for (((cluster, here), serving), findings) in clusters.iter().zip(&hashing).zip(&shared).zip(findings) {
         let own = &cluster.mesh.cluster;
         let mut found = Findings(findings);
         for (exporter, there) in clusters.iter().zip(&hashing).filter(|(other, _)| other.mesh.cluster != *own) {
             for (service, _) in exporter.exported_to(own) {
                 here.compare(service, &exporter.mesh.cluster, there, &mut found);
             }
+        }
+        for home in &shared {
+            serving.report_denied_calls(home, &mut found);
         }
         found.0.extend(between.remove(own).unwrap_or_default());
         found.0.extend(cluster.found.iter().cloned());

@@ -2,6 +2,7 @@
 
 mod files;
 mod istio_differences;
+mod moved_calls;
 
 use std::collections::{BTreeMap, BTreeSet};
 

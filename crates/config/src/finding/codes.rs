@@ -167,6 +167,9 @@ codes! {
         "A ClusterTrafficPolicy imports from a cluster that the policy of its namespace or of the whole cluster excludes.";
     EXPORT_NOT_CALLABLE = "ISM0028", "ExportNotCallable", Warning:
         "Other clusters cannot call an exported Service or its UDP ports, because its pods have no sidecar.";
+    MOVED_CALLS_DENIED = "ISM0029", "MovedCallsDenied", Warning:
+        "Another cluster allows its own callers to call a service, but this AuthorizationPolicy denies the same calls \
+         when failover, spillover or an evacuation moves them to this cluster.";
     NEEDS_ISTIO = "ISM0030", "NeedsIstio", Error:
         "An object or a workload uses a part of Istio that Isthmus does not have, such as EnvoyFilter or ambient mode. \
          Only `hubctl analyze --from-istio` reports it.";

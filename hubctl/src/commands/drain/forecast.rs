@@ -7,6 +7,7 @@ use mesh::CollectTree as _;
 use serde::Serialize;
 
 use super::callers::{Caller, is_infrastructure};
+use super::policies::{DeniedCallers, PolicyChanges};
 use crate::output::Table;
 
 /// The most services that a warning names.
@@ -35,6 +36,10 @@ pub(super) struct Forecast {
     drained: Vec<String>,
     /// The policies that the cluster's own callers would escape.
     pub(super) unprotected: Vec<String>,
+    /// The callers that are allowed today, and that another cluster would deny.
+    denied: Vec<DeniedCallers>,
+    /// The clusters whose policies could not be compared by their decisions.
+    unchecked: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -64,6 +69,8 @@ impl Forecast {
         let known: Vec<_> = answers.iter().filter_map(|(name, it)| Some((name.as_str(), it.as_ref()?))).collect();
         let names: BTreeSet<_> = known.iter().flat_map(|(_, it)| it.services.keys()).collect_tree();
         let mut services: Vec<_> = names.into_iter().map(|service| judge(service, cluster, &known)).collect();
+        let policies = PolicyChanges::of(cluster, &known);
+        services.iter_mut().for_each(|it| it.add_denials(&policies.denied));
         services.retain(|it| it.outcome != Outcome::Stays || !is_infrastructure(&it.service));
         services.sort_by_key(|it| it.outcome);
         let drained: BTreeSet<_> =
@@ -81,7 +88,9 @@ impl Forecast {
             incomplete: Vec::new(),
             drained: drained.into_iter().cloned().collect(),
             cluster: cluster.to_owned(),
-            unprotected: missing_policies(cluster, &known),
+            unprotected: missing_policies(cluster, &known, policies.lifted),
+            denied: policies.denied,
+            unchecked: policies.unchecked.into_iter().collect(),
             failing: services.iter().filter(|it| it.outcome == Outcome::Fails).map(|it| it.service.clone()).collect(),
             services,
             unanswered: answers.iter().filter(|(_, it)| it.is_none()).map(|(name, _)| name.clone()).collect(),
@@ -108,6 +117,7 @@ impl Forecast {
         let kept = self.ingress.iter().filter_map(|it| Some(format!("{} ({})", it.gateway, it.obstacle.as_ref()?)));
         let unverified = self.ingress.iter().filter(|it| it.obstacle.is_none()).map(|it| it.gateway.clone());
         let streams = self.open_streams.iter().map(|it| format!("{} from {} to {}", it.count, it.caller, it.service));
+        let denial = |it: &DeniedCallers| format!("{} ({})", it.service, it.describe());
 
         let lists = [
             (format!("these services fail if {cluster} is switched off"), &self.failing),
@@ -127,6 +137,13 @@ impl Forecast {
                     .to_owned(),
                 &self.outdated,
             ),
+            (format!("other clusters would deny calls that {cluster} allows"), &self.denied.iter().map(denial).collect()),
+            (
+                "the agents of these clusters are older than 0.6.0 or newer than hubctl, so a move may deny callers or lift a \
+                 restriction unnoticed"
+                    .to_owned(),
+                &self.unchecked,
+            ),
             ("the remaining pods include those of clusters that are drained too".to_owned(), &self.drained),
             (
                 "the agents of these clusters are unreachable or older than 0.5.0, so the result is incomplete"
@@ -143,9 +160,20 @@ impl Forecast {
     }
 }
 
-fn missing_policies(cluster: &str, answers: &[(&str, &Dependence)]) -> Vec<String> {
+impl ServiceForecast {
+    /// Makes a service fail whose calls would move to a cluster that denies them.
+    fn add_denials(&mut self, denied: &[DeniedCallers]) {
+        let own = Vec::from_iter(denied.iter().filter(|it| it.service == self.service).map(DeniedCallers::describe));
+        if self.outcome != Outcome::Fails && !own.is_empty() {
+            (self.outcome, self.why) = (Outcome::Fails, own.join("; "));
+        }
+    }
+}
+
+/// The policies that another cluster lacks, added to those that `lifted` has by their decisions.
+fn missing_policies(cluster: &str, answers: &[(&str, &Dependence)], lifted: Vec<String>) -> Vec<String> {
     let Some((_, own)) = answers.iter().find(|(name, _)| *name == cluster) else { return Vec::new() };
-    let mut missing = Vec::new();
+    let mut missing = lifted;
     for (service, restrictions) in &own.restrictions {
         let serves = |other: &str| own.services.get(service).is_some_and(|it| it.pods.contains_key(other));
         for (other, answer) in answers.iter().filter(|(name, _)| *name != cluster && serves(name)) {
@@ -154,6 +182,9 @@ fn missing_policies(cluster: &str, answers: &[(&str, &Dependence)]) -> Vec<Strin
             missing.extend(lacking.map(|it| format!("{} for {service} in {other}", it.policy)));
         }
     }
+
+    missing.sort();
+    missing.dedup();
     missing
 }
 

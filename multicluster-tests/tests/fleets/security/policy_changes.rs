@@ -39,13 +39,13 @@ clusters:
       - {name: legacy, serviceAccount: legacy, labels: {app: legacy}, mesh: false, export: true, ports: *ports}
 ";
 
-const SERVE_UNMESHED: &str = "
+pub(super) const SERVE_UNMESHED: &str = "
 apiVersion: multicluster.x-k8s.io/v1alpha1
 kind: ServiceExport
 metadata: {name: legacy, annotations: {isthmus.dev/unmeshed: allow}}
 ";
 
-enum Flow {
+pub(super) enum Flow {
     Tcp(Box<dyn Stream>),
     WebSocket(Box<WebSocketStream<Box<dyn Stream>>>),
     Udp(Association, &'static str),
@@ -74,11 +74,11 @@ impl Flow {
 }
 
 #[derive(Default)]
-struct Flows(Vec<(String, Flow)>);
+pub(super) struct Flows(Vec<(String, Flow)>);
 
 impl Flows {
     /// Adds a TCP connection, a WebSocket and, to a server with a sidecar, a UDP flow.
-    async fn open(mut self, scenario: &Scenario, from: &str, host: &'static str) -> Self {
+    pub(super) async fn open(mut self, scenario: &Scenario, from: &str, host: &'static str) -> Self {
         let proxy = scenario.proxy(from);
         self =
             self.with(&format!("TCP {from} -> {host}"), Flow::Tcp(Box::new(connect(proxy, host, 9000).await.unwrap())));
@@ -90,19 +90,19 @@ impl Flows {
         self
     }
 
-    fn with(mut self, name: &str, flow: Flow) -> Self {
+    pub(super) fn with(mut self, name: &str, flow: Flow) -> Self {
         self.0.push((name.to_owned(), flow));
         self
     }
 
-    async fn assert_open(&mut self) {
+    pub(super) async fn assert_open(&mut self) {
         for (name, flow) in &mut self.0 {
             assert!(flow.echoes(PATIENCE).await, "{name} has ended");
         }
     }
 
     /// `change` returns when the proxies have the new configuration.
-    async fn assert_ended_by(mut self, change: impl Future<Output = ()>) {
+    pub(super) async fn assert_ended_by(mut self, change: impl Future<Output = ()>) {
         self.assert_open().await;
         change.await;
         let changed = Instant::now();

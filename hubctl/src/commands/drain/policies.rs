@@ -1,0 +1,164 @@
+//! Whose calls the policies of other clusters would decide differently, by the decision that the proxies run. Pure.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use admin_api::agent::Dependence;
+use mesh::CollectTree as _;
+use mesh::request::{CallerNames, ClusterAccess, Move, MoveEffects};
+use serde::{Deserialize as _, Serialize};
+
+/// What the move of all calls away from one cluster changes about their authorization.
+#[derive(Debug, Default)]
+pub(super) struct PolicyChanges {
+    /// Callers that are allowed today and would be denied.
+    pub(super) denied: Vec<DeniedCallers>,
+    /// The policies that the cluster's own callers would escape, each with its service and the other cluster.
+    pub(super) lifted: Vec<String>,
+    /// The clusters that have or would get restricted calls, and whose agents report no rules that this `hubctl` can read.
+    pub(super) unchecked: BTreeSet<String>,
+}
+
+/// The callers of one cluster whom one policy would deny.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct DeniedCallers {
+    pub(super) service: String,
+    /// The cluster that would deny the calls.
+    cluster: String,
+    /// The AuthorizationPolicy in that cluster, as `<namespace>/<name>`.
+    policy: String,
+    caller_cluster: String,
+    /// All service accounts, as `<namespace>/<name>`. A star stands for any other name.
+    callers: BTreeSet<String>,
+}
+
+impl DeniedCallers {
+    /// The reason why the service fails.
+    pub(super) fn describe(&self) -> String {
+        let Self { cluster, policy, caller_cluster, .. } = self;
+        let callers = CallerNames(self.callers.clone());
+        format!("for {callers} in {caller_cluster}: denied by AuthorizationPolicy {policy} in {cluster}")
+    }
+}
+
+/// The names of one [`Move`].
+struct MovedCalls<'a> {
+    service: &'a str,
+    callers: &'a str,
+    from: &'a str,
+    to: &'a str,
+}
+
+impl PolicyChanges {
+    /// Compares the decisions of `cluster` with those of each cluster that would take over its calls.
+    pub(super) fn of(cluster: &str, answers: &[(&str, &Dependence)]) -> Self {
+        let read = |answer: &Dependence| ClusterAccess::deserialize(answer.access.as_ref()?).ok();
+        let access: BTreeMap<_, _> = answers.iter().filter_map(|(name, it)| Some((*name, read(it)?))).collect_tree();
+        let mut changes = Self::default();
+
+        for calls in moved_calls(cluster, answers) {
+            let involved = [calls.callers, calls.from, calls.to];
+            if let [Some(callers), Some(from), Some(to)] = involved.map(|name| access.get(name)) {
+                changes.add(&calls, Move { service: calls.service, callers, from, to }.effects());
+                continue;
+            }
+
+            let answered = || answers.iter().filter(|(name, _)| involved.contains(name));
+            if answered().any(|(_, it)| it.restrictions.get(calls.service).is_some_and(|all| !all.is_empty())) {
+                let unreadable = answered().filter(|(name, _)| !access.contains_key(name));
+                changes.unchecked.extend(unreadable.map(|(name, _)| (*name).to_owned()));
+            }
+        }
+        changes
+    }
+
+    fn add(&mut self, calls: &MovedCalls<'_>, effects: MoveEffects) {
+        let MovedCalls { service, to, .. } = calls;
+        self.denied.extend(effects.denied.into_iter().map(|(policy, callers)| DeniedCallers {
+            service: (*service).to_owned(),
+            cluster: (*to).to_owned(),
+            policy: format!("{}/{}", policy.namespace, policy.name),
+            caller_cluster: calls.callers.to_owned(),
+            callers: callers.0,
+        }));
+
+        // Other clusters could call `to` before, so only the cluster's own callers can escape a policy.
+        let lifted = effects.lifted.into_keys().filter(|_| calls.callers == calls.from);
+        self.lifted.extend(lifted.map(|policy| format!("{}/{} for {service} in {to}", policy.namespace, policy.name)));
+    }
+}
+
+/// The calls that `cluster` serves today, once for each other cluster that they can move to.
+fn moved_calls<'a>(cluster: &'a str, answers: &[(&'a str, &'a Dependence)]) -> Vec<MovedCalls<'a>> {
+    let mut all = Vec::new();
+    for &(callers, answer) in answers {
+        for (service, row) in answer.services.iter().filter(|(_, row)| !row.headless) {
+            // Callers that have pods in their own cluster use those.
+            if callers == cluster || !row.pods.contains_key(callers) {
+                let others = row.pods.keys().filter(|to| *to != cluster);
+                all.extend(others.map(|to| MovedCalls { service, callers, from: cluster, to }));
+            }
+        }
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    /// The answer of a cluster whose callers reach `a/api` in east and west. Its own pod allows only the trust domain `allowed`.
+    fn answer(cluster: &str, allowed: Option<&str>) -> Value {
+        let origin = json!({"kind": "AuthorizationPolicy", "namespace": "a", "name": "own"});
+        let pod = |allowed| {
+            let from = json!([{"trust_domains": {"any": [{"suffix": allowed}]}}]);
+            let rules = json!([{"origin": {"object": origin, "path": ""}, "from": from}]);
+            json!({
+                "address": "10.0.0.1",
+                "hasSidecar": true,
+                "ports": [{"number": 80, "target": 80, "isHttp": true}],
+                "policy": {"authorization": [{"origin": origin, "action": "allow", "rules": rules}]},
+            })
+        };
+        let services = allowed.map_or(json!({}), |allowed| json!({"a/api": [pod(allowed)]}));
+        json!({
+            "services": {"a/api": {"pods": {"east": 1, "west": 1}}},
+            "restrictions": {"a/api": [{"policy": "a/own", "digest": "allow"}]},
+            "access": {"trustDomain": format!("{cluster}.demo"), "callers": {"a/web": []}, "services": services},
+        })
+    }
+
+    fn changes(answers: Value) -> PolicyChanges {
+        let answers: BTreeMap<String, Dependence> = serde_json::from_value(answers).unwrap();
+        PolicyChanges::of("east", &Vec::from_iter(answers.iter().map(|(name, it)| (name.as_str(), it))))
+    }
+
+    #[test]
+    fn the_callers_of_a_third_cluster_move_too() {
+        let [east, west] = [answer("east", Some(".demo")), answer("west", Some("st.demo"))];
+        let changes = changes(json!({"east": east, "west": west, "north": answer("north", None)}));
+
+        let denied = Vec::from_iter(changes.denied.iter().map(DeniedCallers::describe));
+        assert_eq!(denied, ["for a/web, */* in north: denied by AuthorizationPolicy a/own in west"]);
+        assert!(changes.lifted.is_empty() && changes.unchecked.is_empty(), "{changes:?}");
+    }
+
+    #[test]
+    fn allow_policies_are_not_all_equal() {
+        let changes =
+            changes(json!({"east": answer("east", Some("north.demo")), "west": answer("west", Some(".demo"))}));
+        assert_eq!(changes.lifted, ["a/own for a/api in west"]);
+    }
+
+    #[test]
+    fn an_agent_without_readable_rules_is_named() {
+        for access in [Value::Null, json!({"services": "in a newer form"})] {
+            let mut west = answer("west", Some(".demo"));
+            west["access"] = access;
+            let changes = changes(json!({"east": answer("east", Some(".demo")), "west": west}));
+            assert_eq!(Vec::from_iter(changes.unchecked), ["west"]);
+        }
+    }
+}
