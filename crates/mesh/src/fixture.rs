@@ -220,6 +220,7 @@ fn endpoint(name: &str, number: u8) -> Endpoint {
 }
 
 /// Random numbers for statistical tests (splitmix64); the seed is printed, and `ISTHMUS_SEED` repeats one.
+#[derive(Clone)]
 pub(crate) struct Random(u64);
 
 impl Random {
@@ -229,6 +230,30 @@ impl Random {
         let seed = given.unwrap_or_else(|| RandomState::new().build_hasher().finish());
         println!("REPRODUCE WITH: ISTHMUS_SEED={seed}");
         Self(seed)
+    }
+
+    /// The seed with which [`Self::from_seed`] would continue here.
+    pub(crate) fn next_seed(&self) -> u64 {
+        self.0
+    }
+
+    pub(crate) fn from_seed(seed: u64) -> Self {
+        Self(seed)
+    }
+
+    /// An independent generator, which repeats if this one does.
+    pub(crate) fn fork(&mut self) -> Self {
+        Self(self.next())
+    }
+
+    /// A number from 0 to 1.
+    pub(crate) fn fraction(&mut self) -> f64 {
+        (self.next() >> 11) as f64 / (1_u64 << 53) as f64
+    }
+
+    /// One of the values.
+    pub(crate) fn one_of<T: Copy>(&mut self, values: &[T]) -> T {
+        values[(self.next() % values.len() as u64) as usize]
     }
 
     pub(crate) fn next(&mut self) -> u64 {

@@ -29,7 +29,7 @@ pub use balance::address_family::{in_other_family, order_addresses};
 pub use balance::backend_address::is_in_backend_scope;
 pub use balance::cluster_warmup::ClusterWarmup;
 pub use balance::hash::{HashMember, HashRing};
-pub use balance::health::Health;
+pub use balance::health::{FlowEnd, Health};
 pub use balance::multiplexing::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,
     select_connection, select_shared_connection, should_dial_ahead,
@@ -80,7 +80,9 @@ pub use route::{
     header_operations, inspection, must_reroute, retarget, rewrite, route, route_call, route_check, route_to,
     session_after, session_cookie,
 };
+pub use spillover::account::DetourAccount;
 pub use spillover::detour::{Detour, DetourFacts, SpillBudget};
 pub use spillover::local_share::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};
-pub use spillover::server_load::{Answer, Decline, ServerLoad, Ticket};
+pub use spillover::server_load::{Answer, Caller, Decline, ServerLoad, Ticket, Visit};
+pub use spillover::sick_cluster::passes_over;
 pub use telemetry::{AttributeValue, Attributes, write_json_entry, write_text_entry};

@@ -81,8 +81,12 @@ pub const SERIES_GAP: Duration = Duration::from_secs(2);
 pub const AFTER_ERROR: Duration = Duration::from_secs(1);
 /// The same after several errors in a row.
 pub const AFTER_ERRORS: Duration = Duration::from_secs(10);
-/// A TCP connection that its server ends within this time counts as such an error.
+/// A TCP connection counts as such an error if its server ends it within this time after its first bytes.
 pub const EARLY_CLOSE: Duration = Duration::from_secs(1);
+/// The shortest time without any answer after which an application counts as silent.
+pub const SILENT_MIN: Duration = Duration::from_secs(1);
+/// How long an application counts as silent after the last request to it. The next request then shows whether it is back.
+pub const SILENCE_MEMORY: Duration = Duration::from_secs(10);
 /// How long a failure is remembered after it has stopped counting.
 pub const FAILURE_MEMORY: Duration = Duration::from_secs(60);
 /// How long a client remembers that the pods of another cluster have declined its requests.
@@ -150,6 +154,7 @@ mod tests {
             ("a drain is known in time", &[PROBE_BUSY, PARKING_TIME]),
             ("repeated failures add up", &[BACKOFF_FIRST, SERIES_GAP, BACKOFF_LONGEST, FAILURE_MEMORY]),
             ("a failing pod is not forgotten", &[AFTER_ERROR, AFTER_ERRORS, POD_MEMORY]),
+            ("a silent pod is not forgotten", &[SILENT_MIN, SILENCE_MEMORY, POD_MEMORY]),
             ("an avoided pod is not forgotten", &[AVOIDED_FOR_TCP, AVOIDED_BY_GATEWAY, AVOIDED_FOR_UDP, POD_MEMORY]),
             (
                 "a check ends in time",

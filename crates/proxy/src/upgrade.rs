@@ -178,7 +178,8 @@ async fn join(
     let mut server = TokioIo::new(server);
     let share = record.share();
     let activity = record.list_as_stream().clone();
-    let (copied, denied) = copy_reporting(&mut *client, &mut server, &share, None, |_| activity.note(), denied).await;
+    let report = |_| activity.note();
+    let (copied, denied) = copy_reporting(&mut *client, &mut server, &share, None, report.into(), denied).await;
     if copied.error.is_some() {
         client.abort();
         abort_server.cancel();

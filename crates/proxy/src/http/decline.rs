@@ -3,13 +3,16 @@
 //! A decline makes the client send even a POST again, so it must repeat the random token of the request. Every version of the
 //! proxy removes the request's header, so no application knows the token.
 
+use std::time::Duration;
+
 use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode};
-use mesh::request::Decline;
+use mesh::request::{Decline, parse_value};
 
 use crate::http::body::{self, Body};
 
 static MAY_DECLINE: HeaderName = HeaderName::from_static("x-isthmus-spill");
 static DECLINED: HeaderName = HeaderName::from_static("x-isthmus-declined");
+static USUAL_LATENCY: HeaderName = HeaderName::from_static("x-isthmus-usual-ms");
 
 /// Asks a sidecar to say if its application has not seen the request.
 #[derive(Debug, Clone)]
@@ -38,6 +41,8 @@ impl Unserved {
 #[derive(Debug)]
 pub(crate) struct Marks {
     pub(crate) declinable: Mark,
+    /// A token with a plus sign also says that a failing pod has declined the request.
+    pub(crate) stand_in: Mark,
     /// A negative token permits no decline.
     pub(crate) refusable: Mark,
 }
@@ -45,13 +50,19 @@ pub(crate) struct Marks {
 impl Default for Marks {
     fn default() -> Self {
         let token = rand::random_range(1..i64::MAX);
-        Self { declinable: Mark(token.into()), refusable: Mark((-token).into()) }
+        let stand_in = HeaderValue::try_from(format!("{token:+}")).unwrap_or_else(|_| token.into());
+        Self { declinable: Mark(token.into()), stand_in: Mark(stand_in), refusable: Mark((-token).into()) }
     }
 }
 
 impl Mark {
     pub(crate) fn permits_decline(&self) -> bool {
         !self.0.as_bytes().starts_with(b"-")
+    }
+
+    /// Whether the pod is asked to stand in for a failing one.
+    pub(crate) fn is_stand_in(&self) -> bool {
+        self.0.as_bytes().starts_with(b"+")
     }
 
     pub(crate) fn add_to(&self, request: &mut HeaderMap) {
@@ -63,11 +74,14 @@ impl Mark {
         request.remove(&MAY_DECLINE).map(Self)
     }
 
-    /// The response that declines the request.
-    pub(crate) fn decline(&self, why: Decline) -> Response<Body> {
+    /// The response that declines the request. It tells the client how much time to leave to the application.
+    pub(crate) fn decline(&self, why: Decline, usual_latency: Duration) -> Response<Body> {
         let mut response = Response::new(body::empty());
         *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
         self.answer(Unserved::Declined(why), response.headers_mut());
+
+        let millis = u32::try_from(usual_latency.as_millis()).unwrap_or(u32::MAX);
+        response.headers_mut().insert(&USUAL_LATENCY, millis.into());
         response
     }
 
@@ -85,6 +99,11 @@ impl Mark {
         let why = value.as_bytes().strip_prefix(self.0.as_bytes())?.strip_prefix(b";")?;
         Unserved::ALL.into_iter().find(|it| it.as_str().as_bytes() == why)
     }
+}
+
+/// The usual latency that a decline reports. Zero if the sidecar is too old for that.
+pub(crate) fn usual_latency(decline: &HeaderMap) -> Duration {
+    Duration::from_millis(decline.get(&USUAL_LATENCY).and_then(parse_value::<u32>).unwrap_or(0).into())
 }
 
 #[cfg(test)]

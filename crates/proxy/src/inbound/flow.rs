@@ -399,7 +399,7 @@ impl Engine {
         self.config.recorder.connection_opened(&record);
         let idle = self.idle_timeout(&record);
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
-        let (outcome, denied) = copy_reporting(&mut *io, &mut *app, &share, idle, report, denied).await;
+        let (outcome, denied) = copy_reporting(&mut *io, &mut *app, &share, idle, report.into(), denied).await;
         if outcome.error.is_some() {
             io.abort();
             app.abort();

@@ -13,7 +13,7 @@ use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View}
 use mesh::request::{Answer, Blame, Culprit, Decline, Failure, HeadRules, parse_value};
 
 use super::downstream::{add_forwarded_client, add_server_names};
-use super::load::{LoadWatch, answer_of};
+use super::load::{LoadWatch, answer_of, visit_of};
 use super::remote_pod::test_when_slow;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::{POD_RESET, UpstreamError, flag};
@@ -94,7 +94,7 @@ impl Engine {
             Ok(admitted) => admitted,
             Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
         };
-        let load = LoadWatch::new(&admitted.load, &source);
+        let load = LoadWatch::new(&admitted.load, &source, visit_of(ends.is_remote(), mark.as_ref()));
         if let Err(error) = record.admit(&self.config.life.shares, share, source) {
             return Box::pin(ready(record.refuse_overload(&error, grpc)));
         }
@@ -141,13 +141,13 @@ impl Engine {
         mark: Mark,
         why: Decline,
     ) -> Response<Body> {
-        let RequestContext { view, downstream, record, .. } = context;
+        let RequestContext { view, downstream, record, load, .. } = context;
         let policy = policy_for(&view, &downstream);
         if let Err(refusal) = self.config.policy_enforcer.admit_uncounted(&policy, &downstream, &mut request).await {
             return refused_response(*refusal, record, Some(&mark));
         }
         record.discard();
-        mark.decline(why)
+        mark.decline(why, load.usual_latency())
     }
 
     /// Authorizes a TCP port once for all requests of a connection that see the same view.
@@ -220,6 +220,8 @@ impl Engine {
                 // Clients avoid a pod that refuses connections anyway, and a decline would hide that from them.
                 if is_of_server && error.failure != Failure::Connect {
                     load.finish(Answer::Failed);
+                } else {
+                    load.end(Answer::Void);
                 }
                 let is_reset = self.remote_pod.get().is_some()
                     && matches!(error.failure, Failure::Broken | Failure::Reset)

@@ -2,11 +2,12 @@
 
 use std::hash::BuildHasher;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use foldhash::fast::RandomState;
-use mesh::request::{Answer, Decline, ResponseStatus, ServerLoad, Ticket};
+use mesh::request::{Answer, Caller, Decline, ResponseStatus, ServerLoad, Ticket, Visit};
 
+use crate::http::decline::Mark;
 use crate::overload::Source;
 
 /// The load of one port of the application.
@@ -18,7 +19,7 @@ pub(super) struct PortLoad {
 /// One request of a caller.
 pub(super) struct LoadWatch {
     port: Arc<PortLoad>,
-    caller: u64,
+    caller: Caller,
     /// Set while the application has the request and has not responded.
     ticket: Option<Ticket>,
 }
@@ -30,8 +31,8 @@ impl Default for PortLoad {
 }
 
 impl LoadWatch {
-    pub(super) fn new(port: &Arc<PortLoad>, source: &Source) -> Self {
-        Self { port: Arc::clone(port), caller: port.hasher.hash_one(source), ticket: None }
+    pub(super) fn new(port: &Arc<PortLoad>, source: &Source, visit: Visit) -> Self {
+        Self { port: Arc::clone(port), caller: Caller { id: port.hasher.hash_one(source), visit }, ticket: None }
     }
 
     fn state(&self) -> MutexGuard<'_, ServerLoad> {
@@ -40,6 +41,10 @@ impl LoadWatch {
 
     pub(super) fn decline(&self) -> Option<Decline> {
         self.state().decline(self.caller, Instant::now(), rand::random)
+    }
+
+    pub(super) fn usual_latency(&self) -> Duration {
+        self.state().usual_latency()
     }
 
     pub(super) fn begin(&mut self) {
@@ -70,5 +75,14 @@ impl Drop for LoadWatch {
 /// Judges the HTTP status and the gRPC status of a response.
 pub(super) fn answer_of(status: u16, grpc: Option<&str>) -> Answer {
     let response = ResponseStatus { status, grpc: grpc.and_then(|it| it.parse().ok()), rate_limited: false };
-    if response.effective() >= 500 { Answer::Failed } else { Answer::Served }
+    Answer::of_status(response.effective())
+}
+
+/// Why a request has come to this pod.
+pub(super) fn visit_of(is_remote: bool, mark: Option<&Mark>) -> Visit {
+    match mark {
+        _ if is_remote => Visit::Remote,
+        Some(mark) if mark.is_stand_in() => Visit::StandIn,
+        _ => Visit::Chosen,
+    }
 }

@@ -51,6 +51,20 @@ pub struct CopyProgress {
     pub b_to_a: u64,
 }
 
+/// Who is told about a copy while it runs.
+pub(crate) struct CopyReports<'a, F> {
+    /// Gets the [`CopyProgress`] every [`REPORT_INTERVAL`].
+    pub(crate) progress: F,
+    /// Called once, when the first bytes of the second stream have been passed on.
+    pub(crate) on_answer: Option<&'a mut (dyn FnMut() + Send)>,
+}
+
+impl<F: FnMut(CopyProgress)> From<F> for CopyReports<'_, F> {
+    fn from(progress: F) -> Self {
+        Self { progress, on_answer: None }
+    }
+}
+
 /// The outcome of a copy.
 #[derive(Debug)]
 pub struct CopyOutcome {
@@ -109,11 +123,12 @@ pub(crate) async fn copy_reporting<T>(
     b: &mut dyn ChunkStream,
     share: &Share,
     idle: Option<Duration>,
-    mut report: impl FnMut(CopyProgress),
+    CopyReports { mut progress, on_answer }: CopyReports<'_, impl FnMut(CopyProgress)>,
     stop: impl Future<Output = T>,
 ) -> (CopyOutcome, Option<T>) {
     let mut stop = std::pin::pin!(stop);
-    let mut copy = BidirectionalCopy { share: Some(share), ..BidirectionalCopy::default() };
+    let on_answer = on_answer.map(|it| it as &mut (dyn FnMut() + Send));
+    let mut copy = BidirectionalCopy { share: Some(share), on_answer, ..BidirectionalCopy::default() };
     let (mut moved, mut quiet_since) = (copy.progress(), Instant::now());
     loop {
         let (report_at, deadline) = (Instant::now() + REPORT_INTERVAL, idle.map(|idle| quiet_since + idle));
@@ -128,7 +143,7 @@ pub(crate) async fn copy_reporting<T>(
                 }
                 if copy.progress() != moved {
                     (moved, quiet_since) = (copy.progress(), Instant::now());
-                    report(moved);
+                    progress(moved);
                     continue;
                 }
                 if deadline.is_none_or(|deadline| deadline > Instant::now()) {
@@ -152,6 +167,7 @@ pub fn abort_tcp(stream: &TcpStream) {
 #[derive(Default)]
 struct BidirectionalCopy<'a> {
     share: Option<&'a Share>,
+    on_answer: Option<&'a mut (dyn FnMut() + Send)>,
     forward: Direction,
     backward: Direction,
     /// The side that failed, or else the side that ended first.
@@ -183,6 +199,9 @@ impl BidirectionalCopy<'_> {
             let polled = self.poll(cx, a, b);
             self.forward.report(share, overload::Direction::ToServer, before.a_to_b);
             self.backward.report(share, overload::Direction::ToClient, before.b_to_a);
+            if let Some(on_answer) = self.on_answer.take_if(|_| self.backward.written > 0) {
+                on_answer();
+            }
             polled
         })
         .await
@@ -488,7 +507,9 @@ mod tests {
         let started = Instant::now();
         let copy = telemetry::spawn(async move {
             let report = |moved| tx.send((Instant::now(), moved)).unwrap();
-            copy_reporting(&mut a, &mut b, &Share::default(), Some(idle), report, std::future::pending::<()>()).await.0
+            copy_reporting(&mut a, &mut b, &Share::default(), Some(idle), report.into(), std::future::pending::<()>())
+                .await
+                .0
         });
         for _ in 0..2 {
             client.write_all(b"xyz").await.unwrap();

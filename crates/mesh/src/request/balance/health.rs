@@ -3,9 +3,20 @@
 use std::time::{Duration, Instant};
 
 use super::outlier::Outcome;
+use super::pick::Load;
 use crate::timers::{
     AFTER_ERROR, AFTER_ERRORS, BACKOFF_FIRST, BACKOFF_LONGEST, DECLINE_MEMORY, EARLY_CLOSE, FAILURE_MEMORY, SERIES_GAP,
+    SILENCE_MEMORY, SILENT_MIN,
 };
+
+/// The weight of one attempt in the share of errors.
+const ERROR_WEIGHT: f32 = 0.25;
+/// An upstream is silent when it has answered nothing for this many times its slowest recent answer.
+const SILENT_AFTER_ANSWERS: u32 = 4;
+/// An upstream serves nothing if it is silent on this many requests. Fewer may be slow by chance.
+const UNANSWERED_MIN: u32 = 3;
+/// An upstream also serves nothing above this share of errors, which takes eight in a row.
+const ONLY_ERRORS: f32 = 0.89;
 
 /// The load and the recent failures of an upstream.
 #[derive(Debug, Clone, Copy, Default)]
@@ -14,8 +25,13 @@ pub struct Health {
     pub active: u32,
     outage: Option<Outage>,
     failing_until: Option<Instant>,
+    /// The share of its recent attempts that have failed, from 0 to 1.
+    error_share: f32,
+    unanswered: Option<Unanswered>,
+    /// The longest that one of its recent answers has taken.
+    slowest_answer: Duration,
     refusing_until: Option<Instant>,
-    /// How many requests in a row it has declined, and when the last.
+    /// How many requests it has declined lately, and when the last.
     declines: Option<(u16, Instant)>,
 }
 
@@ -30,9 +46,29 @@ struct Outage {
     last: Instant,
 }
 
+/// The requests that an upstream has got since its last answer. A request stays here when its client gives up.
+#[derive(Debug, Clone, Copy)]
+struct Unanswered {
+    count: u32,
+    first: Instant,
+    last: Instant,
+}
+
+/// How a TCP connection has ended.
+#[derive(Debug, Clone, Copy)]
+pub struct FlowEnd {
+    /// Whether the server ended it, rather than the client or the proxy.
+    pub is_closed_by_server: bool,
+    /// When the connection was established.
+    pub opened_at: Instant,
+    /// When the server's first bytes arrived, if any did.
+    pub answered_at: Option<Instant>,
+}
+
 impl Health {
     /// Begins a backoff. `jitter` is from 0 to 1. Failures of attempts that began before the backoff do not add up.
     pub fn record_unreachable(&mut self, now: Instant, jitter: f64) {
+        self.unanswered = None;
         self.outage.take_if(|it| it.until + FAILURE_MEMORY <= now);
         let outage =
             self.outage.get_or_insert(Outage { until: now, next_backoff: BACKOFF_FIRST, first: now, last: now });
@@ -48,12 +84,35 @@ impl Health {
     /// It has accepted a connection, or responded.
     pub fn record_reached(&mut self) {
         self.outage = None;
-        self.declines = None;
     }
 
-    /// A sidecar has declined a request.
+    /// Notes a request or a TCP connection to which an answer is expected.
+    pub fn record_request(&mut self, now: Instant) {
+        let unanswered = self.unanswered.get_or_insert(Unanswered { count: 0, first: now, last: now });
+        unanswered.count = unanswered.count.saturating_add(1);
+        unanswered.last = now;
+    }
+
+    /// Takes back a request that the application has not got, or has not got whole.
+    pub fn withdraw_request(&mut self) {
+        self.unanswered = self.unanswered.filter(|it| it.count > 1).map(|it| Unanswered { count: it.count - 1, ..it });
+    }
+
+    /// Notes the head of a response, whatever its status, or the first bytes of a TCP server. `took` is the wait for it.
+    pub fn record_answer(&mut self, took: Duration) {
+        self.unanswered = None;
+        self.slowest_answer = took.max(self.slowest_answer - self.slowest_answer / 8);
+
+        // One request that finds room does not show that the next will.
+        if let Some((count, _)) = &mut self.declines {
+            *count /= 2;
+        }
+    }
+
+    /// Notes that a sidecar has declined a request, which the application therefore need not answer.
     pub fn record_decline(&mut self, now: Instant) {
         self.outage = None;
+        self.withdraw_request();
         self.declines = Some((self.recent_declines(now).saturating_add(1), now));
     }
 
@@ -79,12 +138,22 @@ impl Health {
         }
     }
 
-    /// A TCP connection has ended. Where servers always close early, they all count as failing, and get equal shares.
-    pub fn record_flow_end(&mut self, is_closed_by_server: bool, opened_at: Instant, now: Instant) {
-        self.set_failing(is_closed_by_server && now < opened_at + EARLY_CLOSE, || now);
+    /// Notes the end of a TCP connection.
+    ///
+    /// A server that closes right after its first bytes may be a database without room. Where that is the protocol, all pods
+    /// count as failing, slow ones too, and the numbers in flight decide between them.
+    pub fn record_flow_end(&mut self, end: FlowEnd, now: Instant) {
+        let is_early = now < end.answered_at.unwrap_or(end.opened_at) + EARLY_CLOSE;
+        let has_failed = end.is_closed_by_server && is_early;
+
+        // A connection without an answer is no success.
+        if has_failed || end.answered_at.is_some() {
+            self.set_failing(has_failed, || now);
+        }
     }
 
     fn set_failing(&mut self, has_failed: bool, now: impl FnOnce() -> Instant) {
+        self.error_share += (f32::from(has_failed) - self.error_share) * ERROR_WEIGHT;
         self.failing_until = has_failed.then(now).map(|now| {
             let is_repeated = self.failing_until.is_some_and(|until| now < until + FAILURE_MEMORY);
             now + if is_repeated { AFTER_ERRORS } else { AFTER_ERROR }
@@ -100,6 +169,7 @@ impl Health {
     pub fn retry_now(&mut self, now: Instant) {
         if let Some(outage) = &mut self.outage {
             outage.until = now.min(outage.until);
+            self.unanswered = None;
         }
     }
 
@@ -128,6 +198,36 @@ impl Health {
         self.failing_until.is_some_and(|until| now < until)
     }
 
+    /// Whether it has answered nothing for much longer than it usually takes, or for [`SILENT_MIN`] if it never has answered.
+    pub fn is_silent(&self, now: Instant) -> bool {
+        self.unanswered.is_some_and(|it| {
+            let expected = SILENT_MIN.max(self.slowest_answer * SILENT_AFTER_ANSWERS);
+            now >= it.first + expected && now < it.last + expected + SILENCE_MEMORY
+        })
+    }
+
+    /// Whether its recent requests have all failed or remained unanswered. That expires, so that a recovery is noticed.
+    pub fn serves_nothing(&self, now: Instant) -> bool {
+        let is_hanging = self.unanswered.is_some_and(|it| it.count >= UNANSWERED_MIN) && self.is_silent(now);
+        is_hanging || (self.error_share > ONLY_ERRORS && self.is_failing(now))
+    }
+
+    /// Like [`Self::serves_nothing`], if requests have failed or their clients have given up. Long polls only wait.
+    pub fn fails_everything(&self, now: Instant) -> bool {
+        self.serves_nothing(now) && (self.is_failing(now) || self.unanswered.is_some_and(|it| it.count > self.active))
+    }
+
+    /// The part of its [`Load`] that this record knows.
+    pub fn load(&self, now: Instant) -> Load {
+        Load {
+            active: self.active,
+            error_share: if self.is_failing(now) { self.error_share } else { 0.0 },
+            silent: self.is_silent(now),
+            backing_off: self.is_backing_off(now),
+            ..Load::default()
+        }
+    }
+
     /// See [`Self::record_refusal`].
     pub fn is_refusing(&self, now: Instant) -> bool {
         self.refusing_until.is_some_and(|until| now < until)
@@ -138,6 +238,7 @@ impl Health {
         self.active == 0
             && !self.has_outage(now)
             && !self.is_refusing(now)
+            && self.unanswered.is_none_or(|it| it.last + FAILURE_MEMORY <= now)
             && self.failing_until.is_none_or(|until| until + FAILURE_MEMORY <= now)
     }
 }
@@ -169,12 +270,65 @@ mod tests {
         let now = Instant::now();
         for (is_closed_by_server, end) in [(false, now), (true, now + EARLY_CLOSE)] {
             let mut health = Health::default();
-            health.record_flow_end(true, now, now);
+            let answered = FlowEnd { is_closed_by_server: true, opened_at: now, answered_at: Some(now) };
+            health.record_flow_end(answered, now);
             health.record_outcome(Outcome::Connected, || now);
             assert!(health.is_failing(now));
-            health.record_flow_end(is_closed_by_server, now, end);
+            health.record_flow_end(FlowEnd { is_closed_by_server: false, answered_at: None, ..answered }, now);
+            assert!(health.is_failing(now), "a client that gives up shows no recovery");
+            health.record_flow_end(FlowEnd { is_closed_by_server, ..answered }, end);
             assert!(!health.is_failing(now));
         }
+    }
+
+    #[test]
+    fn a_slow_server_that_closes_after_its_answer_is_no_better_than_a_quick_one() {
+        let opened_at = Instant::now();
+        let late = opened_at + 3 * EARLY_CLOSE;
+        let mut health = Health::default();
+        health.record_flow_end(FlowEnd { is_closed_by_server: true, opened_at, answered_at: Some(late) }, late);
+        assert!(health.is_failing(late));
+    }
+
+    #[test]
+    fn silence_is_measured_by_earlier_answers_and_ends_with_any_answer_or_after_a_while() {
+        let start = Instant::now();
+        let silent_seconds = |health: &Health| {
+            Vec::from_iter((0..60).filter(|second| health.is_silent(start + Duration::from_secs(*second))))
+        };
+
+        let mut health = Health::default();
+        health.record_request(start);
+        assert_eq!(silent_seconds(&health), Vec::from_iter(1..11), "it has never served");
+        assert!(!health.serves_nothing(start + SILENT_MIN), "one request may be slow");
+        (0..2).for_each(|_| health.record_request(start));
+        assert!(health.serves_nothing(start + SILENT_MIN));
+
+        health.record_answer(Duration::from_secs(5));
+        assert!(silent_seconds(&health).is_empty());
+        health.record_request(start);
+        assert_eq!(silent_seconds(&health), Vec::from_iter(20..30));
+    }
+
+    #[test]
+    fn an_upstream_that_only_rejects_serves_nothing_until_it_is_tried_again() {
+        let now = Instant::now();
+        let mut health = Health::default();
+        for errors in 1..=8 {
+            health.record_outcome(Outcome::Answered(429), || now);
+            assert_eq!(health.serves_nothing(now), errors == 8);
+        }
+        assert!(!health.serves_nothing(now + AFTER_ERRORS));
+    }
+
+    #[test]
+    fn one_accepted_request_does_not_erase_many_declines() {
+        let now = Instant::now();
+        let mut health = Health::default();
+        (0..40).for_each(|_| health.record_decline(now));
+        health.record_reached();
+        health.record_answer(Duration::ZERO);
+        assert!(!health.may_have_room(now, 0.5));
     }
 
     #[test]

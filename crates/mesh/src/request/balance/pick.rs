@@ -15,12 +15,14 @@ use crate::request::spillover::local_share::LocalHealth;
 use crate::request::{HashMember, HashRing, RouteDecision, RouteOutcome, Target, Tier};
 
 /// What the data plane knows of one target.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Load {
     /// Requests or connections in flight.
     pub active: u32,
-    /// Its latest attempt has failed, so few requests in flight do not show that it is fast.
-    pub failing: bool,
+    /// The share of its recent attempts that have failed, if the latest one has. Otherwise 0.
+    pub error_share: f32,
+    /// It has answered nothing for much longer than it usually takes.
+    pub silent: bool,
     /// In backoff after failures: others are preferred, but it is better than nothing.
     pub backing_off: bool,
     /// Ejected by the destination's outlier detection: never picked.
@@ -42,8 +44,29 @@ impl Load {
         CLASSES.iter().position(|class| class(self)).unwrap_or(CLASSES.len())
     }
 
-    pub(crate) fn is_preferred(&self) -> bool {
+    /// Whether nothing speaks against trying it.
+    pub fn is_preferred(&self) -> bool {
         self.is_untried() && !self.backing_off
+    }
+
+    /// Whether its latest attempt has failed, so that few requests in flight do not show that it is fast.
+    pub(super) fn is_failing(&self) -> bool {
+        self.error_share > 0.0
+    }
+
+    /// What one more request costs there: the number that it would have in flight if errors took as long as successes.
+    ///
+    /// A failing target counts double, so that it loses when all are idle. The cost is finite because all pods can fail alike,
+    /// for example with 429, and the slowest must not win then by having no recent error.
+    fn cost(&self, relative_weight: f32) -> f32 {
+        const SUCCESS_SHARE_MIN: f32 = 1e-4;
+
+        let with_this_one = self.active as f32 / relative_weight + 1.0;
+        if self.is_failing() {
+            2.0 * with_this_one / SUCCESS_SHARE_MIN.max(1.0 - self.error_share)
+        } else {
+            with_this_one
+        }
     }
 
     fn is_untried(&self) -> bool {
@@ -285,11 +308,19 @@ fn by_balancer(
     Some(chosen.index)
 }
 
-/// The one with fewer requests per weight, compared without division. A target must not win by failing quickly.
+/// The one with fewer requests per weight. A target must not win by failing quickly, and silence is worse than any error.
 fn less_busy(one: WeightedTarget, two: WeightedTarget) -> WeightedTarget {
-    let scaled = |load: Load, weight| u64::from(load.active).saturating_mul(weight);
-    let is_one =
-        two.load.failing || (!one.load.failing && scaled(one.load, two.weight) <= scaled(two.load, one.weight));
+    let is_one = if one.load.silent != two.load.silent {
+        two.load.silent
+    } else if one.load.is_failing() || two.load.is_failing() {
+        let least = one.weight.min(two.weight).max(1) as f32;
+        let cost = |it: WeightedTarget| it.load.cost(it.weight as f32 / least);
+        cost(one) <= cost(two)
+    } else {
+        let scaled = |load: Load, weight| u64::from(load.active).saturating_mul(weight);
+        scaled(one.load, two.weight) <= scaled(two.load, one.weight)
+    };
+
     if is_one { one } else { two }
 }
 

@@ -33,6 +33,8 @@ pub struct ShunnedPods {
     pub excluded: Vec<String>,
     /// They get the attempt only if the balancer picks them.
     pub failing: Vec<String>,
+    /// Those of the failing pods that answer nothing.
+    pub silent: Vec<String>,
 }
 
 impl ShunnedPods {
@@ -43,7 +45,8 @@ impl ShunnedPods {
         min_health_percent: usize,
     ) -> Self {
         let count = count.max(known.len());
-        let mut troubled: Vec<_> = known.filter(|(_, load)| load.class() > 0 || load.failing).collect();
+        let mut troubled: Vec<_> =
+            known.filter(|(_, load)| load.class() > 0 || load.is_failing() || load.silent).collect();
         let ejected = troubled.iter().filter(|(_, load)| load.outlier_ejected).count();
         if (count - ejected) * 100 < min_health_percent * count {
             troubled.iter_mut().for_each(|(_, load)| load.outlier_ejected = false);
@@ -55,13 +58,15 @@ impl ShunnedPods {
         Self {
             avoided: names(&|load| load.class() > 0),
             excluded: names(&|load| load.class() > best),
-            failing: names(&|load| load.failing),
+            failing: names(&|load| load.is_failing() || load.silent),
+            silent: names(&|load| load.silent),
         }
     }
 
     /// The failing pods, for a choice without the load balancer. They are spared only while the others can take their load.
     pub fn spared(&self, count: usize) -> &[String] {
-        if 2 * self.failing.len() <= count { &self.failing } else { &[] }
+        let are_few = |pods: &&Vec<String>| 2 * pods.len() <= count;
+        [&self.failing, &self.silent].into_iter().find(are_few).map_or(&[], Vec::as_slice)
     }
 
     /// What a dial avoids, so that it reaches a pod that is not `known` yet, or else the one that the load balancer picks.
@@ -87,9 +92,16 @@ mod tests {
     #[test]
     fn a_dial_is_steered_to_an_unknown_pod_and_then_to_the_picked_one() {
         let known = ["a", "b", "c"].map(str::to_owned);
-        let shunned = ShunnedPods { avoided: vec!["a".into()], excluded: Vec::new(), failing: vec!["b".into()] };
+        let shunned = ShunnedPods { avoided: vec!["a".into()], failing: vec!["b".into()], ..ShunnedPods::default() };
         let avoided = [3, 4, 100].map(|count| shunned.steer(&known, count, |_| Some(0)).concat());
         assert_eq!(avoided, ["ac", "abc", "ab"]);
+    }
+
+    #[test]
+    fn a_silent_pod_is_spared_although_all_others_fail() {
+        let failing = Load { error_share: 1.0, ..Load::default() };
+        let pods = [("a", failing), ("b", Load { silent: true, ..Load::default() }), ("c", failing)];
+        assert_eq!(ShunnedPods::of(pods.into_iter(), 3, 0).spared(3), ["b"]);
     }
 
     #[test]

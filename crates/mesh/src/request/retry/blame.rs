@@ -102,6 +102,13 @@ pub struct Blame {
     pub outcome: Option<Outcome>,
 }
 
+impl Blame {
+    /// Whether the application may have got the whole request, and has left it without an answer.
+    pub fn may_be_silence(&self) -> bool {
+        self.may_be_processed && self.upload.is_none() && self.culprit != Culprit::Path
+    }
+}
+
 /// Attributes a failure.
 pub fn blame(facts: &FailureFacts) -> Blame {
     let FailureFacts { failure, denial, .. } = *facts;

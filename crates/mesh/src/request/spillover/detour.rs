@@ -14,14 +14,29 @@ const ASKED_PER_CLUSTER: usize = 4;
 const ASKED_MAX: usize = 8;
 /// Clusters whose round trips differ by less than this share the requests.
 const SAME_DISTANCE: Duration = Duration::from_millis(5);
+/// A detour leaves the application this many times its usual latency.
+const APPLICATION_MARGIN: f64 = 1.25;
 
-/// The tiers and clusters of the pods that have declined one request.
+/// The way of one request that pods have declined.
 #[derive(Debug, Default)]
-pub struct Detour(Vec<(usize, Option<ClusterName>)>);
+pub struct Detour {
+    asked: Vec<Place>,
+    /// The target that has declined first.
+    home: Option<Pick>,
+    /// The longest usual latency that one of those pods has reported.
+    usual_latency: Duration,
+}
+
+/// Where a pod has declined a request.
+#[derive(Debug)]
+struct Place {
+    tier: usize,
+    cluster: Option<ClusterName>,
+}
 
 /// What the next step of a [`Detour`] depends on.
 pub struct DetourFacts<'a> {
-    /// The state of a target. One that has declined counts as tried.
+    /// The state of a target. One that has declined counts as tried, and one that serves nothing as capped.
     pub load: &'a dyn Fn(&Target) -> Load,
     /// The round trip to a cluster, if a gateway has reported it.
     pub round_trip: &'a dyn Fn(&ClusterName) -> Option<Duration>,
@@ -32,29 +47,61 @@ pub struct DetourFacts<'a> {
 impl Detour {
     /// A pod behind this target has declined the request, or has not received it.
     pub fn record(&mut self, tier: usize, target: &Target) {
-        self.0.push((tier, target.cluster().cloned()));
+        self.asked.push(Place { tier, cluster: target.cluster().cloned() });
+        self.home.get_or_insert_with(|| Pick { tier, target: target.clone() });
+    }
+
+    /// Where the request goes if no other pod takes it: where it would be without `onLoad`. A new choice would shift load to
+    /// pods that have not agreed to take it.
+    pub fn into_home(self) -> Option<Pick> {
+        self.home
+    }
+
+    /// Notes how long the application of a declining pod usually takes.
+    pub fn record_usual_latency(&mut self, latency: Duration) {
+        self.usual_latency = self.usual_latency.max(latency);
+    }
+
+    /// How long the request may still travel before the application would lack time. `None` if it has no timeout.
+    pub fn spare_time(&self, decision: &RouteDecision, elapsed: Duration) -> Option<Duration> {
+        let of_request = decision.timeout.filter(|it| !it.is_zero()).map(|it| it.saturating_sub(elapsed));
+        let of_attempt = decision.retry.per_try_timeout.filter(|it| !it.is_zero());
+        let left = of_request.into_iter().chain(of_attempt).min()?;
+
+        // Sidecars of 0.5.0 report no latency.
+        Some(left.saturating_sub(self.usual_latency.mul_f64(APPLICATION_MARGIN)).min(left / 2))
     }
 
     /// Whether a target is outside the cluster that has declined first.
     pub fn is_away(&self, target: &Target) -> bool {
-        self.0.first().is_some_and(|(_, home)| home.as_ref() != target.cluster())
+        self.home.as_ref().is_some_and(|home| home.target.cluster() != target.cluster())
     }
 
-    /// The next target that may decline. After `None`, the request goes where it would without `onLoad`, and must be taken.
+    /// The next target that may decline. After `None`, the request goes [home](Self::into_home), and must be taken there.
     pub fn next(&self, decision: &RouteDecision, facts: &DetourFacts<'_>, tie_break: &TieBreak<'_>) -> Option<Pick> {
         let RouteOutcome::Forward { tiers } = &decision.outcome else { return None };
-        let routing = decision.cross_cluster.as_ref().filter(|_| self.0.len() < ASKED_MAX)?;
-        let time_left = decision.timeout.filter(|it| !it.is_zero()).map(|it| it.saturating_sub(facts.elapsed));
-        let time_left = time_left.into_iter().chain(decision.retry.per_try_timeout.filter(|it| !it.is_zero())).min();
+        let routing = decision.cross_cluster.as_ref().filter(|_| self.asked.len() < ASKED_MAX)?;
+        let spare_time = self.spare_time(decision, facts.elapsed);
         let round_trip = |target: &Target| target.cluster().map_or(Some(Duration::ZERO), facts.round_trip);
-        tier_order(tiers, tie_break).filter(|number| *number < routing.regular_tiers).find_map(|number| {
+
+        let load = |tier: usize, target: &Target| {
+            let is_too_far = round_trip(target).zip(spare_time).is_some_and(|(trip, spare)| trip > spare);
+            let is_open = self.may_ask(tier, target) && !is_too_far;
+            if is_open { (facts.load)(target) } else { Load { capped: true, ..Load::default() } }
+        };
+        let regular_tiers = || tier_order(tiers, tie_break).filter(|number| *number < routing.regular_tiers);
+
+        // Without a way out, declines would only crowd the requests onto the local pods that still accept them.
+        let leads_away = |number: usize| {
+            tiers[number].targets.iter().any(|it| it.cluster().is_some() && load(number, it).is_preferred())
+        };
+        if !regular_tiers().any(leads_away) && self.asked.iter().all(|it| it.cluster.is_none()) {
+            return None;
+        }
+
+        regular_tiers().find_map(|number| {
             let tier = &tiers[number];
-            let load = |target: &Target| {
-                let is_too_far = round_trip(target).zip(time_left).is_some_and(|(trip, left)| 2 * trip > left);
-                let is_open = self.may_ask(number, target) && !is_too_far;
-                if is_open { (facts.load)(target) } else { Load { capped: true, ..Load::default() } }
-            };
-            let mut loads: Vec<Load> = tier.targets.iter().map(load).collect();
+            let mut loads: Vec<Load> = tier.targets.iter().map(|target| load(number, target)).collect();
             if tier.targets.iter().filter_map(Target::cluster).all(|it| !routing.rules.lists(it)) {
                 keep_nearest(&mut loads, &Vec::from_iter(tier.targets.iter().map(round_trip)));
             }
@@ -64,8 +111,9 @@ impl Detour {
     }
 
     fn may_ask(&self, tier: usize, target: &Target) -> bool {
-        let in_cluster = self.0.iter().filter(|(_, cluster)| cluster.as_ref() == target.cluster());
-        in_cluster.clone().count() < ASKED_PER_CLUSTER && in_cluster.filter(|it| it.0 == tier).count() < ASKED_PER_PLACE
+        let in_cluster = self.asked.iter().filter(|it| it.cluster.as_ref() == target.cluster());
+        in_cluster.clone().count() < ASKED_PER_CLUSTER
+            && in_cluster.filter(|it| it.tier == tier).count() < ASKED_PER_PLACE
     }
 }
 
@@ -105,6 +153,4 @@ impl SpillBudget {
 }
 
 #[cfg(test)]
-mod simulation;
-#[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -3,7 +3,7 @@
 mod errors;
 mod queue;
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use errors::Errors;
 use queue::Queue;
@@ -14,7 +14,7 @@ pub use queue::{Answer, Ticket};
 pub enum Decline {
     /// Requests wait in the application.
     Overloaded,
-    /// The application answers many requests with server errors.
+    /// The application answers many requests with server errors or 429, or not at all.
     Failing,
 }
 
@@ -26,6 +26,26 @@ impl Decline {
             Self::Failing => "failing",
         }
     }
+}
+
+/// Who has sent a request.
+#[derive(Debug, Clone, Copy)]
+pub struct Caller {
+    /// Tells callers apart.
+    pub id: u64,
+    /// Why the request has come to this pod.
+    pub visit: Visit,
+}
+
+/// Why a request has come to a pod. One that has a place elsewhere gets less benefit of the doubt.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Visit {
+    /// The load balancer of a local client has chosen this pod.
+    Chosen,
+    /// Another local pod has declined it because that pod fails, and not because it is full.
+    StandIn,
+    /// It comes from another cluster.
+    Remote,
 }
 
 /// The recent requests to one port of an application.
@@ -46,30 +66,45 @@ impl ServerLoad {
         now.saturating_duration_since(self.created).as_secs_f64()
     }
 
-    /// Decides on a request that may be declined. `caller` tells callers apart, and `draw` is random, from 0 to 1.
-    pub fn decline(&mut self, caller: u64, now: Instant, draw: impl FnOnce() -> f64) -> Option<Decline> {
+    /// Decides on a request that may be declined. `draw` is random, from 0 to 1.
+    pub fn decline(&mut self, caller: Caller, now: Instant, draw: impl FnOnce() -> f64) -> Option<Decline> {
         let now = self.seconds(now);
         if self.queue.is_full(caller, now) {
             return Some(Decline::Overloaded);
         }
-        let accepted = self.errors.accepted_share(caller, now);
+
+        // A failing pod needs some requests to notice its recovery. Those of other clusters should not pay for that.
+        let accepted =
+            self.errors.accepted_share(caller.id, now).powi(if caller.visit == Visit::Remote { 2 } else { 1 });
         (accepted < 1.0 && draw() >= accepted).then_some(Decline::Failing)
     }
 
+    /// How long the application takes for a request that has nothing to wait for. Zero if that is unknown.
+    pub fn usual_latency(&self) -> Duration {
+        Duration::try_from_secs_f64(self.queue.usual_latency()).unwrap_or_default()
+    }
+
     /// A request goes to the application.
-    pub fn begin(&mut self, caller: u64, now: Instant) -> Ticket {
+    pub fn begin(&mut self, caller: Caller, now: Instant) -> Ticket {
         self.queue.begin(caller, self.seconds(now))
     }
 
     /// The head of its response has arrived, or none will.
     pub fn end(&mut self, ticket: Ticket, answer: Answer, now: Instant) {
-        self.queue.end(ticket, answer, self.seconds(now));
+        let now = self.seconds(now);
+
+        // Clients also leave long polls, which must not move local requests. Remote ones merely stay at home.
+        if answer == Answer::Abandoned && ticket.caller.visit == Visit::Remote {
+            self.errors.record(ticket.caller.id, true, now);
+        }
+
+        self.queue.end(ticket, answer, now);
     }
 
     /// The status of a response is known. For gRPC, that is later than its head.
-    pub fn record_status(&mut self, caller: u64, has_failed: bool, now: impl FnOnce() -> Instant) {
+    pub fn record_status(&mut self, caller: Caller, has_failed: bool, now: impl FnOnce() -> Instant) {
         if has_failed || !self.errors.is_clear() {
-            self.errors.record(caller, has_failed, self.seconds(now()));
+            self.errors.record(caller.id, has_failed, self.seconds(now()));
         }
     }
 }

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mesh::model::View;
-use mesh::request::RouteDecision;
+use mesh::request::{FlowEnd, RouteDecision};
 
 use super::connect::{Connected, EarlyData, Established};
 use crate::error::UpstreamError;
 use crate::http::serve::Http1ParseError;
-use crate::io::copy::{Side, copy_reporting};
+use crate::io::copy::{CopyReports, Side, copy_reporting};
 use crate::io::detect::Rewind;
 use crate::io::stream::{AbortableStream, BoxedStream};
 use crate::outbound::Engine;
@@ -31,6 +31,16 @@ pub(crate) struct OpaqueFlow {
     pub(crate) record: Record,
     decision: RouteDecision,
     share: Share,
+}
+
+/// The server's side of a flow that is being relayed.
+struct RelayedFlow<'a> {
+    connected: Connected,
+    of_server: Bytes,
+    decision: &'a RouteDecision,
+    share: &'a Share,
+    /// Called when the server's first bytes have arrived.
+    on_answer: &'a mut (dyn FnMut() + Send),
 }
 
 impl Engine {
@@ -95,7 +105,7 @@ impl Engine {
     /// Relays bytes both ways.
     pub(crate) async fn relay_flow(&self, io: Rewind<BoxedStream>, flow: OpaqueFlow, denied: UntilDenied) {
         let OpaqueFlow { established, of_server, mut record, decision, share } = flow;
-        let Established { connected, chosen, permit, attempts } = match established {
+        let Established { connected, mut chosen, permit, attempts } = match established {
             Ok(established) => established,
             Err(error) => {
                 io.abort();
@@ -104,10 +114,19 @@ impl Engine {
             }
         };
         record.attempts = attempts;
+
         let opened_at = Instant::now();
-        let closed_by = self.relay(io, (connected, of_server), record, (&decision, &share), denied).await;
+        chosen.iter_mut().for_each(|chosen| chosen.record_request(opened_at));
+        let mut answered_at = None;
+        let on_answer = &mut || {
+            let now = *answered_at.insert(Instant::now());
+            chosen.iter().for_each(|chosen| chosen.record_answer(now));
+        };
+        let relayed = RelayedFlow { connected, of_server, decision: &decision, share: &share, on_answer };
+        let closed_by = self.relay(io, relayed, record, denied).await;
+
         if let Some(chosen) = &chosen {
-            chosen.record_flow_end(closed_by == Side::B, opened_at);
+            chosen.record_flow_end(FlowEnd { is_closed_by_server: closed_by == Side::B, opened_at, answered_at });
         }
         // The target counted as busy until this point.
         drop((chosen, permit));
@@ -116,19 +135,19 @@ impl Engine {
     async fn relay(
         &self,
         mut io: Rewind<BoxedStream>,
-        (connected, first): (Connected, Bytes),
+        RelayedFlow { connected, of_server, decision, share, on_answer }: RelayedFlow<'_>,
         mut record: Record,
-        (decision, share): (&RouteDecision, &Share),
         denied: UntilDenied,
     ) -> Side {
         let Connected { upstream, server, hold, .. } = connected;
-        let mut upstream = Rewind::new(first, upstream);
+        let mut upstream = Rewind::new(of_server, upstream);
         record.set_server(&server);
         self.config.recorder.connection_opened(&record);
-        let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
+        let progress = |moved| self.config.recorder.connection_progress(&mut record, moved);
         let pool = &decision.policy.pool;
         let idle = idle_timeout(decision);
-        let copy = copy_reporting(&mut io, &mut upstream, share, idle, report, denied);
+        let reports = CopyReports { progress, on_answer: Some(on_answer) };
+        let copy = copy_reporting(&mut io, &mut upstream, share, idle, reports, denied);
         let outcome = match pool.max_connection_duration {
             None => Some(copy.await),
             Some(most) => tokio::time::timeout(most, copy).await.ok(),

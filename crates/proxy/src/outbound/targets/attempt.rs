@@ -1,5 +1,6 @@
 //! Attempts: which target is next, and what its failure means for the following ones.
 
+mod account;
 mod declines;
 mod loads;
 pub(crate) mod selected;
@@ -10,8 +11,8 @@ use std::sync::{Arc, OnceLock};
 use http::Response;
 use mesh::model::{ClusterName, Denial};
 use mesh::request::{
-    Attempt, Blame, Culprit, Decline, Detour, FailedAttempt, Failure, NoHealthyUpstream, Outcome, PODS_TRIED_MAX, Pick,
-    RetryDecision, RouteDecision, RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
+    Answer, Attempt, Blame, Culprit, Decline, Detour, FailedAttempt, Failure, NoHealthyUpstream, Outcome,
+    PODS_TRIED_MAX, Pick, RetryDecision, RouteDecision, RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
 };
 use tokio::time::Instant;
 
@@ -23,6 +24,7 @@ use crate::http::body::{Body, UploadWatch};
 use crate::outbound::{Engine, TargetKey};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::metrics::MetricEvent;
+use account::AccountEntry;
 use selected::LoadGuards;
 pub(crate) use selected::SelectedTarget;
 
@@ -39,7 +41,11 @@ pub(crate) struct Attempts<'a> {
     deprioritized_tiers: usize,
     /// The clusters that warm up, and whether this request tries the others first.
     returning: Vec<(Option<ClusterName>, bool)>,
-    is_marked: bool,
+    /// It is an HTTP request, which every working server answers.
+    is_request: bool,
+    /// Set with `overflow.onLoad`.
+    account: Option<AccountEntry>,
+    marking: Marking,
     must_stay_local: bool,
     declined: Option<Box<Declined>>,
     /// Whether the limit of requests to other clusters was reached.
@@ -56,6 +62,16 @@ pub(crate) struct Attempts<'a> {
     pub(crate) made: u32,
     /// Number of attempts that count against the retry policy ([`mesh::request::counts_as_attempt`]).
     counted: u32,
+}
+
+/// What a server's sidecar may say about a request that its application has not seen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Marking {
+    None,
+    /// Only that a policy or a limit has refused it.
+    Refusable,
+    /// Also that the pod declines it.
+    Declinable,
 }
 
 /// A request that has been declined.
@@ -111,7 +127,9 @@ impl<'a> Attempts<'a> {
             tried: Vec::new(),
             deprioritized_tiers,
             returning,
-            is_marked: false,
+            is_request: false,
+            account: None,
+            marking: Marking::None,
             must_stay_local: false,
             declined: None,
             capped: false,
@@ -122,6 +140,14 @@ impl<'a> Attempts<'a> {
             made: 0,
             counted: 0,
         }
+    }
+
+    /// The attempts at an HTTP request.
+    pub(crate) fn of_request(engine: &'a Engine, decision: &'a RouteDecision, upload: UploadWatch) -> Self {
+        let mut attempts = Self::new(engine, decision, upload);
+        attempts.is_request = true;
+        attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination));
+        attempts
     }
 
     /// The next target.
@@ -143,7 +169,12 @@ impl<'a> Attempts<'a> {
         let whole_group = group.as_ref().filter(|_| !pick.target.is_remote_pod());
         let target = whole_group.map_or_else(|| self.engine.health.entry(&key), |group| group.health.clone()).start();
         let load = LoadGuards { target, pod: OnceLock::new(), _spillover: spillover };
-        Some(SelectedTarget { target: pick.target, tier: pick.tier, key, group, load })
+
+        let mut chosen = SelectedTarget { target: pick.target, tier: pick.tier, key, group, load, asked_at: None };
+        if self.is_request {
+            chosen.record_request(now);
+        }
+        Some(chosen)
     }
 
     fn pick(&self, now: std::time::Instant) -> Option<Pick> {
@@ -213,11 +244,16 @@ impl<'a> Attempts<'a> {
 
     /// Records that the target responded. `Some`: only the end of the response shows whether it has failed.
     pub(crate) fn record_response(
-        &self,
+        &mut self,
         chosen: &SelectedTarget,
         response: &Response<Body>,
     ) -> Option<DeferredOutcome> {
         self.end_backoff(chosen);
+        chosen.record_answer(std::time::Instant::now());
+        if let Some(account) = &mut self.account {
+            account.record_response(Answer::of_status(status_of(response).effective()) == Answer::Failed);
+        }
+
         let observed = OutlierContext::of(self.decision);
         if !(observed.needs_outcomes() && awaits_grpc_trailers(response)) {
             self.observe(chosen, self.client.outcome_of(&chosen.key, status_of(response)));
@@ -238,6 +274,9 @@ impl<'a> Attempts<'a> {
     pub(crate) fn record_failure(&self, chosen: &SelectedTarget, error: &UpstreamError) -> Blame {
         let blame = self.blame(chosen, error);
         self.observe(chosen, blame.outcome);
+        if !blame.may_be_silence() {
+            chosen.withdraw_request();
+        }
         blame
     }
 

@@ -7,8 +7,8 @@ use std::time::Duration;
 use admin_api::proxy::Spill;
 use mesh::model::{ClusterName, View};
 use mesh::request::{
-    ClusterWarmup, CrossClusterRouting, Decline, LocalHealth, LocalShare, RouteDecision, RouteOutcome, SpillBudget,
-    SpilloverDecision, Target,
+    ClusterWarmup, CrossClusterRouting, Decline, DetourAccount, LocalHealth, LocalShare, RouteDecision, RouteOutcome,
+    SpillBudget, SpilloverDecision, Target,
 };
 use tokio::time::Instant;
 
@@ -28,6 +28,7 @@ pub(crate) struct Spillover {
     in_flight: Arc<AtomicU32>,
     pub(crate) marks: Marks,
     budget: Mutex<SpillBudget>,
+    account: Mutex<DetourAccount>,
     warmup: Mutex<ClusterWarmup>,
     /// When and why a request last spilled over under load, and how many have since the last [`SPILL_GAP`].
     last_spill: Mutex<Option<(Instant, Decline, u64)>>,
@@ -160,6 +161,11 @@ impl Spillover {
         if has_share_cap(decision) {
             lock(&self.budget).spend();
         }
+    }
+
+    /// Whether detours help this proxy's requests.
+    pub(crate) fn account(&self) -> MutexGuard<'_, DetourAccount> {
+        lock(&self.account)
     }
 
     /// Another cluster has taken a declined request.

@@ -208,7 +208,9 @@ proptest! {
 
 #[test]
 fn a_pod_that_fails_quickly_gets_less_than_its_share() {
-    let load = |pod| Load { failing: pod == 0, active: if pod == 0 { 0 } else { 10 }, ..Load::default() };
+    let load = |pod| {
+        if pod == 0 { Load { error_share: 0.9, ..Load::default() } } else { Load { active: 10, ..Load::default() } }
+    };
     let picks = (0..1600).map(|turn| pick_pod(&Balancer::LeastRequest, 4, &load, &hash_of("", turn).into()));
     let of_failing = picks.filter(|pod| *pod == Some(0)).count();
     assert!((60..140).contains(&of_failing), "{of_failing}");

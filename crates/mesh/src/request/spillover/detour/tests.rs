@@ -3,15 +3,15 @@ use crate::fixture::{Mesh, cluster, service};
 use crate::model::{ClusterTier, ClusterTraffic, ClusterWeight, Host};
 use crate::request::{RouteRequest, route};
 
-pub(super) fn decide(mesh: Mesh) -> RouteDecision {
+pub(crate) fn decide(mesh: Mesh) -> RouteDecision {
     route(&mesh.view(), &RouteRequest::to(&Host::Clusterset(service("api")), 9080))
 }
 
-pub(super) fn round_trip(cluster: &ClusterName) -> Option<Duration> {
+fn round_trip(cluster: &ClusterName) -> Option<Duration> {
     Some(Duration::from_millis(if cluster.as_str() == "west" { 20 } else { 100 }))
 }
 
-pub(super) fn three_clusters() -> Mesh {
+pub(crate) fn three_clusters() -> Mesh {
     Mesh::east().local("api", 3).import("api", "west", 3).import("api", "north", 3)
 }
 
@@ -46,6 +46,18 @@ fn a_declined_request_follows_distance_tiers_weights_drains_and_its_timeout() {
     }
     let hurried = RouteDecision { timeout: Some(Duration::from_millis(150)), ..decide(three_clusters()) };
     assert_eq!(visited(&hurried), "eeww");
+}
+
+#[test]
+fn a_detour_leaves_the_application_its_usual_time() {
+    let millis = Duration::from_millis;
+    let decision = RouteDecision { timeout: Some(millis(1000)), ..decide(three_clusters()) };
+    let spare = |usual, elapsed| {
+        let mut detour = Detour::default();
+        detour.record_usual_latency(millis(usual));
+        detour.spare_time(&decision, millis(elapsed)).unwrap().as_millis()
+    };
+    assert_eq!([spare(0, 0), spare(700, 0), spare(700, 100), spare(900, 0)], [500, 125, 25, 0]);
 }
 
 #[test]

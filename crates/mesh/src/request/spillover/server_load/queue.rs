@@ -3,14 +3,24 @@
 
 use std::collections::BTreeMap;
 
+use super::{Caller, Visit};
+
 /// Responses are late if they take this many times as long as usual, plus [`TOLERATED_DELAY`].
 const TOLERATED_SLOWDOWN: f64 = 1.5;
 /// A shorter wait is not worth the way to another cluster.
 const TOLERATED_DELAY: f64 = 0.03;
+/// Responses that take this many times as long as usual are the first sign of a queue.
+const FIRST_SLOWDOWN: f64 = 1.02;
+/// How long a pod is careful with the requests of other clusters after a client has given up.
+const ABANDONMENT_MEMORY: f64 = 2.0;
 /// The weight of one response in the recent latency.
 const RECENT_WEIGHT: f64 = 0.25;
 /// The first requests are samples whatever is in flight, because nothing tells yet which would wait.
 const FIRST_SAMPLES: u32 = 8;
+/// With this many samples the usual latency is good enough to detect a queue.
+const SAMPLES_MIN: u32 = FIRST_SAMPLES / 2;
+/// Until then, an application takes this many requests at a time from other clusters. It may never answer.
+const UNPROVEN_IN_FLIGHT: f64 = 2.0;
 /// With this many samples the usual latency is established. No later sample weighs more than one of them.
 const ESTABLISHED_SAMPLES: u32 = 24;
 /// The time over which the usual latency follows a change.
@@ -33,12 +43,21 @@ const EXEMPT_MAX: usize = 64;
 /// How the wait for an application's response has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// With any status but a server error.
+    /// With any status but a server error or 429.
     Served,
-    /// With a server error, or a broken connection.
+    /// With a server error, 429, or a broken connection.
     Failed,
     /// The client has left.
     Abandoned,
+    /// The request has failed for a reason that says nothing about the application's load.
+    Void,
+}
+
+impl Answer {
+    /// Judges a response by its HTTP status, or the equivalent of its gRPC status.
+    pub fn of_status(status: u16) -> Self {
+        if matches!(status, 429 | 500..) { Self::Failed } else { Self::Served }
+    }
 }
 
 /// One request that waits for its response.
@@ -47,7 +66,7 @@ pub struct Ticket {
     began_at: f64,
     period: u64,
     is_sample: bool,
-    caller: u64,
+    pub(super) caller: Caller,
     is_at_limit: bool,
 }
 
@@ -65,6 +84,8 @@ pub(super) struct Queue {
     /// Since when requests have been in flight without any response.
     silent_since: f64,
     recent_latency: f64,
+    /// When a client last left before its response.
+    abandoned_at: Option<f64>,
     /// The limit holds until then, although responses are fast. An emptied queue would otherwise overflow.
     limited_until: f64,
     /// The mean latency of samples: requests that had nothing to wait for. A long overload would raise any other mean.
@@ -78,17 +99,23 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    pub(super) fn is_full(&mut self, caller: u64, now: f64) -> bool {
+    pub(super) fn is_full(&mut self, caller: Caller, now: f64) -> bool {
         let in_flight = self.in_flight(now);
+        if self.samples < SAMPLES_MIN {
+            return caller.visit == Visit::Remote && in_flight >= UNPROVEN_IN_FLIGHT;
+        }
+
+        if self.has_no_room_to_spare(caller.visit, in_flight, now) {
+            return true;
+        }
+
         let tolerated = self.tolerated_latency();
         // A burst that is answered as quickly as usual is no queue.
         let is_late = self.recent_latency > tolerated || now - self.silent_since > tolerated;
-        if !(is_late || now < self.limited_until)
-            || self.samples < FIRST_SAMPLES / 2
-            || self.exempt.get(&caller).is_some_and(|until| now < *until)
-        {
+        if !(is_late || now < self.limited_until) || self.exempt.get(&caller.id).is_some_and(|until| now < *until) {
             return false;
         }
+
         let rate = self.rate(now);
         let interval = if self.samples < ESTABLISHED_SAMPLES { FIRST_SAMPLE_INTERVAL } else { SAMPLE_INTERVAL };
         let needs_sample = now - self.sample_began_at > interval;
@@ -97,6 +124,25 @@ impl Queue {
             self.limited_until = now + self.rate_memory();
         }
         in_flight > limit
+    }
+
+    /// Whether a request that has a place elsewhere is declined at the first sign of a queue.
+    ///
+    /// Under a tight timeout, a little more load can make all requests of a pod late. That is no risk to take for a failing
+    /// neighbour, nor for another cluster while callers are giving up.
+    fn has_no_room_to_spare(&self, visit: Visit, in_flight: f64, now: f64) -> bool {
+        let is_careful = match visit {
+            Visit::Chosen => false,
+            Visit::StandIn => true,
+            Visit::Remote => self.abandoned_at.is_some_and(|at| now < at + ABANDONMENT_MEMORY),
+        };
+        is_careful
+            && self.recent_latency > FIRST_SLOWDOWN * self.usual_latency
+            && in_flight >= (self.rate(now) * self.usual_latency).max(1.0)
+    }
+
+    pub(super) fn usual_latency(&self) -> f64 {
+        self.usual_latency
     }
 
     fn tolerated_latency(&self) -> f64 {
@@ -108,7 +154,7 @@ impl Queue {
         2.0 + rate * self.tolerated_latency() + 2.0 * (rate * self.usual_latency).sqrt()
     }
 
-    pub(super) fn begin(&mut self, caller: u64, now: f64) -> Ticket {
+    pub(super) fn begin(&mut self, caller: Caller, now: f64) -> Ticket {
         let in_flight = self.in_flight(now);
         if in_flight == 0.0 {
             self.silent_since = now;
@@ -138,6 +184,9 @@ impl Queue {
             _ => {}
         }
         self.open_samples -= u32::from(ticket.is_sample);
+        if answer == Answer::Abandoned {
+            self.abandoned_at = Some(now);
+        }
         if answer != Answer::Served {
             return;
         }
@@ -147,16 +196,16 @@ impl Queue {
         self.silent_since = now;
         // Much later requests were answered in time, so this was a long poll. Its latency says nothing about load.
         if self.timely_period > Some(ticket.period + 1) && latency > LONG_POLL_FACTOR * self.tolerated_latency() {
-            self.exempt.remove(&ticket.caller);
+            self.exempt.remove(&ticket.caller.id);
             return;
         }
         self.recent_latency += (latency - self.recent_latency) * RECENT_WEIGHT;
         if latency > self.tolerated_latency() {
-            self.exempt.remove(&ticket.caller);
+            self.exempt.remove(&ticket.caller.id);
         } else {
             self.timely_period = self.timely_period.max(Some(ticket.period));
             if ticket.is_at_limit {
-                self.exempt(ticket.caller, now);
+                self.exempt(ticket.caller.id, now);
             }
         }
         if ticket.is_sample {
@@ -214,12 +263,13 @@ mod tests {
         for millisecond in 0..30_000 {
             let now = f64::from(millisecond) / 1000.0;
             open.extract_if(.., |it| it.0 == millisecond).for_each(|it| queue.end(it.1, Answer::Served, now));
-            for (caller, from, every, takes) in [(0, 0, 100, 10), (1, 5000, 130, 3000)] {
+            for (id, from, every, takes) in [(0, 0, 100, 10), (1, 5000, 130, 3000)] {
                 if millisecond < from || millisecond % every != 0 {
                     continue;
                 }
+                let caller = Caller { id, visit: Visit::Chosen };
                 if queue.is_full(caller, now) {
-                    declined[caller as usize] += 1;
+                    declined[id as usize] += 1;
                 } else {
                     open.push((millisecond + takes, queue.begin(caller, now)));
                 }

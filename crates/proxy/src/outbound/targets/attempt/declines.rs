@@ -1,27 +1,35 @@
 //! Attempts that pods may decline (`overflow.onLoad`). A decline is neither a retry nor a failure of the pod.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use http::HeaderMap;
 use mesh::request::{Blame, Culprit, Decline, Detour, DetourFacts, Load, Pick, Target, TieBreak};
 use mesh::timers::DETOUR_WAIT;
 
-use super::{Attempts, Declined, SelectedTarget};
+use super::account::AccountEntry;
+use super::{Attempts, Declined, Marking, SelectedTarget};
 use crate::error::UpstreamError;
-use crate::http::decline::{Mark, Marks, Unserved};
-use crate::outbound::TargetKey;
+use crate::http::decline::{Mark, Marks, Unserved, usual_latency};
 use crate::records::metrics::MetricEvent;
 
 impl Attempts<'_> {
     /// Lets pods decline the request, or only report a refusal. Its whole body must be buffered.
     pub(crate) fn set_marked(&mut self) {
-        self.is_marked = true;
+        let may_detour = self.account.is_some() && self.destination.spillover.account().begin_request();
+        self.marking = if may_detour { Marking::Declinable } else { Marking::Refusable };
     }
 
     /// What the current attempt carries.
     pub(crate) fn mark(&self) -> Option<&Mark> {
-        let Marks { declinable, refusable } = &self.destination.spillover.marks;
-        self.is_marked.then(|| if self.decision.spills_on_load() { declinable } else { refusable })
+        let Marks { declinable, stand_in, refusable } = &self.destination.spillover.marks;
+        match self.marking {
+            Marking::None => None,
+            Marking::Refusable => Some(refusable),
+            Marking::Declinable if self.declined.as_ref().is_some_and(|it| it.why == Decline::Failing) => {
+                Some(stand_in)
+            }
+            Marking::Declinable => Some(declinable),
+        }
     }
 
     /// Why this attempt is in another cluster than the first one.
@@ -42,8 +50,9 @@ impl Attempts<'_> {
             None => None,
         };
         let Some(why) = why else { return false };
-        chosen.health().into_iter().flatten().for_each(|health| health.lock().record_decline(Instant::now()));
-        self.move_on(chosen, why);
+
+        chosen.update_health(|health| health.record_decline(Instant::now()));
+        self.move_on(chosen, why).record_usual_latency(usual_latency(response));
         true
     }
 
@@ -51,8 +60,9 @@ impl Attempts<'_> {
     fn return_to_evacuated(&mut self, chosen: &SelectedTarget) -> bool {
         self.must_stay_local = self.current().is_evacuated() && chosen.target.cluster().is_some();
         if self.must_stay_local {
+            chosen.withdraw_request();
             self.end_detour();
-            self.is_marked = false;
+            self.marking = Marking::None;
             self.made -= 1;
         }
         self.must_stay_local
@@ -74,7 +84,7 @@ impl Attempts<'_> {
         true
     }
 
-    fn move_on(&mut self, chosen: &SelectedTarget, why: Decline) {
+    fn move_on(&mut self, chosen: &SelectedTarget, why: Decline) -> &mut Detour {
         let declined = self.declined.get_or_insert_with(|| {
             let needs_budget = chosen.target.cluster().is_none();
             let failed_targets = self.tried.len();
@@ -84,28 +94,50 @@ impl Attempts<'_> {
         self.tried.push(chosen.pod().unwrap_or(&chosen.key).clone());
         self.pinned_tier = None;
         self.made -= 1;
+        &mut declined.detour
     }
 
-    /// Further attempts are made as without `onLoad`.
-    pub(super) fn end_detour(&mut self) {
-        if let Some(declined) = self.declined.take() {
-            self.tried.truncate(declined.failed_targets);
-            self.is_marked = false;
-            self.upstream_wait_deadline = None;
-        }
+    /// Further attempts are made as without `onLoad`. Returns the detour, if there was one.
+    pub(super) fn end_detour(&mut self) -> Option<Detour> {
+        let declined = self.declined.take()?;
+        self.tried.truncate(declined.failed_targets);
+        self.marking = Marking::None;
+        self.upstream_wait_deadline = None;
+        Some(declined.detour)
     }
 
-    /// The next target of a declined request. Ends the detour if there is none.
+    /// The next target of a declined request. If there is none, the detour ends at the target that has declined first.
     pub(super) fn pick_on_detour(&mut self, now: Instant) -> Option<Pick> {
+        let Some(pick) = self.next_to_ask(now) else {
+            return self.end_detour()?.into_home().filter(|home| self.load_of(&home.target, now).is_preferred());
+        };
+
+        // The time for a connection must not come out of the application's time either.
+        let declined = self.declined.as_mut()?;
+        let round_trip = pick.target.cluster().and_then(|it| self.engine.remote_dialer.gateways.round_trip(it));
+        let round_trip = round_trip.unwrap_or_default();
+        let spare_time = declined.detour.spare_time(self.decision, self.began.elapsed());
+        let for_connecting = spare_time.map_or(Duration::MAX, |spare| spare.saturating_sub(round_trip));
+        self.upstream_wait_deadline = Some((now + for_connecting.min(DETOUR_WAIT + 4 * round_trip)).into());
+
+        if pick.target.cluster().is_some() {
+            self.account.iter_mut().for_each(AccountEntry::record_leaving);
+            if std::mem::take(&mut declined.needs_budget) {
+                self.destination.spillover.spend_budget(self.decision);
+            }
+        }
+        Some(pick)
+    }
+
+    fn next_to_ask(&self, now: Instant) -> Option<Pick> {
         let declined = self.declined.as_ref()?;
-        let spillover = &self.destination.spillover;
-        let may_leave = !declined.needs_budget || spillover.has_budget(self.decision);
-        let has_room = |key: TargetKey| self.engine.health.get(&key).may_have_room(now, declined.draw);
+        let may_leave = self.account.as_ref().is_some_and(AccountEntry::may_leave)
+            && (!declined.needs_budget || self.destination.spillover.has_budget(self.decision));
+
         let load = |target: &Target| {
-            let load = self.load_of(target, now);
-            let is_open =
-                target.cluster().is_none() || (may_leave && TargetKey::of(self.decision, target).is_some_and(has_room));
-            Load { capped: load.capped || !is_open, ..load }
+            let (load, health) = (self.load_of(target, now), self.health_of(target));
+            let is_open = target.cluster().is_none() || (may_leave && health.may_have_room(now, declined.draw));
+            Load { capped: load.capped || !is_open || health.serves_nothing(now), ..load }
         };
         let facts = DetourFacts {
             load: &load,
@@ -113,15 +145,6 @@ impl Attempts<'_> {
             elapsed: self.began.elapsed(),
         };
         let tie_break = TieBreak { deferred_tiers: self.deprioritized_tiers, ..rand::random::<u64>().into() };
-        let Some(pick) = declined.detour.next(self.current(), &facts, &tie_break) else {
-            self.end_detour();
-            return None;
-        };
-        let round_trip = pick.target.cluster().and_then(facts.round_trip).unwrap_or_default();
-        self.upstream_wait_deadline = Some((now + DETOUR_WAIT + 4 * round_trip).into());
-        if pick.target.cluster().is_some() && std::mem::take(&mut self.declined.as_mut()?.needs_budget) {
-            spillover.spend_budget(self.decision);
-        }
-        Some(pick)
+        declined.detour.next(self.current(), &facts, &tie_break)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use mesh::request::{Health, Load, ShunnedPods, Target, TieBreak, best_pod, pick_pod};
+use mesh::request::{Health, Load, ShunnedPods, Target, TieBreak, best_pod, passes_over, pick_pod};
 
 use super::Attempts;
 use super::selected::SelectedTarget;
@@ -26,6 +26,7 @@ impl Attempts<'_> {
             backing_off: own.backing_off
                 || returning.is_some_and(|(_, is_spared)| *is_spared)
                 || (pod.backing_off && follows_pods)
+                || (self.is_request && health.serves_nothing(now) && self.passes_over(target, now))
                 || cluster.is_some_and(|it| self.engine.health.is_backing_off(&it)),
             outlier_ejected: own.outlier_ejected || pod.outlier_ejected,
             tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
@@ -36,14 +37,22 @@ impl Attempts<'_> {
         }
     }
 
+    fn passes_over(&self, target: &Target, now: Instant) -> bool {
+        passes_over(self.current(), target, &|target| self.health_of(target), now)
+    }
+
+    /// A copy of what is known about a local pod, or about a whole group.
+    pub(super) fn health_of(&self, target: &Target) -> Health {
+        TargetKey::of(self.decision, target).map(|key| self.engine.health.get(&key)).unwrap_or_default()
+    }
+
     fn load_of_endpoint(&self, key: &TargetKey, health: &Health, now: Instant) -> Load {
+        let load = health.load(now);
         Load {
-            active: health.active,
-            failing: health.is_failing(now),
-            backing_off: health.is_backing_off(now) || (self.decision.protocol.is_udp() && health.is_refusing(now)),
+            backing_off: load.backing_off || (self.decision.protocol.is_udp() && health.is_refusing(now)),
             outlier_ejected: self.destination.is_ejected(self.decision, key),
             tried: self.tried.contains(key),
-            ..Load::default()
+            ..load
         }
     }
 

@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
-use mesh::request::Target;
+use mesh::request::{FlowEnd, Health, Target};
 
 use crate::error::UpstreamError;
 use crate::outbound::remote::group::RemoteGroup;
@@ -20,6 +20,8 @@ pub(crate) struct SelectedTarget {
     /// Set in another cluster.
     pub(super) group: Option<Arc<RemoteGroup>>,
     pub(crate) load: LoadGuards,
+    /// Since when an answer is expected.
+    pub(super) asked_at: Option<Instant>,
 }
 
 /// Counts as in flight until it is dropped.
@@ -39,7 +41,10 @@ impl SelectedTarget {
     pub(crate) fn bind(&self, pod: &str) {
         // A listed pod is a target itself, but its group must know it too.
         if let Some(pod) = self.group.as_ref().map(|group| group.pod(pod)).filter(|_| !self.target.is_remote_pod()) {
-            self.load.pod.get_or_init(|| (pod.key, pod.health.start()));
+            self.load.pod.get_or_init(|| {
+                self.asked_at.inspect(|at| pod.health.lock().record_request(*at));
+                (pod.key, pod.health.start())
+            });
         }
     }
 
@@ -53,10 +58,32 @@ impl SelectedTarget {
         [Some(self.load.target.health()), self.load.pod.get().map(|(_, load)| load.health())]
     }
 
-    pub(crate) fn record_flow_end(&self, is_closed_by_server: bool, opened_at: Instant) {
-        for health in self.health().into_iter().flatten() {
-            health.lock().record_flow_end(is_closed_by_server, opened_at, Instant::now());
+    /// Changes the health of the target and of the pod.
+    pub(super) fn update_health(&self, update: impl Fn(&mut Health)) {
+        self.health().into_iter().flatten().for_each(|health| update(&mut health.lock()));
+    }
+
+    /// Notes that the server owes an answer from now on.
+    pub(crate) fn record_request(&mut self, now: Instant) {
+        self.asked_at = Some(now);
+        self.update_health(|health| health.record_request(now));
+    }
+
+    /// Notes that the server owes no answer after all.
+    pub(super) fn withdraw_request(&self) {
+        if self.asked_at.is_some() {
+            self.update_health(Health::withdraw_request);
         }
+    }
+
+    pub(crate) fn record_answer(&self, now: Instant) {
+        let took = self.asked_at.map(|at| now.duration_since(at)).unwrap_or_default();
+        self.update_health(|health| health.record_answer(took));
+    }
+
+    pub(crate) fn record_flow_end(&self, end: FlowEnd) {
+        let now = Instant::now();
+        self.update_health(|health| health.record_flow_end(end, now));
     }
 
     /// Nothing listens at the pod's port. Having no flows, it would be preferred.

@@ -6,7 +6,8 @@ use mesh::request::ShunnedPods;
 use super::*;
 
 fn any_of(count: usize) -> PodChoice<'static> {
-    static NONE: ShunnedPods = ShunnedPods { avoided: Vec::new(), excluded: Vec::new(), failing: Vec::new() };
+    static NONE: ShunnedPods =
+        ShunnedPods { avoided: Vec::new(), excluded: Vec::new(), failing: Vec::new(), silent: Vec::new() };
     PodChoice { count, shunned: &NONE, pick: None }
 }
 
@@ -248,7 +249,7 @@ async fn a_failure_is_reported_to_all_waiting_callers_and_the_next_one_dials_aga
 #[tokio::test(start_paused = true)]
 async fn the_idle_connections_of_a_shunned_pod_attract_no_requests() {
     let sick = || vec!["sick".to_owned()];
-    let excluded = ShunnedPods { avoided: sick(), excluded: sick(), failing: Vec::new() };
+    let excluded = ShunnedPods { avoided: sick(), excluded: sick(), ..ShunnedPods::default() };
     let failing = ShunnedPods { failing: sick(), ..ShunnedPods::default() };
     for policy in [Policy::REMOTE, Policy::NEAR, Policy { preconnect: None, ..Policy::REMOTE }] {
         for shunned in [&excluded, &failing] {

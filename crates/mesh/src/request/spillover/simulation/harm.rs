@@ -1,0 +1,128 @@
+//! The same requests meet the same incident twice, and the results are compared.
+
+use super::conditions::{CALM, Conditions, EAST, EVERYWHERE, Sickness, WEST};
+use super::world::{Percent, Setup, World};
+use crate::fixture::Random;
+
+/// The most percentage points that `onLoad` may add to the failures.
+const HARM_MAX: f64 = 3.0;
+/// The seconds at which an incident begins and ends.
+const BEGIN: u32 = 15;
+const END: u32 = 135;
+
+fn meet(setup: Setup, calm: Conditions, incident: Conditions) -> Percent {
+    World::run(setup, &[(BEGIN, calm), (END, incident)]).percent(BEGIN..END)
+}
+
+/// The results without and with `onLoad`.
+fn compare(random: &Random, clients: usize, calm: Conditions, incident: Conditions) -> [Percent; 2] {
+    [false, true].map(|on_load| meet(Setup { random: random.clone(), clients, on_load }, calm, incident))
+}
+
+/// In percentage points: for the clients, or for all callers if that is more.
+fn harm([without, with]: &[Percent; 2]) -> f64 {
+    (with.failed - without.failed).max(with.failed_anywhere - without.failed_anywhere)
+}
+
+/// The harm of an incident, without the part that is chance.
+///
+/// A queue near its capacity amplifies any difference, so two runs can be ten points apart although no request has moved.
+/// Runs are added until the mean is clearly within the limit, and all of them count.
+fn mean_harm(random: &mut Random, clients: usize, calm: Conditions, incident: Conditions) -> f64 {
+    const RUNS_MAX: u32 = 32;
+
+    let mut sum = 0.0;
+    for runs in 1..RUNS_MAX {
+        sum += harm(&compare(&random.fork(), clients, calm, incident));
+        if sum / f64::from(runs) < HARM_MAX - 1.5 / f64::from(runs).sqrt() {
+            return sum / f64::from(runs);
+        }
+    }
+    sum / f64::from(RUNS_MAX - 1)
+}
+
+/// `ISTHMUS_ROUNDS` sets the number of incidents.
+#[test]
+fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
+    let rounds = std::env::var("ISTHMUS_ROUNDS").map_or(60, |it| it.parse().unwrap());
+    let first = Random::seeded().next_seed();
+
+    let mut harms = Vec::new();
+    for seed in (0..rounds).map(|round| first.wrapping_add(round)) {
+        let mut random = Random::from_seed(seed);
+        let clients = random.one_of(&[1, 10, 100]);
+        let calm = Conditions::draw_calm(&mut random);
+        let incident = calm.draw_incident(&mut random);
+
+        let harm = mean_harm(&mut random, clients, calm, incident);
+        if harm > HARM_MAX {
+            println!("HARM {harm:.1} ISTHMUS_SEED={seed}: {clients} clients, {incident:?}");
+        }
+        harms.push(harm);
+    }
+
+    harms.sort_by(f64::total_cmp);
+    let [best, median, worst] = [0, harms.len() / 2, harms.len() - 1].map(|index| harms[index]);
+    println!("points added in {rounds} incidents: {best:.1} at best, {median:.1} in the median, {worst:.1} at worst");
+    assert!(worst <= HARM_MAX);
+}
+
+#[test]
+fn on_load_does_no_harm_in_everyday_incidents() {
+    let failing = Conditions { timeout: 3.0, ..CALM }.with(EAST, Sickness::Errors(0.2, 500));
+    let others = WEST.start..EVERYWHERE.end;
+    let far = Conditions { round_trips: [0.0, 0.18, 0.18], timeout: 1.0, ..CALM };
+    let tight = Conditions { work: 0.7, workers: 14, ..far };
+    let mut broken_path = tight;
+    broken_path.pods.iter_mut().for_each(|paths| paths[1] = Sickness::Errors(1.0, 500));
+
+    let mut random = Random::seeded();
+    for (name, calm, incident) in [
+        ("unused standbys hang", CALM, failing.with(others.clone(), Sickness::Hangs(1.0))),
+        ("unused standbys answer 429", CALM, failing.with(others, Sickness::Errors(1.0, 429))),
+        ("a path is broken everywhere", tight, broken_path),
+        ("the same with a route timeout", tight, Conditions { is_timeout_known: true, ..broken_path }),
+        ("a shared database is slow", far, Conditions { dependency: 0.75, ..far }),
+    ] {
+        for clients in [1, 10, 100] {
+            let harm = mean_harm(&mut random, clients, calm, incident);
+            println!("{name}, {clients} clients: {harm:.1} points");
+            assert!(harm <= HARM_MAX);
+        }
+    }
+}
+
+#[test]
+fn when_all_clusters_are_overloaded_requests_stay_at_home() {
+    let calm = Conditions { own_load_of_others: 0.5, ..CALM };
+    let phases = [(15, calm), (615, Conditions { load: 1.2, own_load_of_others: 1.2, ..CALM })];
+    let random = Random::seeded();
+    let run = |on_load| World::run(Setup { random: random.clone(), clients: 10, on_load }, &phases).percent(15..615);
+
+    let results = [false, true].map(run);
+    assert!(harm(&results) < HARM_MAX && results[1].remote() < 5.0, "{results:.1?}");
+}
+
+#[test]
+fn no_pod_gets_more_traffic_for_being_sicker() {
+    /// Chance alone makes smaller differences, in percentage points.
+    const CHANCE: f64 = 3.0;
+    let mut random = Random::seeded();
+
+    for background in [Sickness::Well, Sickness::Errors(0.3, 429), Sickness::Errors(0.1, 500)] {
+        let timeout = random.one_of(&[0.3, 3.0, 100.0]);
+        let calm = Conditions { timeout, workers: 20, load: 0.05, ..CALM }.with(EVERYWHERE, background);
+        let setup =
+            Setup { random: random.fork(), clients: random.one_of(&[1, 10]), on_load: random.one_of(&[false, true]) };
+
+        let share = |sickness| meet(setup.clone(), calm, calm.with(0..1, sickness)).at(0..1);
+        let [well, rejecting, hanging] = [background, Sickness::Errors(1.0, 429), Sickness::Hangs(1.0)].map(share);
+        let mut slow = calm;
+        slow.pods[0][0] = Sickness::Slow(10.0);
+        let slow = meet(setup.clone(), calm, slow).at(0..1);
+
+        let shares = format!("well {well:.1}, slow {slow:.1}, rejecting {rejecting:.1}, hanging {hanging:.1}");
+        println!("{background:?}, {} clients, onLoad {}, {timeout} s: {shares}", setup.clients, setup.on_load);
+        assert!(slow.max(rejecting) <= well + CHANCE && hanging <= slow.min(rejecting) + CHANCE);
+    }
+}
