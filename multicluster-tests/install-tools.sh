@@ -14,6 +14,7 @@ declare -A groups=(
   [netns]="curl dig dnsmasq faketime h2load ip iperf3 iptables-legacy nft openssl ping python3 tcpdump tshark"
   [lint]="actionlint cargo-deny go istio-oracle mdbook mypy node python3 ruff shellcheck"
   [kubernetes]="dig etcd etcdctl go helm kind nc.openbsd openssl postgresql socat strip"
+  [faults]="minio postgresql python-packages"
   [hub]="faketime go ip mkfs.ext4 nft strace xfs_io"
   [istio]="ip istio-oracle nft openssl"
   [istio-recorder]="istio etcd iptables-legacy kube-apiserver python-packages setpriv"
@@ -99,6 +100,7 @@ declare -A recipes=(
   [kind]=kind_and_node_image
   [kube-apiserver]="from_conda_forge kubernetes-server=1.34 kube-apiserver"
   [mdbook]="rust_tool mdbook 0.5.2"
+  [minio]="from_conda_forge minio-server=2025.01.20.14.49.07 minio"
   [mypy]="python_tool mypy 2.5.0"
   [node]=node_js
   [oauth2-proxy]="from_conda_forge oauth2-proxy=7.15.1 oauth2-proxy"

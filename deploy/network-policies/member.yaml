@@ -72,6 +72,9 @@ spec:
     # Configuration and certificates.
     - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}}]
       ports: [{port: 15010}, {port: 15012}]
+    # The gateways report which clusters are lost.
+    - to: [{podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-gateway}}}]
+      ports: [{port: 15008}]
 ---
 # The remaining policies are for the add-ons. `hubctl dashboard` reaches them through the API server and needs no rule.
 apiVersion: networking.k8s.io/v1

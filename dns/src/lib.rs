@@ -15,6 +15,7 @@
 mod admin;
 mod config;
 mod forward;
+mod lost;
 mod metrics;
 mod pod_resolver;
 mod reply;

@@ -75,12 +75,15 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let zones = Zones { cluster: config.serve_cluster_domain };
     let shim = Shim::new(client.view(), zones, forwarder, metrics);
 
+    let (answered, credentials, ended) = (Arc::clone(&shim.view), client.credentials(), shutdown.ended());
+    telemetry::spawn(async move { ended.run_until_cancelled(answered.follow_gateways(credentials)).await });
+
     let watched = client.clone();
     telemetry::spawn(async move {
         watched.ready().await;
         drop(waiting);
     });
-    let admin_api = admin::routes(Admin::new(registry, readiness), &client, zones, kept);
+    let admin_api = admin::routes(Admin::new(registry, readiness), &client, Arc::clone(&shim.view), zones, kept);
     let admin_api = admin_api.document(|GetPodResolver| pod_resolver::check(system_name_servers()));
     let admin_api = Control::start(config.listen_admin, None, &shutdown).announce_on(admin_api);
     let admin_shutdown = shutdown.clone();

@@ -10,6 +10,7 @@ use mesh::request::{Zone, Zones};
 use tokio::sync::watch;
 
 use crate::forward::{Flags, ForwardError, Forwarder};
+use crate::lost::AnsweredView;
 use crate::metrics::Metrics;
 use crate::reply::{self, Reply, ZoneAnswer};
 
@@ -31,7 +32,7 @@ pub(crate) struct ClientQuery {
 /// Answers queries from the current view, or from upstreams.
 #[derive(Debug)]
 pub struct Shim {
-    view: watch::Receiver<Arc<View>>,
+    pub(crate) view: Arc<AnsweredView>,
     zones: Zones,
     pub(crate) forwarder: Forwarder,
     pub(crate) metrics: Metrics,
@@ -53,12 +54,12 @@ pub(crate) enum Resolution {
 impl Shim {
     /// Each query reads the current `view`; no state of it is kept in between.
     pub fn new(view: watch::Receiver<Arc<View>>, zones: Zones, forwarder: Forwarder, metrics: Metrics) -> Self {
-        Self { view, zones, forwarder, metrics, rotation: AtomicUsize::new(0) }
+        Self { view: Arc::new(view.into()), zones, forwarder, metrics, rotation: AtomicUsize::new(0) }
     }
 
     /// Resolves without I/O.
     pub(crate) fn resolve_locally(&self, query: &ClientQuery) -> Resolution {
-        let view = Arc::clone(&self.view.borrow());
+        let view = self.view.current();
         let rotation = self.rotation.fetch_add(1, Ordering::Relaxed);
         match reply::answer_from_view(&view, self.zones, &query.question, query.without_entries, rotation) {
             ZoneAnswer::Reply(zone, reply) => Resolution::Done(reply, label(zone)),

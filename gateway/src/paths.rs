@@ -31,9 +31,9 @@ use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
 use api::tunnel::RelayTarget;
-use mesh::model::{ClusterName, RemoteCluster};
+use mesh::model::{ClusterName, ClusterState, RemoteCluster};
 use mesh::timers::{FIRST_WAIT, FLOW_WAIT, TICK};
-use mesh::transport::{FlowClass, Reachability, RemotePods, pick_connection};
+use mesh::transport::{FlowClass, LostClusters, Reachability, RemotePods, pick_connection};
 use tokio_util::sync::CancellationToken;
 
 use crate::tunnel::stream::TunnelIo;
@@ -120,15 +120,13 @@ impl Paths {
     ///
     /// The first time it waits up to [`FIRST_WAIT`] for one to become usable. While a gateway may still recover over
     /// either transport, or a flow has failed once and only suspect connections are left, it waits until the flow is
-    /// [`FLOW_WAIT`] old.
+    /// [`FLOW_WAIT`] old. It does not wait for a lost cluster.
     pub(crate) async fn select_connection(
         &self,
         requirements: FlowRequirements<'_>,
         tried: &[Arc<Connection>],
     ) -> Option<Arc<Connection>> {
-        for peer in self.peers.matching(|target| target.is_relayed() && target.cluster == requirements.pods.cluster) {
-            peer.demand(requirements.since);
-        }
+        self.demand_relayed(&requirements.pods.cluster, requirements.since);
         let mut states = self.context.reports.states();
         loop {
             states.borrow_and_update();
@@ -139,11 +137,15 @@ impl Paths {
                 return preferred;
             }
             let found = self.best_connection(requirements, tried, now, |_| true);
-            if let Some((connection, suspect)) = found
+            if let Some((connection, suspect)) = &found
                 && (!suspect || tried.is_empty())
             {
-                return Some(connection);
+                return Some(Arc::clone(connection));
             }
+            if found.is_none() && self.context.reports.lost().borrow().contains_key(&requirements.pods.cluster) {
+                return None;
+            }
+
             let may_recover = self.peers.lock().iter().any(|(target, (peer, _))| {
                 target.cluster == requirements.pods.cluster && (peer.is_recovering(now) || peer.is_suspect(now))
             });
@@ -158,6 +160,20 @@ impl Paths {
             // The chance of recovery may end without a change of states.
             let _ = tokio::time::timeout(TICK.min(limit - age), states.changed()).await;
         }
+    }
+
+    /// Connects the relayed paths to a cluster, which are idle without flows.
+    fn demand_relayed(&self, cluster: &ClusterName, now: Instant) {
+        for peer in self.peers.matching(|target| target.is_relayed() && target.cluster == *cluster) {
+            peer.demand(now);
+        }
+    }
+
+    /// Resolves when a connection is silent and its cluster is dead: lost for this gateway, and without a lease at the hub.
+    pub(crate) async fn until_dead(&self, cluster: &ClusterName, connection: &Connection) {
+        let is_dead = |lost: &LostClusters| lost.get(cluster) == Some(&ClusterState::Dead) && !connection.is_usable();
+        // The sender lives as long as `self`.
+        let _ = self.context.reports.lost().wait_for(is_dead).await;
     }
 
     /// A responsive connection that avoids as many as possible of the gateways that have failed for the flow's pods.

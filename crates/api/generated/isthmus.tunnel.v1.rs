@@ -204,6 +204,15 @@ pub struct PathEvent {
     /// The round trip of a usable path, in milliseconds. Small changes are not reported.
     #[prost(uint32, optional, tag = "9")]
     pub round_trip_ms: ::core::option::Option<u32>,
+    /// If set, the event replaces the gateway's previous list of lost clusters, and is not about a path.
+    #[prost(message, optional, tag = "10")]
+    pub lost: ::core::option::Option<LostClusters>,
+}
+/// The clusters to which a gateway has had no path for some time. It denies flows to them at once.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LostClusters {
+    #[prost(string, repeated, tag = "1")]
+    pub names: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// A gateway is about to exit, or its cluster no longer lists it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -110,7 +110,7 @@ kinds! {
     }
     /// An east-west gateway of the local cluster.
     LocalGateway(LocalGateway) {
-        level: 1, wildcard: [Sidecar, Edge, Gateway], on_demand: [], view: gateways,
+        level: 1, wildcard: [Sidecar, Edge, Gateway, Dns], on_demand: [], view: gateways,
         name: |gateway| gateway.name.clone(),
     }
     /// TLS material of a workload's configuration.

@@ -17,6 +17,7 @@ pub(crate) fn service(name: &str) -> ServiceName {
 pub(crate) fn identity(trust_domain: &str, account: &str) -> SpiffeId {
     SpiffeId::new(TrustDomain::new(trust_domain).unwrap(), Namespace::new("default").unwrap(), account).unwrap()
 }
+use crate::request::{RouteDecision, RouteRequest, route};
 
 /// The mesh `demo` as a proxy of the cluster `east` sees it.
 #[derive(Clone)]
@@ -217,6 +218,16 @@ fn endpoint(name: &str, number: u8) -> Endpoint {
         weight: 1,
         hostname: None,
     }
+}
+
+/// The service `api` with three pods in each of `east`, `west` and `north`.
+pub(crate) fn three_clusters() -> Mesh {
+    Mesh::east().local("api", 3).import("api", "west", 3).import("api", "north", 3)
+}
+
+/// The decision for a call to the clusterset name of `api`.
+pub(crate) fn decide(mesh: Mesh) -> RouteDecision {
+    route(&mesh.view(), &RouteRequest::to(&Host::Clusterset(service("api")), 9080))
 }
 
 /// Random numbers for statistical tests (splitmix64); the seed is printed, and `ISTHMUS_SEED` repeats one.

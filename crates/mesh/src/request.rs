@@ -41,7 +41,7 @@ pub use balance::session::{Session, default_session_name};
 pub(crate) use dns::ip_to_label;
 pub use dns::{
     ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind,
-    WITHOUT_ENTRIES_OPTION, Zone, Zones, resolve,
+    WITHOUT_ENTRIES_OPTION, Zone, Zones, resolve, without_lost_pods,
 };
 pub use facts::{Claims, ClientCertificate, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
 pub use http::format::{FormatFacts, render_format, unsupported_operators};
@@ -70,15 +70,16 @@ pub use overload::udp_eviction::udp_flows_to_evict;
 pub use retry::blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use retry::decision::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use retry::failure::{Failure, ResponseStatus, http_of_grpc};
+pub use retry::pod_client::{is_pod_unreachable, needs_silence};
 pub use retry::stale_target::{StaleTarget, pause_after_stale_target, propagation_time, skips_listed_pod};
-pub use retry::upstream_wait::{NoHealthyUpstream, UpstreamWait, wait_for_healthy_upstream};
+pub use retry::upstream_wait::{ClusterLoss, NoHealthyUpstream, UpstreamWait, wait_for_healthy_upstream};
 pub use route::{
-    Affinity, CallPurpose, CorsDecision, CrossClusterRouting, Dependence, ENVOY_HEADER_PREFIX, EntryPoint,
-    GatewayBackends, InjectedFault, Inspection, LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits,
-    ResumedSession, RouteDecision, RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier, Visitors,
-    WhyVisitorsStay, abandoned_session, apply_cors, apply_headers, cors, dependence, gateway_obstacles, has_address,
-    header_operations, inspection, must_reroute, retarget, rewrite, route, route_call, route_check, route_to,
-    session_after, session_cookie,
+    Affinity, CallPurpose, ClientChoice, CorsDecision, CrossClusterRouting, Dependence, ENVOY_HEADER_PREFIX,
+    EntryPoint, GatewayBackends, InjectedFault, Inspection, LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS,
+    RequestEdits, ResumedSession, RouteDecision, RouteOutcome, RouteRequest, ServiceScope, SetCookie, Target, Tier,
+    Visitors, WhyVisitorsStay, abandoned_session, apply_cors, apply_headers, cors, dependence, gateway_obstacles,
+    has_address, header_operations, inspection, must_reroute, retarget, rewrite, route, route_call, route_check,
+    route_to, session_after, session_cookie,
 };
 pub use spillover::account::DetourAccount;
 pub use spillover::detour::{Detour, DetourFacts, SpillBudget};

@@ -71,6 +71,10 @@ pub const DOUBTFUL_HEDGE_DELAY: Duration = Duration::from_millis(250);
 
 // Failures and recovery
 
+/// A cluster to which a gateway has had no path for this long is lost. Shorter outages are waited out.
+pub const LOST_AFTER: Duration = Duration::from_secs(10);
+/// How long a connection waits for a server that does not answer, as Linux repeats its SYN.
+pub const CONNECT_WITHOUT_ANSWER: Duration = Duration::from_secs(127);
 /// How long an upstream is avoided after a failure to connect. Each failure in a row doubles it.
 pub const BACKOFF_FIRST: Duration = Duration::from_secs(1);
 /// The limit of that backoff.
@@ -150,6 +154,10 @@ mod tests {
                 &[DOUBTFUL_HEDGE_DELAY, SLOW_ANSWER, GATEWAY_HEDGE_DELAY],
             ),
             ("each hop waits for the next", &[3 * POD_DIAL_TIMEOUT, ANSWER_TIMEOUT, CONNECT_TIMEOUT]),
+            (
+                "a cluster is lost only when waiting has not helped",
+                &[RECOVERY_WAIT, CONNECT_TIMEOUT, LOST_AFTER + TICK],
+            ),
             ("a move can try a second gateway", &[SLOW_ANSWER, MOVE_TIMEOUT, PARKING_TIME / 2]),
             ("a drain is known in time", &[PROBE_BUSY, PARKING_TIME]),
             ("repeated failures add up", &[BACKOFF_FIRST, SERIES_GAP, BACKOFF_LONGEST, FAILURE_MEMORY]),

@@ -12,6 +12,7 @@ mod decide;
 mod explain;
 mod flows;
 mod kept_backends;
+mod pod_connection;
 mod remote;
 mod requests;
 mod serving;

@@ -268,8 +268,13 @@ async fn forward(
     let (cluster, service) = (request.cluster.clone(), request.service.clone());
     let denial = move |view: &View| mesh::transport::withdrawn_import(view, &cluster, &service);
     let withdrawn = until_withdrawn(context.view.clone(), context.export_changes.clone(), denial);
+    // The client of a headless service picks another pod itself, once it learns that this one is dead.
+    let is_headless = context.current_view().services.get(&request.service).is_some_and(|it| it.headless);
     let outcome = tokio::select! {
         outcome = copying => outcome,
+        () = when_woken(context.paths.until_dead(&request.cluster, connection)), if is_headless => {
+            aborted_outcome("the pod's cluster is dead")
+        }
         _ = when_woken(withdrawn) => aborted_outcome("the service is outside the scope of its cluster"),
         () = share.shed() => aborted_outcome(SHED),
         () = too_slow.cancelled() => aborted_outcome("the client reads too slowly"),

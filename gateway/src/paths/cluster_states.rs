@@ -6,7 +6,8 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use admin_api::Open;
 use admin_api::gateway::{ClusterRow, PathRow};
-use mesh::model::{ClusterState, Reach, View, cluster_state};
+use mesh::model::{ClusterName, ClusterState, Reach, View, cluster_state};
+use mesh::transport::Outages;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -16,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::paths::Paths;
 
-/// How often the gauges are set.
+/// How often the states are determined.
 const PERIOD: Duration = Duration::from_secs(1);
 
 /// The state of every cluster of the view. `now_ms` is in Unix milliseconds.
@@ -104,7 +105,22 @@ impl Gauges {
     }
 }
 
-/// Updates the gauges until `ended`.
+/// Reports which clusters are lost.
+fn report_outages(outages: &mut Outages, rows: &[ClusterRow], paths: &Paths) {
+    let state = |row: &ClusterRow| {
+        Some((ClusterName::new(&row.cluster).ok()?, cluster_state(row.stale_ms.is_none(), row.reachable)))
+    };
+    let states: Vec<_> = rows.iter().filter_map(state).collect();
+
+    // A relayed path that falls idle counts as usable again, although nothing has shown that.
+    for (cluster, _) in states.iter().filter(|(_, state)| *state == ClusterState::Dead) {
+        paths.demand_relayed(cluster, std::time::Instant::now());
+    }
+
+    paths.context().reports.publish_lost(outages.observe(&states, PERIOD));
+}
+
+/// Updates the gauges and the lost clusters until `ended`.
 pub(crate) async fn follow(
     registry: Registry,
     view: watch::Receiver<Arc<View>>,
@@ -113,9 +129,11 @@ pub(crate) async fn follow(
 ) {
     let gauges = Gauges::register(&registry);
     let mut known = BTreeMap::new();
+    let mut outages = Outages::default();
     loop {
         let rows = rows(&view.borrow().clone(), &paths.rows(), now_ms());
         gauges.set(&rows, &mut known);
+        report_outages(&mut outages, &rows, &paths);
         if ended.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_none() {
             return;
         }

@@ -5,6 +5,7 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use mesh::model::ClusterName;
+use mesh::transport::LostClusters;
 use tokio::sync::{broadcast, watch};
 
 use super::connection::{Connection, Origin};
@@ -39,6 +40,7 @@ pub(crate) struct Reports {
     states: watch::Sender<Arc<PathStates>>,
     unready_pods: broadcast::Sender<Arc<PodInUse>>,
     departures: watch::Sender<Arc<Departures>>,
+    lost: watch::Sender<LostClusters>,
 }
 
 impl Default for Reports {
@@ -47,6 +49,7 @@ impl Default for Reports {
             states: watch::Sender::default(),
             unready_pods: broadcast::Sender::new(REPORTS_MAX),
             departures: watch::Sender::default(),
+            lost: watch::Sender::default(),
         }
     }
 }
@@ -75,6 +78,15 @@ impl Reports {
             }
             true
         });
+    }
+
+    /// The clusters that have had no path for a while, live. A path that returns shows here only within a second.
+    pub(crate) fn lost(&self) -> watch::Receiver<LostClusters> {
+        self.lost.subscribe()
+    }
+
+    pub(super) fn publish_lost(&self, lost: LostClusters) {
+        self.lost.send_if_modified(|known| std::mem::replace(known, lost) != *known);
     }
 
     pub(crate) fn departures(&self) -> watch::Receiver<Arc<Departures>> {

@@ -10,6 +10,7 @@
 mod cases;
 mod ground;
 mod live;
+mod lost_cluster;
 mod moved_calls;
 mod names;
 mod overload;

@@ -7,6 +7,7 @@ mod cluster;
 mod clusterset;
 mod decision;
 mod entry;
+mod lost;
 mod question;
 mod records;
 mod reverse;
@@ -16,6 +17,7 @@ use crate::model::View;
 use records::ZoneQuery;
 
 pub use decision::{DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord};
+pub use lost::without_lost_pods;
 pub use question::{Question, QuestionKind, WITHOUT_ENTRIES_OPTION};
 pub(crate) use records::ip_to_label;
 pub use zone::{Zone, Zones};

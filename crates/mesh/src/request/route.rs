@@ -54,8 +54,8 @@ use lookup::{LookupResult, ResolvedService};
 pub use call::{CallPurpose, OwnCall, route_call, route_check};
 pub use cors::{CorsDecision, apply_cors, cors};
 pub use decision::{
-    Affinity, CrossClusterRouting, InjectedFault, LocalTiers, ResumedSession, RouteDecision, RouteOutcome,
-    ServiceScope, SetCookie,
+    Affinity, ClientChoice, CrossClusterRouting, InjectedFault, LocalTiers, ResumedSession, RouteDecision,
+    RouteOutcome, ServiceScope, SetCookie,
 };
 pub use edits::{RequestEdits, apply_headers, header_operations, rewrite};
 pub use evacuation::{Dependence, dependence, gateway_obstacles};

@@ -23,6 +23,7 @@ use crate::io::stream::{BoxFuture, BoxedStream};
 use crate::io::when_woken::when_woken;
 use activity::Activity;
 use client_stream::{ClientStream, SlowHead};
+pub(crate) use handler::Reset;
 pub use handler::{ErrorHeaders, Handler, handler};
 pub use http1::upgraded_stream;
 pub use parse_error::Http1ParseError;
@@ -36,7 +37,18 @@ pub fn serve<'a>(
     life: &'a Lifecycle,
     handle: Handler,
 ) -> BoxFuture<'a, Option<Http1ParseError>> {
-    Box::pin(serve_connection(io, limits, life, handle, None))
+    Box::pin(serve_connection(io, limits, life, handle, None, None))
+}
+
+/// Like [`serve`], and drains this one connection when `closing` resolves.
+pub(crate) fn serve_until<'a>(
+    io: BoxedStream,
+    limits: &'a ListenerLimits,
+    life: &'a Lifecycle,
+    handle: Handler,
+    closing: BoxFuture<'a, ()>,
+) -> BoxFuture<'a, Option<Http1ParseError>> {
+    Box::pin(serve_connection(io, limits, life, handle, None, Some(closing)))
 }
 
 /// Like [`serve`], with headers for the listener's own error responses.
@@ -47,7 +59,7 @@ pub fn serve_with_error_headers<'a>(
     handle: Handler,
     error_headers: ErrorHeaders,
 ) -> BoxFuture<'a, Option<Http1ParseError>> {
-    Box::pin(serve_connection(io, limits, life, handle, Some(error_headers)))
+    Box::pin(serve_connection(io, limits, life, handle, Some(error_headers), None))
 }
 
 async fn serve_connection(
@@ -56,6 +68,7 @@ async fn serve_connection(
     life: &Lifecycle,
     handle: Handler,
     error_headers: Option<ErrorHeaders>,
+    closing: Option<BoxFuture<'_, ()>>,
 ) -> Option<Http1ParseError> {
     let activity = Activity::new();
     let mut io = ClientStream::new(io, limits.header_timeout, activity.clone());
@@ -67,7 +80,15 @@ async fn serve_connection(
             activity.idle(limits.header_timeout).await;
         }
     };
-    let mut drain = pin!(when_woken(life.draining.run_until_cancelled(idle)));
+    let closing = async {
+        let Some(closing) = closing else { return idle.await };
+        tokio::select! {
+            () = idle => {}
+            () = closing => {}
+        }
+    };
+    let mut drain = pin!(when_woken(life.draining.run_until_cancelled(closing)));
+
     let detected = tokio::select! {
         biased;
         detected = io.detect_http2() => Some(detected),

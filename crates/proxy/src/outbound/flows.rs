@@ -5,3 +5,4 @@ pub(super) mod datagrams;
 mod entry;
 mod inspect;
 pub(super) mod stream;
+mod unreachable;

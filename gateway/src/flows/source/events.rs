@@ -1,11 +1,12 @@
 //! `GET /isthmus/paths`: the health of the connections to other gateways as a stream, all at the start, then changes.
-//! It also names the pods that are no longer ready, of those to which the client has flows, and the gateways that leave.
+//! It also names the pods that are no longer ready, of those to which the client has flows, the gateways that leave,
+//! and the lost clusters.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Instant;
 
-use api::tunnel::{Departure, PathEvent};
+use api::tunnel::{Departure, LostClusters, PathEvent};
 use proxy::hbone::Incoming;
 use proxy::transport::tunnel::encode_event;
 use tokio::io::AsyncWriteExt;
@@ -24,17 +25,26 @@ pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incomi
     let mut known: Arc<PathStates> = Arc::new(BTreeMap::new());
     let mut departures = context.paths.context().reports.departures();
     let mut announced: Arc<Departures> = Arc::default();
+    let mut lost = context.paths.context().reports.lost();
+    let mut known_lost = LostClusters::default();
     loop {
         let now = Arc::clone(&states.borrow_and_update());
         // Read last and sent first, so that a client never takes a draining path for a lost one.
         let departing = Arc::clone(&departures.borrow_and_update());
-        for event in new_departures(&announced, &departing, Instant::now()).into_iter().chain(changes(&known, &now)) {
+        let now_lost = LostClusters { names: lost.borrow_and_update().keys().map(ToString::to_string).collect() };
+
+        let mut events = new_departures(&announced, &departing, Instant::now());
+        events.extend(changes(&known, &now));
+        events.extend((now_lost != known_lost).then(|| lost_event(now_lost.clone())));
+        for event in events {
             if body.write_all(&encode_event(&event)).await.is_err() {
                 return;
             }
         }
         known = now;
         announced = departing;
+        known_lost = now_lost;
+
         let unready_pod = async {
             loop {
                 match unready_pods.recv().await {
@@ -47,6 +57,7 @@ pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incomi
         tokio::select! {
             changed = states.changed() => if changed.is_err() { break },
             changed = departures.changed() => if changed.is_err() { break },
+            changed = lost.changed() => if changed.is_err() { break },
             pod = unready_pod => {
                 // For an older sidecar this is a usable path that it does not know.
                 let withdrawn = Some(pod.to_message(pod.cluster.as_str()));
@@ -70,6 +81,11 @@ fn departure_event(departure: Departure) -> PathEvent {
     PathEvent { departure: Some(departure), usable: true, ..PathEvent::default() }
 }
 
+/// For an older sidecar this is a usable path that it does not know.
+fn lost_event(lost: LostClusters) -> PathEvent {
+    PathEvent { lost: Some(lost), usable: true, ..PathEvent::default() }
+}
+
 fn new_departures(announced: &Departures, current: &Departures, now: Instant) -> Vec<PathEvent> {
     let new = current.iter().filter(|(tunnel, (_, exits_at))| announced.get(tunnel).is_none_or(|it| it.1 != *exits_at));
     let time_left_ms = |exits_at: Instant| exits_at.saturating_duration_since(now).as_millis().try_into().ok();
@@ -91,6 +107,7 @@ fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
         round_trip_ms: state.round_trip.filter(|_| usable).and_then(|it| it.as_millis().try_into().ok()),
         withdrawn: None,
         departure: None,
+        lost: None,
     };
     let changed = now.iter().filter(|(id, state)| before.get(*id) != Some(state));
     let gone = before.iter().filter(|(id, state)| state.usable && !now.contains_key(*id));

@@ -44,6 +44,8 @@ struct Outage {
     /// The first and the last of the latest failures, between which there was no [`SERIES_GAP`].
     first: Instant,
     last: Instant,
+    /// A client's connection to this very pod has been reset because of it.
+    has_reset_client: bool,
 }
 
 /// The requests that an upstream has got since its last answer. A request stays here when its client gives up.
@@ -70,8 +72,8 @@ impl Health {
     pub fn record_unreachable(&mut self, now: Instant, jitter: f64) {
         self.unanswered = None;
         self.outage.take_if(|it| it.until + FAILURE_MEMORY <= now);
-        let outage =
-            self.outage.get_or_insert(Outage { until: now, next_backoff: BACKOFF_FIRST, first: now, last: now });
+        let new = Outage { until: now, next_backoff: BACKOFF_FIRST, first: now, last: now, has_reset_client: false };
+        let outage = self.outage.get_or_insert(new);
         if now.duration_since(std::mem::replace(&mut outage.last, now)) > SERIES_GAP {
             outage.first = now;
         }
@@ -79,6 +81,16 @@ impl Health {
             outage.until = now + outage.next_backoff.mul_f64(0.8 + 0.4 * jitter);
             outage.next_backoff = BACKOFF_LONGEST.min(outage.next_backoff * 2);
         }
+    }
+
+    /// Notes that a client which chose this pod has been told of its outage.
+    pub fn record_client_reset(&mut self) {
+        self.outage.iter_mut().for_each(|outage| outage.has_reset_client = true);
+    }
+
+    /// Whether a client has been told of the outage that still lasts. Its next connection asks whether the pod is back.
+    pub fn has_reset_client(&self, now: Instant) -> bool {
+        self.has_outage(now) && self.outage.is_some_and(|it| it.has_reset_client)
     }
 
     /// It has accepted a connection, or responded.

@@ -76,6 +76,9 @@ pub struct RouteDecision {
     /// Set when any endpoint of the Service and its subset may take the request.
     #[serde(skip)]
     pub balanced_over: Option<ServiceScope>,
+    /// Set when the client has dialled one pod of a headless Service.
+    #[serde(skip)]
+    pub client_choice: Option<ClientChoice>,
     /// The subset is one of several among which the service's own rule divides requests.
     #[serde(skip)]
     pub is_rollout: bool,
@@ -97,6 +100,15 @@ pub enum ServiceScope {
     Cluster,
     /// Its clusterset name or address.
     Clusterset,
+}
+
+/// What it means that a client has dialled one pod of a headless Service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ClientChoice {
+    /// Only this pod will do, so the client must learn when it cannot be reached.
+    Pod,
+    /// The request names the Service, so another pod takes it if this one cannot be reached.
+    PodOrService(ServiceScope),
 }
 
 /// How requests are divided between the local cluster and others; [`crate::request::decide_spillover`] decides for each.
@@ -194,6 +206,7 @@ impl RouteDecision {
             resumed: None,
             cross_cluster: None,
             balanced_over: None,
+            client_choice: None,
             is_rollout: false,
             backend_scope: None,
             missing_service: None,
@@ -216,6 +229,14 @@ impl RouteDecision {
         // A rule whose destination is missing has still decided, and must not be bypassed.
         let is_rule = |reason: &Reason| matches!(reason, Reason::Rule { .. });
         (self.service.is_some() && !self.reasons.iter().any(unknown)) || self.reasons.iter().any(is_rule)
+    }
+
+    /// The name under which any pod of the Service may take the request, at least if its first choice fails.
+    pub fn service_scope(&self) -> Option<ServiceScope> {
+        match self.client_choice {
+            Some(ClientChoice::PodOrService(scope)) => Some(scope),
+            Some(ClientChoice::Pod) | None => self.balanced_over,
+        }
     }
 
     /// Whether later requests of the client should reach the same pod.

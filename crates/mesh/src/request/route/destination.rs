@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::affinity;
 use super::context::Context;
-use super::decision::{RouteDecision, RouteOutcome, ServiceScope};
+use super::decision::{ClientChoice, RouteDecision, RouteOutcome, ServiceScope};
 use super::entries::{self, NamedBy};
 use super::lookup::{self, LookupResult, ResolvedService};
 use super::passthrough::passthrough;
@@ -228,6 +228,37 @@ fn dialled_pod(context: &Context<'_>, resolved: &ResolvedService<'_>) -> Option<
     resolved.pod.map(|pod| pod.address).or_else(of_headless)
 }
 
+/// What it means that the client has dialled a pod. `None` unless the pod is one of a headless Service.
+fn client_choice(
+    context: &Context<'_>,
+    resolved: &ResolvedService<'_>,
+    decision: &RouteDecision,
+) -> Option<ClientChoice> {
+    if !resolved.service.headless || resolved.entry().is_some() {
+        return None;
+    }
+
+    let request = context.request;
+    let names_service = request.http.is_some() && matches!(request.host, Host::Cluster(_) | Host::Clusterset(_));
+    let may_move = names_service && decision.policy.balancer != Balancer::Passthrough;
+    Some(if may_move { ClientChoice::PodOrService(service_scope(resolved)) } else { ClientChoice::Pod })
+}
+
+fn service_scope(resolved: &ResolvedService<'_>) -> ServiceScope {
+    if resolved.clusterset { ServiceScope::Clusterset } else { ServiceScope::Cluster }
+}
+
+/// Whether a local pod is not ready, while another pod behind the same name is.
+fn is_replaced_by_ready_pod(resolved: &ResolvedService<'_>, address: std::net::IpAddr) -> bool {
+    let service = resolved.service;
+    let is_unready = service.endpoints.iter().any(|endpoint| endpoint.has_address(address) && !endpoint.ready);
+    let is_ready_elsewhere = || {
+        let mut groups = service.imports.values().flat_map(|import| &import.groups);
+        (resolved.clusterset || service.global) && groups.any(|group| group.healthy > 0)
+    };
+    is_unready && (service.endpoints.iter().any(|endpoint| endpoint.ready) || is_ready_elsewhere())
+}
+
 /// The identity of such a server is not known, and plain text instead of mTLS would be a silent downgrade.
 fn to_original_destination(context: &Context<'_>, decision: &mut RouteDecision) {
     if targets::allows_unknown_identity(context, decision) {
@@ -251,7 +282,16 @@ fn select_endpoints(
         }
         return to_original_destination(context, decision);
     }
+
     let mut only = dialled_pod(context, resolved);
+    decision.client_choice = only.and_then(|_| client_choice(context, resolved, decision));
+    if matches!(decision.client_choice, Some(ClientChoice::PodOrService(_)))
+        && only.take_if(|address| is_replaced_by_ready_pod(resolved, *address)).is_some()
+    {
+        decision.client_choice = None;
+        decision.reasons.push(Reason::Note { text: "the dialled pod is not ready".to_owned() });
+    }
+
     let scope = decision.backend_scope.clone();
     if decision.policy.balancer == Balancer::Passthrough && scope.is_none() {
         let dialled = context.request.connection.destination_ip;
@@ -265,6 +305,7 @@ fn select_endpoints(
             return to_original_destination(context, decision);
         }
     }
+
     let filter = targets::EndpointFilter { labels, address: only, scope: scope.as_ref(), configured };
     // A request that gets the targets of a newer view has its hash already.
     if decision.affinity.is_none() {
@@ -275,9 +316,9 @@ fn select_endpoints(
         decision.affinity = None;
         return decision.refuse(Reason::NoEndpoint);
     }
+
     if only.is_none() && resolved.entry().is_none() && context.call.is_none() {
-        decision.balanced_over =
-            Some(if resolved.clusterset { ServiceScope::Clusterset } else { ServiceScope::Cluster });
+        decision.balanced_over = Some(service_scope(resolved));
     }
     decision.outcome = RouteOutcome::Forward { tiers };
 }

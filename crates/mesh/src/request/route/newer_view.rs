@@ -7,10 +7,10 @@ use super::{RouteRequest, destination, withdrawn};
 use crate::model::{Denial, Destination, Host, HttpAction, View};
 
 /// The decision with the targets that its service, port and subset have in a newer view. Its rule stays, because the
-/// request has been rewritten by it. `None` if the client chose the target, or the traffic policy has changed.
+/// request has been rewritten by it. `None` if only the client's target will do, or the traffic policy has changed.
 pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<RouteDecision> {
     let service = decision.service.clone()?;
-    let host = match decision.balanced_over? {
+    let host = match decision.service_scope()? {
         ServiceScope::Cluster => Host::Cluster(service),
         ServiceScope::Clusterset => Host::Clusterset(service),
     };

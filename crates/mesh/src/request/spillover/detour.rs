@@ -153,4 +153,4 @@ impl SpillBudget {
 }
 
 #[cfg(test)]
-pub(super) mod tests;
+mod tests;

@@ -36,8 +36,7 @@ pub fn passes_over(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::{Mesh, cluster};
-    use crate::request::spillover::detour::tests::decide;
+    use crate::fixture::{Mesh, cluster, decide};
     use crate::timers::SILENT_MIN;
 
     #[test]

@@ -24,3 +24,16 @@ where
         Box::pin(handle(request))
     })
 }
+
+/// An extension of a response: the client gets a network error in its place.
+///
+/// HTTP/1 closes the connection. HTTP/2 resets the stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Reset {
+    /// No application has seen the request, so an HTTP/2 client may send it elsewhere by itself.
+    #[error("the request was refused")]
+    Unprocessed,
+    /// An application may have seen the request.
+    #[error("the request was broken off")]
+    MayBeProcessed,
+}

@@ -1,6 +1,5 @@
 //! Serves a connection of HTTP/1.
 
-use std::convert::Infallible;
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
 use std::task::{Context, Poll, ready};
@@ -15,7 +14,7 @@ use hyper_util::rt::TokioIo;
 
 use super::activity::{ActiveRequest, Activity};
 use super::client_stream::ClientStream;
-use super::handler::Handler;
+use super::handler::{Handler, Reset};
 use super::outbox::Outbox;
 use super::request_body::RequestBody;
 use crate::http::body::{self, Body, BodyError};
@@ -70,7 +69,7 @@ fn respond(
     handle: &Handler,
     (mut active, share): (ActiveRequest, Share),
     outbox: Outbox,
-) -> impl Future<Output = Result<Response<ResponseBody>, Infallible>> + use<> {
+) -> impl Future<Output = Result<Response<ResponseBody>, Reset>> + use<> {
     let is_framed = request.version() == Version::HTTP_11;
     let mut relay = InterimRelay::of(&request);
     let request_body = RequestBody::share(&mut request);
@@ -84,6 +83,9 @@ fn respond(
         }
         let mut response = poll_fn(|cx| relay.poll_response(cx, handler.as_mut(), |head| outbox.push(&head))).await;
         poll_fn(|_| outbox.poll_flushed()).await;
+        if let Some(reset) = response.extensions().get() {
+            return Err(*reset);
+        }
         if let Some(body) = request_body.filter(|_| response.status() != StatusCode::SWITCHING_PROTOCOLS) {
             body.settle(response.headers_mut(), relay.awaits_continue());
         }

@@ -13,7 +13,7 @@ use http_body::Body as _;
 
 use super::activity::{ActiveRequest, Activity};
 use super::client_stream::ClientStream;
-use super::handler::{ErrorHeaders, Handler};
+use super::handler::{ErrorHeaders, Handler, Reset};
 use crate::http::body::{self, Body};
 use crate::http::extended_connect::{self, PendingWebSocket};
 use crate::http::h2body::{self, H2Body};
@@ -73,6 +73,11 @@ fn spawn_stream(
         };
         drop(handler);
         active.mark_answered();
+        match response.extensions().get() {
+            Some(Reset::Unprocessed) => return respond.send_reset(h2::Reason::REFUSED_STREAM),
+            Some(Reset::MayBeProcessed) => return respond.send_reset(h2::Reason::INTERNAL_ERROR),
+            None => {}
+        }
         if let Some(websocket) = websocket {
             let status = response.status();
             let Some(declined) = websocket.complete(&mut respond, response) else { return };

@@ -6,17 +6,21 @@ use std::sync::Arc;
 use bytes::Bytes;
 use http::Response;
 use hyper::upgrade::OnUpgrade;
+use mesh::request::RouteDecision;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use super::connect::EarlyData;
 use super::inspect::Handling;
+use super::unreachable::keep_waiting;
 use crate::http::body::{self, Body};
 use crate::http::reply;
 use crate::http::serve::{self, upgraded_stream};
 use crate::io::detect::Rewind;
-use crate::io::stream::{BoxFuture, BoxedStream};
+use crate::io::stream::{AbortableStream as _, BoxFuture, BoxedStream};
 use crate::outbound::Outbound;
 use crate::outbound::context::{IngressKind, OriginalDestination, RequestContext};
+use crate::outbound::pod_connection::PodConnection;
 use crate::overload::Source;
 use crate::policy::open_flow::{UntilDenied, never_denied};
 use crate::records::access;
@@ -28,9 +32,18 @@ impl Outbound {
     pub fn stream(&self, io: BoxedStream, original_dst: OriginalDestination) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
-            let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
+            let (original_dst, accepted_at) = (Arc::new(original_dst), Instant::now());
+            let handling = loop {
+                let handling = Box::pin(self.0.inspect(&mut io, Arc::clone(&original_dst))).await;
+                let may_wait = matches!(&handling, Ok(Handling::Opaque(flow)) if flow.has_no_answer(accepted_at));
+                if !may_wait || !Box::pin(keep_waiting(&mut io)).await {
+                    break handling;
+                }
+            };
+
             match handling {
-                Ok(Handling::Http(ingress)) => self.http(Box::new(io), ingress).await,
+                Ok(Handling::Http(ingress, None)) => self.http(Box::new(io), ingress, None).await,
+                Ok(Handling::Http(ingress, Some(decision))) => Box::pin(self.http_to_pod(io, ingress, decision)).await,
                 Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow, never_denied())).await,
                 Err(error) => tracing::debug!(%error, "a captured connection failed"),
             }
@@ -67,10 +80,32 @@ impl Outbound {
         })
     }
 
-    async fn http(&self, io: BoxedStream, ingress: IngressKind) {
-        let (outbound, of_requests) = (self.clone(), ingress.clone());
-        let handle = move |request, share| outbound.proxy_request(request, share, of_requests.clone());
-        let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
+    /// Serves a connection to one pod of a headless Service. `decision` is that of the connection.
+    async fn http_to_pod(&self, mut io: Rewind<BoxedStream>, ingress: IngressKind, decision: Box<RouteDecision>) {
+        let pod = PodConnection::of(&self.0, &decision);
+        if pod.as_ref().is_some_and(PodConnection::follows_reset)
+            && Box::pin(self.0.is_still_unreachable(&mut io, &ingress, *decision)).await
+        {
+            return io.abort();
+        }
+
+        self.http(Box::new(io), ingress, pod).await;
+    }
+
+    async fn http(&self, io: BoxedStream, ingress: IngressKind, pod: Option<PodConnection>) {
+        let (outbound, of_requests, pod_of_requests) = (self.clone(), ingress.clone(), pod.clone());
+        let handle = move |mut request: http::Request<Body>, share| {
+            if let Some(pod) = &pod_of_requests {
+                request.extensions_mut().insert(pod.clone());
+            }
+            outbound.proxy_request(request, share, of_requests.clone())
+        };
+
+        let (limits, life) = (&self.0.limits, &self.0.config.life);
+        let served = match &pod {
+            None => serve::serve(io, limits, life, Box::new(handle)),
+            Some(pod) => serve::serve_until(io, limits, life, Box::new(handle), Box::pin(pod.until_closing(&self.0))),
+        };
         if let Some(why) = served.await {
             Box::pin(self.0.record_malformed_stream(&ingress, why)).await;
         }

@@ -29,7 +29,8 @@ const LATE_CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How a stream is proxied.
 pub(super) enum Handling {
-    Http(IngressKind),
+    /// With the decision for the connection itself, if the client has chosen a pod.
+    Http(IngressKind, Option<Box<RouteDecision>>),
     Opaque(Box<OpaqueFlow>),
 }
 
@@ -146,11 +147,9 @@ impl Engine {
         let to = captured.original_dst.clone();
         if is_http {
             let by_host = captured.inspection.needs_host_header || to.transparent;
-            return Ok(Handling::Http(if by_host {
-                IngressKind::CapturedByHost(to)
-            } else {
-                IngressKind::Captured(to)
-            }));
+            let ingress = if by_host { IngressKind::CapturedByHost(to) } else { IngressKind::Captured(to) };
+            let to_pod = captured.decision.client_choice.map(|_| Box::new(captured.decision));
+            return Ok(Handling::Http(ingress, to_pod));
         }
         let (decision, ingress) = match captured.sni(io).await? {
             Some(name) => {
@@ -196,13 +195,13 @@ impl Captured {
 }
 
 /// Waits until the client has sent something or closed, and consumes nothing. It can be cancelled.
-async fn first_bytes(io: &mut Rewind<BoxedStream>) -> io::Result<()> {
+pub(super) async fn first_bytes(io: &mut Rewind<BoxedStream>) -> io::Result<()> {
     let mut first = BytesMut::with_capacity(1024);
     io.read_buf(&mut first).await?;
     io.unread(first.freeze());
     Ok(())
 }
 
-async fn peek(io: &mut Rewind<BoxedStream>, timeout: Duration) -> io::Result<SniffResult> {
+pub(super) async fn peek(io: &mut Rewind<BoxedStream>, timeout: Duration) -> io::Result<SniffResult> {
     sniff(io, timeout).await.inspect(|sniffed| io.unread(sniffed.first.clone()))
 }

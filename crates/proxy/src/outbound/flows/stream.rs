@@ -29,7 +29,7 @@ pub(crate) struct OpaqueFlow {
     /// What the server has sent already.
     pub(crate) of_server: Bytes,
     pub(crate) record: Record,
-    decision: RouteDecision,
+    pub(super) decision: RouteDecision,
     share: Share,
 }
 

@@ -57,11 +57,13 @@ pub(crate) struct ForwardError {
     pub(crate) error: UpstreamError,
     pub(crate) attempts: u32,
     pub(crate) why: Option<&'static str>,
+    /// An application may have seen the request, in any attempt.
+    pub(crate) may_be_processed: bool,
 }
 
 impl From<UpstreamError> for ForwardError {
     fn from(error: UpstreamError) -> Self {
-        Self { error, attempts: 0, why: None }
+        Self { error, attempts: 0, why: None, may_be_processed: false }
     }
 }
 
@@ -115,9 +117,14 @@ impl Engine {
         }
         let expired = outgoing.body.timeout(decision.timeout);
         tokio::pin!(expired);
+        let mut may_be_processed = false;
         loop {
             let Some(chosen) = attempts.next() else {
-                return Err(ForwardError { attempts: attempts.made, ..ForwardError::from(attempts.no_target_error()) });
+                return Err(ForwardError {
+                    attempts: attempts.made,
+                    may_be_processed,
+                    ..attempts.no_target_error().into()
+                });
             };
             outgoing.attempt.store(attempts.made, Ordering::Relaxed);
             if attempts.made > 1 {
@@ -168,6 +175,7 @@ impl Engine {
                     (error, blame, None)
                 }
             };
+            may_be_processed |= blame.may_be_processed;
             tracing::debug!(%error, attempt = attempts.made, "an attempt failed");
             if let Some(span) = outgoing.span {
                 span.attempt_failed(attempts.made, chosen.key.to_string(), error.message.clone());
@@ -178,7 +186,8 @@ impl Engine {
                 again = Box::pin(attempts.retry(chosen, &error, blame, repeatable)) => again,
                 () = expired.as_mut() => {
                     attempts.count(MetricEvent::Timeout);
-                    return Err(ForwardError { error: UpstreamError::timeout(decision.timeout.unwrap_or_default()), attempts: attempts.made, why: None });
+                    let error = UpstreamError::timeout(decision.timeout.unwrap_or_default());
+                    return Err(ForwardError { error, attempts: attempts.made, why: None, may_be_processed });
                 }
             };
             let Err(given_up) = again else { continue };
@@ -186,7 +195,7 @@ impl Engine {
             let flag = given_up.flag.or((attempts > 1).then_some(flag::UPSTREAM_RETRY_LIMIT_EXCEEDED));
             return match failed_response {
                 Some(response) => Ok(ForwardedResponse { flag, why, ..*response }),
-                None => Err(ForwardError { error, attempts, why }),
+                None => Err(ForwardError { error, attempts, why, may_be_processed }),
             };
         }
     }

@@ -7,9 +7,9 @@ use std::sync::atomic::AtomicU32;
 use std::time::Instant;
 
 use http::uri::Authority;
-use http::{Method, Request, Response, request};
+use http::{Extensions, Method, Request, Response, request};
 use mesh::model::View;
-use mesh::request::{HeadRefusal, InjectedFault, RouteDecision};
+use mesh::request::{HeadRefusal, InjectedFault, RouteDecision, is_pod_unreachable};
 
 use super::edits::{self, ResponseEdits};
 use super::exchange::Exchange;
@@ -20,10 +20,12 @@ use super::mirror;
 use super::outgoing::OutgoingRequest;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TimeoutBody, TrackedBody};
+use crate::http::serve::Reset;
 use crate::http::{head_size, headers, reply};
 use crate::outbound::Engine;
 use crate::outbound::context::IngressKind;
 use crate::outbound::flows::connect::{EarlyData, Established};
+use crate::outbound::pod_connection::PodConnection;
 use crate::outbound::sessions::Tokens;
 use crate::overload::Direction;
 use crate::records::access::{OpenRecord, host_of};
@@ -155,12 +157,16 @@ impl Pipeline {
                 }
                 forward_response(answered, record, sent)
             }
-            Err(ForwardError { error, attempts, why }) => {
+            Err(ForwardError { error, attempts, why, may_be_processed }) => {
                 record.blame_attempted_server();
                 record.update(|record| {
                     record.attempts = attempts;
                     record.error = why.map(|why| format!("{error}; not retried: {why}"));
                 });
+                if let Some(pod) = unreachable_pod(&head.extensions, decision, &error, &record) {
+                    let reset = if may_be_processed { Reset::MayBeProcessed } else { Reset::Unprocessed };
+                    return reset_reply(pod, reset, &error, record);
+                }
                 let response = error_reply(&error, record, ingress, reply::is_grpc(&head.headers));
                 without_session((view, decision), ingress, &error, response)
             }
@@ -208,6 +214,10 @@ impl Pipeline {
                 Ok(established) => established,
                 Err(error) => {
                     upgrade.record.blame_attempted_server();
+                    if let Some(pod) = unreachable_pod(upgrade.request.extensions(), decision, &error, &upgrade.record)
+                    {
+                        return reset_reply(pod, Reset::Unprocessed, &error, upgrade.record);
+                    }
                     let response = error_reply(&error, upgrade.record, ingress, false);
                     return without_session(routed, ingress, &error, response);
                 }
@@ -298,13 +308,34 @@ fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressK
     if error.flag == flag::UPSTREAM_OVERFLOW {
         response.headers_mut().insert(headers::OVERLOADED, http::HeaderValue::from_static("true"));
     }
+    note_error(&mut record, error);
+    record.failure_reply(response, &blame)
+}
+
+fn note_error(record: &mut OpenRecord, error: &UpstreamError) {
     record.update(|record| {
         record.error.get_or_insert_with(|| error.message.clone());
         if error.flag != flag::NONE {
             record.set_response_flag(error.flag);
         }
     });
-    record.failure_reply(response, &blame)
+}
+
+/// The connection of a request, if its client has chosen a pod that the error shows to be unreachable.
+fn unreachable_pod<'a>(
+    extensions: &'a Extensions,
+    decision: &RouteDecision,
+    error: &UpstreamError,
+    record: &OpenRecord,
+) -> Option<&'a PodConnection> {
+    extensions.get().filter(|_| is_pod_unreachable(decision, &record.blame(error.facts()), error.denial))
+}
+
+/// Gives the client of an unreachable pod a network error instead of a local reply.
+fn reset_reply(pod: &PodConnection, reset: Reset, error: &UpstreamError, mut record: OpenRecord) -> Response<Body> {
+    note_error(&mut record, error);
+    record.reset();
+    pod.reset(reset)
 }
 
 /// The local reply to a request whose head was valid until rules edited it.

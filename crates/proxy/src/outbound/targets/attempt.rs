@@ -11,8 +11,9 @@ use std::sync::{Arc, OnceLock};
 use http::Response;
 use mesh::model::{ClusterName, Denial};
 use mesh::request::{
-    Answer, Attempt, Blame, Culprit, Decline, Detour, FailedAttempt, Failure, NoHealthyUpstream, Outcome,
-    PODS_TRIED_MAX, Pick, RetryDecision, RouteDecision, RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
+    Answer, Attempt, Blame, ClientChoice, ClusterLoss, Culprit, Decline, Detour, FailedAttempt, Failure,
+    NoHealthyUpstream, Outcome, PODS_TRIED_MAX, Pick, RetryDecision, RouteDecision, RouteOutcome, Target, TieBreak,
+    Tier, UpstreamWait,
 };
 use tokio::time::Instant;
 
@@ -147,6 +148,14 @@ impl<'a> Attempts<'a> {
         let mut attempts = Self::new(engine, decision, upload);
         attempts.is_request = true;
         attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination));
+
+        // Only the request that finds the backoff over asks the dialled pod again.
+        if matches!(decision.client_choice, Some(ClientChoice::PodOrService(_))) {
+            let now = std::time::Instant::now();
+            if targets(decision).all(|pod| !attempts.load_of(pod, now).is_preferred()) {
+                attempts.take_newest_targets();
+            }
+        }
         attempts
     }
 
@@ -314,6 +323,15 @@ impl<'a> Attempts<'a> {
             && (self.permit.is_some() || self.destination.circuit_breaker.admit_retry(&self.decision.policy).is_some())
     }
 
+    /// Whether an attempt has met a long outage of its cluster.
+    fn cluster_loss(&self, target: &Target, error: &UpstreamError) -> ClusterLoss {
+        let Some(cluster) = target.cluster().filter(|_| error.denial == Some(Denial::ClusterUnreachable)) else {
+            return ClusterLoss::None;
+        };
+        let lost = self.engine.remote_dialer.gateways.lost_clusters();
+        ClusterLoss::of(&self.engine.view(), self.current(), cluster, &|name| lost.contains(name))
+    }
+
     /// Whether to try again after a failure. A target that could not be connected to is put in backoff.
     pub(crate) async fn retry(
         &mut self,
@@ -324,7 +342,7 @@ impl<'a> Attempts<'a> {
     ) -> Result<(), NoRetry> {
         self.end_detour();
         let culprits = self.culprits(&chosen, error, &blame);
-        let SelectedTarget { key, load, tier, .. } = chosen;
+        let SelectedTarget { key, load, tier, target, .. } = chosen;
         drop(load);
         if let Some(propagation) = blame.propagation {
             return self.after_stale_target(key, propagation, repeatable).await;
@@ -344,11 +362,13 @@ impl<'a> Attempts<'a> {
             self.take_newest_targets();
         }
         let untried = self.has_untried_target();
+        let loss = self.cluster_loss(&target, error);
         let no_healthy_upstream = NoHealthyUpstream {
             denial: error.denial,
             has_untried_targets: untried,
             elapsed: self.began.elapsed(),
             connect_timeout: self.decision.connect_timeout,
+            loss,
         };
         match mesh::request::wait_for_healthy_upstream(&no_healthy_upstream) {
             UpstreamWait::Retry { pause, remaining: left } if repeatable.replayable => {
@@ -360,7 +380,11 @@ impl<'a> Attempts<'a> {
                 return Ok(());
             }
             UpstreamWait::TimedOut => {
-                return Err(NoRetry { why: "no healthy upstream within connectTimeout", flag: None });
+                let why = match loss {
+                    ClusterLoss::Final => "the cluster is lost",
+                    ClusterLoss::MayReturn | ClusterLoss::None => "no healthy upstream within connectTimeout",
+                };
+                return Err(NoRetry { why, flag: None });
             }
             UpstreamWait::Retry { .. } | UpstreamWait::DoNotWait => {}
         }
@@ -432,7 +456,8 @@ impl Engine {
     }
 }
 
-fn targets(decision: &RouteDecision) -> impl Iterator<Item = &Target> {
+/// All targets of a decision, from the best.
+pub(crate) fn targets(decision: &RouteDecision) -> impl Iterator<Item = &Target> {
     let tiers = match &decision.outcome {
         RouteOutcome::Forward { tiers } => &tiers[..],
         _ => &[],

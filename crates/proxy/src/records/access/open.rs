@@ -211,6 +211,15 @@ impl OpenRecord {
         self.local_reply(response)
     }
 
+    /// Records a failure after which the client gets a network error, and so no status.
+    pub(crate) fn reset(mut self) {
+        self.update(|record| {
+            record.retriable = true;
+            record.closed_by = ClosedBy::Us;
+        });
+        self.submit();
+    }
+
     /// Responds to a request whose head is rejected, and records the reason.
     pub(crate) fn refuse_head(mut self, refusal: HeadRefusal, version: Version, grpc: bool) -> Response<Body> {
         self.update(|record| record.set_protocol_error(refusal.status().as_u16(), refusal.as_str()));

@@ -2,7 +2,7 @@
 //!
 //! Each connection listens to the gateway's path events, so that requests that wait on a dead path are sent again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,6 +13,7 @@ use http::{HeaderName, HeaderValue};
 use identity::{Credentials, KeyedSemaphore, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
 use mesh::transport::{BestPath, GatewayRank};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -57,6 +58,8 @@ pub struct Gateways {
     pub(super) view: CurrentView,
     on_path_event: OnPathEvent,
     near: NearClusters,
+    /// Changes whenever a gateway lists its lost clusters.
+    loss_reports: watch::Sender<()>,
     /// Where lanes are charged.
     shares: Shares,
     /// Paces moves. A service whose moves hang does not hold up the others.
@@ -85,6 +88,7 @@ impl Gateways {
             view,
             on_path_event,
             near: NearClusters::default(),
+            loss_reports: watch::Sender::default(),
             following: Arc::default(),
             shares: Shares::default(),
             moving: KeyedSemaphore::new(MOVING_MAX),
@@ -141,8 +145,23 @@ impl Gateways {
         has_path
     }
 
+    /// The clusters that every connected gateway reports as lost. One gateway alone may have a broken link.
+    pub fn lost_clusters(&self) -> BTreeSet<ClusterName> {
+        let mut lost: Option<BTreeSet<ClusterName>> = None;
+        self.pool.for_each(|_, connection, _| {
+            let own = connection.paths.lost();
+            lost = Some(lost.take().map_or_else(|| own.clone(), |others| &others & &own));
+        });
+        lost.unwrap_or_default()
+    }
+
+    /// Changes when [`Self::lost_clusters`] may have.
+    pub fn loss_reports(&self) -> watch::Receiver<()> {
+        self.loss_reports.subscribe()
+    }
+
     /// Stays connected to all gateways without any request, so that their reports arrive.
-    pub(crate) fn follow_reports(self: &Arc<Self>, view: &Arc<View>) {
+    pub fn follow_reports(self: &Arc<Self>, view: &Arc<View>) {
         let Ok(turn) = Arc::clone(&self.following).try_lock_owned() else { return };
         let gateways = Arc::clone(self);
         let view = Arc::clone(view);
@@ -224,8 +243,10 @@ impl Gateways {
         let reported = paths.reported.clone();
         let departures = Departures::default();
         let announced = departures.clone();
-        let events =
-            telemetry::spawn(async move { follow_events(&watched, &name, &on_path_event, paths, &announced).await });
+        let loss_reports = self.loss_reports.clone();
+        let events = telemetry::spawn(async move {
+            follow_events(&watched, &name, &on_path_event, paths, &announced, &loss_reports).await;
+        });
         Ok(GatewayConnection {
             hbone,
             own_address,
@@ -253,10 +274,15 @@ async fn follow_events(
     on_path_event: &OnPathEvent,
     mut paths: UsablePaths,
     departures: &Departures,
+    loss_reports: &watch::Sender<()>,
 ) {
     let on_event = |event: PathEvent| {
         if let Some(departure) = event.departure {
             return departures.add(departure, tokio::time::Instant::now());
+        }
+        if event.lost.is_some() {
+            paths.update(event);
+            return loss_reports.send_replace(());
         }
         on_path_event(gateway, &event);
         paths.update(event);

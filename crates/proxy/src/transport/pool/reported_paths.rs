@@ -1,11 +1,12 @@
 //! What the local gateways report about their usable paths: to which clusters all are near, and the state of each.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api::tunnel::PathEvent;
 use foldhash::fast::RandomState;
+use mesh::model::ClusterName;
 use mesh::transport::BestPath;
 
 /// Counts the usable paths to each cluster; clones share the counts.
@@ -66,6 +67,7 @@ pub(super) struct ReportedPaths(Arc<Mutex<Reports>>);
 struct Reports {
     usable: BTreeMap<String, PathEvent>,
     has_reported: bool,
+    lost: Vec<String>,
 }
 
 impl ReportedPaths {
@@ -86,6 +88,13 @@ impl ReportedPaths {
             None if reports.has_reported => BestPath::Down,
             Some(false) | None => BestPath::Good,
         }
+    }
+
+    /// The clusters that the gateway has given up on. The report of a usable path comes sooner than the next list.
+    pub(super) fn lost(&self) -> BTreeSet<ClusterName> {
+        let reports = self.reports();
+        let has_no_path = |name: &&String| reports.usable.values().all(|path| path.cluster != **name);
+        reports.lost.iter().filter(has_no_path).filter_map(|name| ClusterName::new(name).ok()).collect()
     }
 
     fn reports(&self) -> MutexGuard<'_, Reports> {
@@ -109,6 +118,11 @@ impl UsablePaths {
             return;
         }
         let mut reports = self.reported.reports();
+        if let Some(lost) = event.lost {
+            reports.lost = lost.names;
+            return;
+        }
+
         reports.has_reported = true;
         let before = if event.usable {
             self.clusters.add(&event);
@@ -126,7 +140,10 @@ impl UsablePaths {
 
 impl Drop for UsablePaths {
     fn drop(&mut self) {
-        self.reported.reports().usable.values().for_each(|path| self.clusters.remove(path));
+        let mut reports = self.reported.reports();
+        reports.usable.values().for_each(|path| self.clusters.remove(path));
+        // Nobody would report their return.
+        reports.lost.clear();
     }
 }
 

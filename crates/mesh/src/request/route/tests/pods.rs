@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::fixture::{Mesh, cluster, identity, service};
 use crate::model::{Denial, GroupKey, Host, ImportPod, Labels, NODE_LABEL, Namespace, Service, View, Workload};
-use crate::request::{RouteOutcome, RouteRequest, Target, route};
+use crate::request::{ClientChoice, HttpRequest, RouteDecision, RouteOutcome, RouteRequest, Target, retarget, route};
 
 /// `db` is headless: two pods here, two in west.
 fn view() -> View {
@@ -37,15 +37,64 @@ fn shown(target: &Target) -> String {
 fn check(view: &View, host: &str, expected: &str) {
     let named = Host::parse(host, &Namespace::new("default").unwrap());
     let decision = route(view, &RouteRequest::to(&named, 9080));
-    let found = match &decision.outcome {
+    assert_eq!(targets_of(&decision), expected, "{host}: {:?}", decision.reasons);
+}
+
+fn targets_of(decision: &RouteDecision) -> String {
+    match &decision.outcome {
         RouteOutcome::Forward { tiers } => {
             let tier = |tier: &crate::request::Tier| tier.targets.iter().map(shown).collect::<Vec<_>>().join(" ");
             tiers.iter().map(tier).collect::<Vec<_>>().join(", ")
         }
         RouteOutcome::Passthrough => "pass".into(),
         _ => "refused".into(),
+    }
+}
+
+/// The decision for an HTTP request with this `Host`, on a connection to this address.
+fn request(view: &View, host: &str, dialled: &str) -> RouteDecision {
+    let named = Host::parse(host, &Namespace::new("default").unwrap());
+    let headers = http::HeaderMap::new();
+    let http = HttpRequest { method: "GET", scheme: "http", authority: host, path_and_query: "/", headers: &headers };
+    let mut request = RouteRequest { http: Some(&http), ..RouteRequest::to(&named, 9080) };
+    request.connection.destination_ip = dialled.parse().ok();
+    route(view, &request)
+}
+
+#[test]
+fn a_request_that_names_the_service_prefers_the_dialled_pod_and_can_leave_it() {
+    let view = view();
+    for (host, dialled, first, later) in [
+        ("db.default.svc.clusterset.local", "242.0.0.1", "west/db-1", Some("db-1 db-2, west/any")),
+        ("db.default.svc.cluster.local", "127.0.0.21", "db-1", Some("db-1 db-2")),
+        ("first.west.db.default.svc.clusterset.local", "242.0.0.1", "west/db-1", None),
+        ("242.0.0.1", "242.0.0.1", "west/db-1", None),
+    ] {
+        let decision = request(&view, host, dialled);
+        assert_eq!(targets_of(&decision), first, "{host}");
+        assert_eq!(retarget(&view, &decision, 1).as_ref().map(targets_of).as_deref(), later, "{host}");
+        assert_eq!(decision.client_choice == Some(ClientChoice::Pod), later.is_none(), "{host}");
+    }
+}
+
+#[test]
+fn an_unready_pod_keeps_only_the_requests_that_name_it_or_have_no_other_pod() {
+    let with_unready = |count: usize| {
+        let mut view = view();
+        let mut db = view.services[&service("db")].as_ref().clone();
+        db.endpoints.iter_mut().take(count).for_each(|endpoint| endpoint.ready = false);
+        view.services.insert(service("db"), Arc::new(db));
+        view
     };
-    assert_eq!(found, expected, "{host}: {:?}", decision.reasons);
+
+    for (unready, host, expected) in [
+        (1, "db.default.svc.cluster.local", "db-2"),
+        (1, "db-1.db.default.svc.cluster.local", "db-1"),
+        (2, "db.default.svc.clusterset.local", "west/any"),
+        (2, "db.default.svc.cluster.local", "db-1"),
+    ] {
+        assert_eq!(targets_of(&request(&with_unready(unready), host, "127.0.0.21")), expected, "{unready}: {host}");
+    }
 }
 
 #[test]

@@ -1,18 +1,9 @@
 use super::*;
-use crate::fixture::{Mesh, cluster, service};
-use crate::model::{ClusterTier, ClusterTraffic, ClusterWeight, Host};
-use crate::request::{RouteRequest, route};
-
-pub(crate) fn decide(mesh: Mesh) -> RouteDecision {
-    route(&mesh.view(), &RouteRequest::to(&Host::Clusterset(service("api")), 9080))
-}
+use crate::fixture::{cluster, decide, three_clusters};
+use crate::model::{ClusterTier, ClusterTraffic, ClusterWeight};
 
 fn round_trip(cluster: &ClusterName) -> Option<Duration> {
     Some(Duration::from_millis(if cluster.as_str() == "west" { 20 } else { 100 }))
-}
-
-pub(crate) fn three_clusters() -> Mesh {
-    Mesh::east().local("api", 3).import("api", "west", 3).import("api", "north", 3)
 }
 
 /// The initials of the clusters that a request visits if every pod declines it.

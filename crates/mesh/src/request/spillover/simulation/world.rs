@@ -5,9 +5,8 @@ use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use super::conditions::{Conditions, EAST, EVERYWHERE, PODS, Sickness};
-use crate::fixture::Random;
+use crate::fixture::{Random, decide, three_clusters};
 use crate::model::{Balancer, ClusterName};
-use crate::request::spillover::detour::tests::{decide, three_clusters};
 use crate::request::{
     Answer, Caller, Decline, Detour, DetourAccount, DetourFacts, Health, Load, Outcome, Pick, RouteDecision,
     ServerLoad, Target, Ticket, Visit, pick, pick_pod,
