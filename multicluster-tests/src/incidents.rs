@@ -35,13 +35,23 @@ pub enum Condition {
     Slow,
     /// Three requests in ten get a server error at once.
     Failing,
+    /// Every request gets this status at once.
+    Answering(u16),
+    /// No request gets an answer.
+    Hanging,
+    /// Requests also wait this long for a dependency, without a worker.
+    Waiting(Duration),
 }
+
+/// The path whose requests can meet another condition than all others.
+pub const SECOND_PATH: &str = "/second";
 
 /// The applications of one service in one cluster; clones share them.
 #[derive(Clone)]
 pub struct Pods {
     cluster: &'static str,
-    condition: Arc<Mutex<Condition>>,
+    /// For all other paths, and for [`SECOND_PATH`].
+    conditions: Arc<Mutex<[Condition; 2]>>,
     seen: Arc<Mutex<Seen>>,
 }
 
@@ -74,9 +84,14 @@ impl Pod {
     }
 
     async fn work(&self, condition: Condition) -> u16 {
-        if condition == Condition::Failing && rand::random_bool(0.3) {
-            return 500;
+        match condition {
+            Condition::Failing if rand::random_bool(0.3) => return 500,
+            Condition::Answering(status) => return status,
+            Condition::Hanging => std::future::pending().await,
+            Condition::Waiting(time) => sleep(time).await,
+            Condition::Well | Condition::Slow | Condition::Failing => {}
         }
+
         self.utilization();
         let Ok(_place) = self.places.try_acquire() else { return 503 };
         let _worker = self.workers.acquire().await;
@@ -90,12 +105,17 @@ impl Pods {
     /// Those of `east` and of `west`.
     pub fn in_two_clusters() -> [Self; 2] {
         let seen = Arc::<Mutex<Seen>>::default();
-        ["east", "west"].map(|cluster| Self { cluster, condition: Arc::default(), seen: Arc::clone(&seen) })
+        ["east", "west"].map(|cluster| Self { cluster, conditions: Arc::default(), seen: Arc::clone(&seen) })
     }
 
     /// Changes all of them.
     pub fn set(&self, condition: Condition) {
-        *lock(&self.condition) = condition;
+        self.set_by_path([condition; 2]);
+    }
+
+    /// Changes all of them: for all other paths, and for [`SECOND_PATH`].
+    pub fn set_by_path(&self, conditions: [Condition; 2]) {
+        *lock(&self.conditions) = conditions;
     }
 
     /// How many requests have reached more than one application, in any cluster.
@@ -128,7 +148,7 @@ impl Pods {
             seen.repeated += usize::from(!seen.ids.insert(id.as_bytes().try_into().expect("a value")));
         }
         let body = body.collect().await?.to_bytes();
-        let condition = *lock(&self.condition);
+        let condition = lock(&self.conditions)[usize::from(head.uri.path() == SECOND_PATH)];
         let status = pod.work(condition).await;
         let response = Response::builder()
             .header("x-cluster", self.cluster)

@@ -1,4 +1,6 @@
-//! `overflow.onLoad` and the warm-up of a cluster, with real proxies. `mesh::request::detour` simulates longer incidents.
+//! `overflow.onLoad` and the warm-up of a cluster, with real proxies. `mesh::request::spillover` simulates longer incidents.
+
+use std::time::Duration;
 
 use fleet::call::{Call, CallProtocol};
 use http::Method;
@@ -163,4 +165,41 @@ async fn a_cluster_that_returns_warms_up() {
     }
     let local = call_many(&call, 300, 4).await.iter().filter(|it| it.answer.whoami.cluster == "east").count();
     multicluster_tests::assert_share("the returning cluster", local, 300, 0.1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_weight_or_an_evacuation_does_not_feed_a_cluster_that_serves_nothing() {
+    let _machine = crate::MACHINE.lock().await;
+    let scenario = Scenario::up(FLEET).await;
+    let [east, west] = Pods::in_two_clusters();
+    for (pod, pods) in [("east/api-1", &east), ("west/api-1", &west)] {
+        replace_application::<2>(&scenario, pod).await.into_iter().for_each(|listener| pods.serve(listener));
+    }
+    let call = [Call { timeout: Duration::from_secs(2), ..scenario.call_from("east/web", URL) }];
+    let west_serves = async || {
+        west.set(Condition::Well);
+        eventually("west gets requests", PATIENCE, async || {
+            let outcome = call_once(&call[0]).await;
+            (outcome.header("x-cluster") == "west").then_some(()).ok_or(outcome.body)
+        })
+        .await;
+    };
+    let assert_west_is_passed_over = async || {
+        for condition in [Condition::Hanging, Condition::Answering(429)] {
+            west_serves().await;
+            west.set(condition);
+            offer(&call, 10, 3).await;
+            let percent = Percent::of(&offer(&call, 10, 10).await);
+            assert!(percent.failed <= 8.0, "{condition:?}: {percent:?}");
+        }
+    };
+
+    let weighted = "{apiVersion: isthmus.dev/v1alpha1, kind: ClusterTrafficPolicy, metadata: {name: api}, \
+        spec: {mode: weighted, tiers: [{clusters: [{name: east, weight: 50}, {name: west, weight: 50}]}]}}";
+    scenario.apply("east", weighted).await;
+    assert_west_is_passed_over().await;
+    scenario.delete("east", weighted).await;
+
+    scenario.ok(&["drain", "east", "--all", "--force", "--over", "0s"]).await;
+    assert_west_is_passed_over().await;
 }

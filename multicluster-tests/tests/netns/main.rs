@@ -9,6 +9,7 @@
 
 mod cases;
 mod ground;
+mod incidents;
 mod live;
 mod lost_cluster;
 mod moved_calls;

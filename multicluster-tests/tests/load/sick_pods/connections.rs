@@ -6,6 +6,8 @@ use std::time::Duration;
 use multicluster_tests::application::{Dial, PATIENCE, replace_application};
 use multicluster_tests::{Scenario, call_once, eventually};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
 
 const FLEET: &str = "
 name: sick
@@ -65,6 +67,63 @@ async fn a_database_that_closes_each_connection_attracts_none() {
                 println!("{line}");
                 unexpected.extend((!expected.contains(&failed)).then_some(line));
             }
+        }
+    }
+    assert!(unexpected.is_empty(), "{unexpected:#?}");
+}
+
+/// Answers one byte and closes, as php-fpm does. The first pod waits for `delay` before that.
+async fn serve_and_close(scenario: &Scenario, delay: watch::Receiver<Duration>) {
+    for pod in 1..=4 {
+        let ([listener], delay) = (replace_application(scenario, &format!("west/db-{pod}")).await, delay.clone());
+        tokio::spawn(async move {
+            loop {
+                let (mut stream, _) = listener.accept().await.unwrap();
+                let delay = if pod == 1 { *delay.borrow() } else { Duration::from_millis(20) };
+                tokio::spawn(async move {
+                    stream.read_u8().await?;
+                    tokio::time::sleep(delay).await;
+                    stream.write_u8(pod).await
+                });
+            }
+        });
+    }
+}
+
+/// Opens 40 connections a second, and returns how many of 400 no healthy pod has answered.
+async fn at_first_pod(dial: &Dial) -> usize {
+    let mut connections = JoinSet::new();
+    let mut ticks = tokio::time::interval(Duration::from_millis(25));
+    for _ in 0..400 {
+        ticks.tick().await;
+        let dial = dial.clone();
+        connections.spawn(tokio::time::timeout(Duration::from_secs(4), async move {
+            let (mut stream, mut answer) = (dial.connect().await, Vec::new());
+            stream.write_u8(0).await.unwrap();
+            stream.read_to_end(&mut answer).await.unwrap();
+            answer[0]
+        }));
+    }
+    connections.join_all().await.into_iter().filter(|pod| !matches!(pod, Ok(2..))).count()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_hung_or_slow_pod_attracts_nothing_where_servers_close_first() {
+    let _machine = crate::MACHINE.lock().await;
+    let scenario = Scenario::up(&FLEET.replace("PROTOCOL", "tcp")).await;
+    let delay = watch::Sender::new(Duration::ZERO);
+    serve_and_close(&scenario, delay.subscribe()).await;
+
+    let mut unexpected = Vec::new();
+    for (seconds, is_sharing) in [(600, true), (600, false), (2, false), (2, true)] {
+        scenario.set_tunnels(&format!("{{sharing: {is_sharing}}}")).await;
+        delay.send_replace(Duration::from_secs(seconds));
+        for cluster in ["west", "east"] {
+            let dial = Dial::Service(scenario.proxy(&format!("{cluster}/web")), HOST.to_owned(), 9080);
+            let count = at_first_pod(&dial).await;
+            let line = format!("from {cluster}, sharing {is_sharing}, a pod that takes {seconds} s: {count} of 400");
+            println!("{line}");
+            unexpected.extend((count > 60).then_some(line));
         }
     }
     assert!(unexpected.is_empty(), "{unexpected:#?}");
