@@ -243,11 +243,6 @@ impl Random {
         Self(seed)
     }
 
-    /// The seed with which [`Self::from_seed`] would continue here.
-    pub(crate) fn next_seed(&self) -> u64 {
-        self.0
-    }
-
     pub(crate) fn from_seed(seed: u64) -> Self {
         Self(seed)
     }

@@ -41,8 +41,8 @@ impl Unserved {
 #[derive(Debug)]
 pub(crate) struct Marks {
     pub(crate) declinable: Mark,
-    /// A token with a plus sign also says that a failing pod has declined the request.
-    pub(crate) stand_in: Mark,
+    /// A token with a plus sign asks for a decline at the first sign of a queue.
+    pub(crate) if_idle: Mark,
     /// A negative token permits no decline.
     pub(crate) refusable: Mark,
 }
@@ -50,8 +50,8 @@ pub(crate) struct Marks {
 impl Default for Marks {
     fn default() -> Self {
         let token = rand::random_range(1..i64::MAX);
-        let stand_in = HeaderValue::try_from(format!("{token:+}")).unwrap_or_else(|_| token.into());
-        Self { declinable: Mark(token.into()), stand_in: Mark(stand_in), refusable: Mark((-token).into()) }
+        let if_idle = HeaderValue::try_from(format!("{token:+}")).unwrap_or_else(|_| token.into());
+        Self { declinable: Mark(token.into()), if_idle: Mark(if_idle), refusable: Mark((-token).into()) }
     }
 }
 
@@ -60,8 +60,8 @@ impl Mark {
         !self.0.as_bytes().starts_with(b"-")
     }
 
-    /// Whether the pod is asked to stand in for a failing one.
-    pub(crate) fn is_stand_in(&self) -> bool {
+    /// Whether the pod should take the request only if it has room to spare.
+    pub(crate) fn needs_spare_room(&self) -> bool {
         self.0.as_bytes().starts_with(b"+")
     }
 

@@ -80,9 +80,5 @@ pub(super) fn answer_of(status: u16, grpc: Option<&str>) -> Answer {
 
 /// Why a request has come to this pod.
 pub(super) fn visit_of(is_remote: bool, mark: Option<&Mark>) -> Visit {
-    match mark {
-        _ if is_remote => Visit::Remote,
-        Some(mark) if mark.is_stand_in() => Visit::StandIn,
-        _ => Visit::Chosen,
-    }
+    Visit::of(is_remote, mark.is_some_and(Mark::needs_spare_room))
 }

@@ -67,6 +67,7 @@ pub(super) struct Flow {
     place: OnceLock<(Arc<Account>, usize)>,
     is_admitted: AtomicBool,
     is_shed: AtomicBool,
+    has_client_closed: AtomicBool,
     /// Of the task that can end the flow.
     waker: AtomicWaker,
     /// By [`Direction`]: since when bytes wait for a reader, as [`now`]; 0 if none wait.
@@ -127,6 +128,16 @@ impl Share {
         } else if since.load(Ordering::Relaxed) == 0 {
             since.store(now(), Ordering::Relaxed);
         }
+    }
+
+    /// Notes that an HTTP/1 client has closed its side of the connection. Its request continues for a moment.
+    pub(crate) fn set_client_closed(&self) {
+        self.0.has_client_closed.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether the client has probably given up.
+    pub(crate) fn has_client_closed(&self) -> bool {
+        self.0.has_client_closed.load(Ordering::Relaxed)
     }
 
     /// Notes that a peer may send this many bytes that nobody has read.

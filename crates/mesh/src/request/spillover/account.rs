@@ -4,12 +4,18 @@
 //! from a few requests at the start. It does not matter why they fail: the other cluster may hang, be too far for a timeout that
 //! the proxy does not know, or share the cause of the trouble.
 
+use std::time::Instant;
+
+use super::server_load::{Answer, Decline};
+
 /// The share of all requests that may be lost to find out whether detours help again.
 const TOLERATED_LOSS: f64 = 0.01;
 /// How many requests a client may lose before it has any evidence. A service can have hundreds of clients.
 const BALANCE_FIRST: f64 = 1.0;
 /// The most that calm times save up.
 const BALANCE_CALM: f64 = 3.0;
+/// The seconds after which savings fade. A hundred clients with few requests each must not all have some to lose.
+const SAVINGS_MEMORY: f64 = 60.0;
 /// The most that detours can save up by helping. It keeps a run of bad luck from stopping them.
 const BALANCE_MAX: f64 = 8.0;
 /// The window stops growing at twice the detours that are under way, plus this many for bursts.
@@ -19,28 +25,41 @@ const WINDOW_DECAY: f64 = 0.05;
 /// The weight of one request in the share of failures without a detour.
 const DIRECT_WEIGHT: f64 = 1.0 / 32.0;
 
+/// For how many detours one whose client has given up is remembered.
+const HURRY_MEMORY: u32 = 32;
+
 /// The failures that detours have prevented and caused.
 #[derive(Debug)]
 pub struct DetourAccount {
     /// Prevented and tolerated failures, minus caused ones. Detours pause while it is below 1.
     balance: f64,
+    /// When the last request began.
+    updated_at: Option<Instant>,
     /// The detours that are under way.
     open: u32,
     /// The limit of `open`, unless the balance is larger. It doubles with each round of successes, so few requests are at risk before the first result.
     window: f64,
     /// The share of failures among the recent requests that took no detour.
     direct_error_share: f64,
+    /// How many more detours are in a hurry.
+    hurried: u32,
 }
 
 impl Default for DetourAccount {
     fn default() -> Self {
-        Self { balance: BALANCE_FIRST, open: 0, window: 1.0, direct_error_share: 0.0 }
+        Self { balance: BALANCE_FIRST, updated_at: None, open: 0, window: 1.0, direct_error_share: 0.0, hurried: 0 }
     }
 }
 
 impl DetourAccount {
     /// Notes a new request, and returns whether pods may decline it.
-    pub fn begin_request(&mut self) -> bool {
+    pub fn begin_request(&mut self, now: Instant) -> bool {
+        let pause = now.saturating_duration_since(self.updated_at.replace(now).unwrap_or(now));
+        if self.balance > BALANCE_FIRST {
+            self.balance =
+                BALANCE_FIRST + (self.balance - BALANCE_FIRST) * (-pause.as_secs_f64() / SAVINGS_MEMORY).exp();
+        }
+
         if self.is_window_full() && !self.is_overdrawn() {
             // Long polls can fill the window, and would keep it full for a long time.
             self.window += TOLERATED_LOSS;
@@ -62,7 +81,10 @@ impl DetourAccount {
     }
 
     /// Notes the end of a request that took a detour, wherever it has ended. A client that gives up counts as a failure.
-    pub fn end_detour(&mut self, has_failed: bool) {
+    pub fn end_detour(&mut self, answer: Answer) {
+        self.hurried = if answer == Answer::Abandoned { HURRY_MEMORY } else { self.hurried.saturating_sub(1) };
+
+        let has_failed = answer != Answer::Served;
         self.balance = BALANCE_MAX.min(self.balance + self.direct_error_share - f64::from(has_failed));
 
         let is_window_used = self.window < 2.0 * f64::from(self.open) + WINDOW_SPARE;
@@ -76,8 +98,16 @@ impl DetourAccount {
     }
 
     /// Notes the end of a request that took no detour.
-    pub fn end_direct(&mut self, has_failed: bool) {
-        self.direct_error_share += (f64::from(has_failed) - self.direct_error_share) * DIRECT_WEIGHT;
+    pub fn end_direct(&mut self, answer: Answer) {
+        self.direct_error_share += (f64::from(answer != Answer::Served) - self.direct_error_share) * DIRECT_WEIGHT;
+    }
+
+    /// Whether the next pod should take a declined request only if it need not wait there. `why` is the first pod's reason.
+    ///
+    /// A little more load can make the requests of others late. That is no risk to take for a failing pod, or while clients
+    /// are giving up.
+    pub fn needs_spare_room(&self, why: Decline, is_remote: bool) -> bool {
+        if is_remote { self.hurried > 0 } else { why == Decline::Failing }
     }
 
     /// Whether detours are paused because they have failed more requests than they have saved.
@@ -92,17 +122,20 @@ impl DetourAccount {
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     /// How many of 10,000 requests take a detour, if each is declined and ends before the next.
     fn detours(account: &mut DetourAccount, fails_at_home: fn(u32) -> bool, fails_away: fn(u32) -> bool) -> usize {
+        let answer = |has_failed| if has_failed { Answer::Failed } else { Answer::Served };
         let takes_detour = |number: &u32| {
-            let is_detour = account.begin_request();
+            let is_detour = account.begin_request(Instant::now());
             if is_detour {
                 account.begin_detour();
-                account.end_detour(fails_away(*number));
+                account.end_detour(answer(fails_away(*number)));
             } else {
-                account.end_direct(fails_at_home(*number));
+                account.end_direct(answer(fails_at_home(*number)));
             }
             is_detour
         };
@@ -117,15 +150,26 @@ mod tests {
     }
 
     #[test]
+    fn only_a_client_with_many_requests_has_savings() {
+        let lost_at_once = |interval: Duration| {
+            let (mut account, start) = (DetourAccount::default(), Instant::now());
+            assert!((0..10_000).all(|number| account.begin_request(start + interval * number)));
+            std::iter::from_fn(|| account.has_room().then(|| account.begin_detour())).count()
+        };
+
+        assert_eq!([Duration::from_secs(3), Duration::from_millis(30)].map(lost_at_once), [1, 3]);
+    }
+
+    #[test]
     fn few_detours_are_under_way_until_some_have_succeeded() {
         let mut account = DetourAccount::default();
         let fill = |account: &mut DetourAccount| {
             std::iter::from_fn(|| account.has_room().then(|| account.begin_detour())).count()
         };
         assert_eq!(fill(&mut account), 1);
-        account.end_detour(false);
+        account.end_detour(Answer::Served);
         assert_eq!(fill(&mut account), 2);
-        account.end_detour(true);
+        account.end_detour(Answer::Failed);
         assert_eq!(fill(&mut account), 0);
     }
 }

@@ -46,6 +46,25 @@ pub enum Visit {
     StandIn,
     /// It comes from another cluster.
     Remote,
+    /// The same, and the client's proxy has lately seen clients give up on such requests. The pod may not have seen that,
+    /// because a request continues for a moment after an HTTP/1 client has closed.
+    RemoteInHurry,
+}
+
+impl Visit {
+    /// `needs_spare_room` is what the client's proxy has [asked for](super::account::DetourAccount::needs_spare_room).
+    pub fn of(is_remote: bool, needs_spare_room: bool) -> Self {
+        match (is_remote, needs_spare_room) {
+            (false, false) => Self::Chosen,
+            (false, true) => Self::StandIn,
+            (true, false) => Self::Remote,
+            (true, true) => Self::RemoteInHurry,
+        }
+    }
+
+    fn is_remote(self) -> bool {
+        matches!(self, Self::Remote | Self::RemoteInHurry)
+    }
 }
 
 /// The recent requests to one port of an application.
@@ -74,8 +93,7 @@ impl ServerLoad {
         }
 
         // A failing pod needs some requests to notice its recovery. Those of other clusters should not pay for that.
-        let accepted =
-            self.errors.accepted_share(caller.id, now).powi(if caller.visit == Visit::Remote { 2 } else { 1 });
+        let accepted = self.errors.accepted_share(caller.id, now).powi(if caller.visit.is_remote() { 2 } else { 1 });
         (accepted < 1.0 && draw() >= accepted).then_some(Decline::Failing)
     }
 
@@ -94,7 +112,7 @@ impl ServerLoad {
         let now = self.seconds(now);
 
         // Clients also leave long polls, which must not move local requests. Remote ones merely stay at home.
-        if answer == Answer::Abandoned && ticket.caller.visit == Visit::Remote {
+        if answer == Answer::Abandoned && ticket.caller.visit.is_remote() {
             self.errors.record(ticket.caller.id, true, now);
         }
 

@@ -167,6 +167,8 @@ impl<T> ClientStream<T> {
         if self.scanner.is_http2() || !self.activity.is_busy() {
             return Poll::Ready(());
         }
+
+        self.current.note_client_close();
         self.grace.get_or_insert_with(|| Box::pin(sleep(HALF_CLOSE_GRACE))).as_mut().poll(cx)
     }
 }

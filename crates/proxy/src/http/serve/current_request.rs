@@ -32,6 +32,11 @@ impl CurrentRequest {
         self.share().is_none()
     }
 
+    /// Notes that the client has closed its side of the connection.
+    pub(super) fn note_client_close(&self) {
+        self.share().iter().for_each(Share::set_client_closed);
+    }
+
     /// Notes the result of a write or flush.
     pub(super) fn note_write<T>(&self, written: Poll<T>) -> Poll<T> {
         self.0.is_write_blocked.store(written.is_pending(), Ordering::Relaxed);

@@ -108,7 +108,7 @@ impl Engine {
         decision: &RouteDecision,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<ForwardedResponse, ForwardError> {
-        let mut attempts = Attempts::of_request(self, decision, outgoing.upload.clone());
+        let mut attempts = Attempts::of_request(self, decision, outgoing.upload.clone(), outgoing.share);
         attempts.destination.circuit_breaker.record_request(&decision.policy);
         if (decision.spills_on_load() || decision.is_evacuated())
             && (outgoing.body.is_empty() || Box::pin(outgoing.buffer_body()).await)

@@ -13,6 +13,7 @@ use crate::error::UpstreamError;
 use crate::http::body::{Body, Replay, UploadWatch};
 use crate::http::headers;
 use crate::outbound::context::IngressKind;
+use crate::overload::Share;
 use crate::records::access::AttemptedServer;
 use crate::records::trace::OpenSpan;
 use crate::transport::pool::connection::RESENDS_MAX;
@@ -30,6 +31,8 @@ pub(crate) struct OutgoingRequest<'a> {
     pub(crate) authority: &'a Authority,
     pub(crate) body: &'a Replay,
     pub(crate) upload: &'a UploadWatch,
+    /// `None` for a call of the proxy itself.
+    pub(crate) share: Option<&'a Share>,
     pub(crate) idempotent: bool,
     /// How it entered.
     pub(crate) ingress: &'a IngressKind,

@@ -138,6 +138,7 @@ impl Pipeline {
             authority,
             body: &body,
             upload: record.upload(),
+            share: record.admitted_share(),
             idempotent,
             resends: 0.into(),
             ingress,

@@ -124,6 +124,7 @@ impl Engine {
             authority,
             body: &body,
             upload: &UploadWatch::default(),
+            share: None,
             idempotent,
             resends: 0.into(),
             ingress,

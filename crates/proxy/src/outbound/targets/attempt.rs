@@ -23,6 +23,7 @@ use super::spillover::{ClusterOrder, HealthView};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{Body, UploadWatch};
 use crate::outbound::{Engine, TargetKey};
+use crate::overload::Share;
 use crate::policy::circuit_breaker::Permit;
 use crate::records::metrics::MetricEvent;
 use account::AccountEntry;
@@ -83,6 +84,8 @@ struct Declined {
     failed_targets: usize,
     /// It has not left the local cluster yet, and `cap.maxSharePercent` applies.
     needs_budget: bool,
+    /// The pod of the current attempt should decline it at the first sign of a queue.
+    needs_spare_room: bool,
     /// One number for all attempts, so that a full cluster stays skipped.
     draw: f64,
 }
@@ -144,10 +147,15 @@ impl<'a> Attempts<'a> {
     }
 
     /// The attempts at an HTTP request.
-    pub(crate) fn of_request(engine: &'a Engine, decision: &'a RouteDecision, upload: UploadWatch) -> Self {
+    pub(crate) fn of_request(
+        engine: &'a Engine,
+        decision: &'a RouteDecision,
+        upload: UploadWatch,
+        share: Option<&Share>,
+    ) -> Self {
         let mut attempts = Self::new(engine, decision, upload);
         attempts.is_request = true;
-        attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination));
+        attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination, share));
 
         // Only the request that finds the backoff over asks the dialled pod again.
         if matches!(decision.client_choice, Some(ClientChoice::PodOrService(_))) {
@@ -260,7 +268,7 @@ impl<'a> Attempts<'a> {
         self.end_backoff(chosen);
         chosen.record_answer(std::time::Instant::now());
         if let Some(account) = &mut self.account {
-            account.record_response(Answer::of_status(status_of(response).effective()) == Answer::Failed);
+            account.record_response(Answer::of_status(status_of(response).effective()));
         }
 
         let observed = OutlierContext::of(self.decision);

@@ -83,6 +83,11 @@ impl OpenRecord {
         self.share.clone().unwrap_or_default()
     }
 
+    /// The share with which the request was admitted.
+    pub(crate) fn admitted_share(&self) -> Option<&Share> {
+        self.share.as_ref()
+    }
+
     /// Notes that the request crosses clusters, where the window for this direction is larger.
     pub(crate) fn set_across_clusters(&self, received: Direction) {
         self.share.as_ref().inspect(|share| share.set_window(received, WAN_STREAM_WINDOW));

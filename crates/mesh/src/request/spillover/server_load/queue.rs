@@ -100,9 +100,13 @@ pub(super) struct Queue {
 
 impl Queue {
     pub(super) fn is_full(&mut self, caller: Caller, now: f64) -> bool {
+        if caller.visit == Visit::RemoteInHurry {
+            self.abandoned_at = Some(now);
+        }
+
         let in_flight = self.in_flight(now);
         if self.samples < SAMPLES_MIN {
-            return caller.visit == Visit::Remote && in_flight >= UNPROVEN_IN_FLIGHT;
+            return caller.visit.is_remote() && in_flight >= UNPROVEN_IN_FLIGHT;
         }
 
         if self.has_no_room_to_spare(caller.visit, in_flight, now) {
@@ -134,7 +138,7 @@ impl Queue {
         let is_careful = match visit {
             Visit::Chosen => false,
             Visit::StandIn => true,
-            Visit::Remote => self.abandoned_at.is_some_and(|at| now < at + ABANDONMENT_MEMORY),
+            Visit::Remote | Visit::RemoteInHurry => self.abandoned_at.is_some_and(|at| now < at + ABANDONMENT_MEMORY),
         };
         is_careful
             && self.recent_latency > FIRST_SLOWDOWN * self.usual_latency

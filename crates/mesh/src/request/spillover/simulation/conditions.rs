@@ -34,6 +34,10 @@ pub(super) struct Conditions {
     pub(super) timeout: f64,
     /// Whether the route has that timeout. Otherwise the proxy does not know it.
     pub(super) is_timeout_known: bool,
+    /// How long the proxies continue a request after its client has given up: an HTTP/1 client may only have half-closed.
+    pub(super) grace: f64,
+    /// Whether every fourth request goes to the second path, as with a script. Otherwise chance decides.
+    pub(super) has_paths_in_turn: bool,
     /// How each pod treats the requests to each of the service's two paths. A quarter of them go to the second.
     pub(super) pods: [[Sickness; 2]; 3 * PODS],
 }
@@ -63,6 +67,8 @@ pub(super) const CALM: Conditions = Conditions {
     round_trips: [0.0, 0.02, 0.1],
     timeout: 100.0,
     is_timeout_known: false,
+    grace: 0.0,
+    has_paths_in_turn: false,
     pods: [[Sickness::Well; 2]; 3 * PODS],
 };
 
@@ -85,6 +91,8 @@ impl Conditions {
             round_trips: [0.0, near, near + random.one_of(&[0.0, 0.08, 0.24])],
             timeout: work * random.one_of(&[1.4, 2.0, 4.0, 10.0, 30.0]),
             is_timeout_known: random.fraction() < 0.5,
+            grace: random.one_of(&[0.0, 0.5]),
+            has_paths_in_turn: random.fraction() < 0.3,
             ..CALM
         }
     }

@@ -41,11 +41,12 @@ fn mean_harm(random: &mut Random, clients: usize, calm: Conditions, incident: Co
     sum / f64::from(RUNS_MAX - 1)
 }
 
-/// `ISTHMUS_ROUNDS` sets the number of incidents.
+/// `ISTHMUS_ROUNDS` sets the number of incidents, and `ISTHMUS_SEED` the first. `docs/benchmarks.md` has the result of a long run.
 #[test]
 fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
     let rounds = std::env::var("ISTHMUS_ROUNDS").map_or(60, |it| it.parse().unwrap());
-    let first = Random::seeded().next_seed();
+    let first: u64 = std::env::var("ISTHMUS_SEED").map_or(1, |it| it.parse().unwrap());
+    println!("the first incident is ISTHMUS_SEED={first}");
 
     let mut harms = Vec::new();
     for seed in (0..rounds).map(|round| first.wrapping_add(round)) {
@@ -56,7 +57,7 @@ fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
 
         let harm = mean_harm(&mut random, clients, calm, incident);
         if harm > HARM_MAX {
-            println!("HARM {harm:.1} ISTHMUS_SEED={seed}: {clients} clients, {incident:?}");
+            println!("{harm:.1} points with ISTHMUS_SEED={seed}: {clients} clients, {incident:?}");
         }
         harms.push(harm);
     }
@@ -75,6 +76,7 @@ fn on_load_does_no_harm_in_everyday_incidents() {
     let tight = Conditions { work: 0.7, workers: 14, ..far };
     let mut broken_path = tight;
     broken_path.pods.iter_mut().for_each(|paths| paths[1] = Sickness::Errors(1.0, 500));
+    let waiting = Conditions { dependency: 0.65, has_paths_in_turn: true, grace: 0.5, ..far };
 
     let mut random = Random::seeded();
     for (name, calm, incident) in [
@@ -82,6 +84,7 @@ fn on_load_does_no_harm_in_everyday_incidents() {
         ("unused standbys answer 429", CALM, failing.with(others, Sickness::Errors(1.0, 429))),
         ("a path is broken everywhere", tight, broken_path),
         ("the same with a route timeout", tight, Conditions { is_timeout_known: true, ..broken_path }),
+        ("the same in every fourth request", waiting, Conditions { pods: broken_path.pods, ..waiting }),
         ("a shared database is slow", far, Conditions { dependency: 0.75, ..far }),
     ] {
         for clients in [1, 10, 100] {
@@ -90,6 +93,17 @@ fn on_load_does_no_harm_in_everyday_incidents() {
             assert!(harm <= HARM_MAX);
         }
     }
+}
+
+#[test]
+fn a_long_calm_time_gives_many_clients_no_more_to_lose() {
+    let calm = Conditions { round_trips: [0.0, 0.18, 0.18], timeout: 1.0, ..CALM };
+    let phases = [(900, calm), (1020, Conditions { dependency: 0.75, ..calm })];
+    let random = Random::seeded();
+    let run = |on_load| World::run(Setup { random: random.clone(), clients: 75, on_load }, &phases).percent(900..1020);
+
+    let results = [false, true].map(run);
+    assert!(harm(&results) <= HARM_MAX, "{results:.1?}");
 }
 
 #[test]

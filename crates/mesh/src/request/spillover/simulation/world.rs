@@ -39,6 +39,7 @@ struct Request {
     /// Set from the first decline until no further pod is asked.
     detour: Option<Detour>,
     has_taken_detour: bool,
+    needs_spare_room: bool,
     first_decline: Option<Decline>,
     declined_by: Vec<usize>,
     /// The pod of the current attempt, and when that began.
@@ -48,18 +49,16 @@ struct Request {
     sent: f64,
     /// Set while the server's sidecar waits for the application.
     ticket: Option<Ticket>,
+    /// When its client gives up.
+    deadline: f64,
     has_failed: Option<bool>,
 }
 
 impl Request {
     fn caller(&self) -> Caller {
         let id = self.client.map_or(u64::MAX, |it| it as u64);
-        let visit = match self.detour.as_ref().and(self.first_decline) {
-            _ if self.client.is_some() && !EAST.contains(&self.pod) => Visit::Remote,
-            Some(Decline::Failing) => Visit::StandIn,
-            Some(Decline::Overloaded) | None => Visit::Chosen,
-        };
-        Caller { id, visit }
+        let is_remote = self.client.is_some() && !EAST.contains(&self.pod);
+        Caller { id, visit: Visit::of(is_remote, self.needs_spare_room) }
     }
 }
 
@@ -256,22 +255,25 @@ impl World {
 
         for _ in 0..burst {
             let random = &mut self.arrivals;
+            let turn = self.conditions.has_paths_in_turn.then_some(self.requests.len().is_multiple_of(4));
             let request = Request {
                 client: (random.fraction() * total < load).then_some(random.next() as usize % self.clients.len()),
                 began: self.now,
-                path: usize::from(random.fraction() < 0.25),
+                deadline: self.now + timeout,
+                path: usize::from(turn.unwrap_or(random.fraction() < 0.25)),
                 luck: [(); 3].map(|()| random.fraction()),
                 is_long_poll: random.fraction() < long_polls,
                 pod: PODS + random.next() as usize % (2 * PODS),
                 ..Request::default()
             };
-            let (number, client) = (self.requests.len(), request.client);
+            let (number, client, now) = (self.requests.len(), request.client, self.instant());
             self.requests.push(request);
-            self.after(timeout, Event::Timeout(number));
+            let grace = if self.conditions.is_timeout_known { 0.0 } else { self.conditions.grace };
+            self.after(timeout + grace, Event::Timeout(number));
 
             match client {
                 Some(client) => {
-                    self.requests[number].is_marked = self.on_load && self.clients[client].account.begin_request();
+                    self.requests[number].is_marked = self.on_load && self.clients[client].account.begin_request(now);
                     self.send(number);
                 }
                 None => self.reach(number),
@@ -320,6 +322,9 @@ impl World {
         let pods = Vec::from_iter(pods_of(&picked.target).filter(|pod| !request.declined_by.contains(pod)));
         let load = |index: usize| client.pods[pods[index]].load(now);
         request.pod = pods[pick_pod(&Balancer::LeastRequest, pods.len(), &load, &self.random.next().into()).unwrap()];
+        let why = request.detour.as_ref().and(request.first_decline);
+        request.needs_spare_room =
+            why.is_some_and(|why| client.account.needs_spare_room(why, !EAST.contains(&request.pod)));
         request.tier = picked.tier;
         request.target = Some(picked.target);
         request.sent = self.now;
@@ -417,8 +422,8 @@ impl World {
     fn finish(&mut self, number: usize, status: Option<u16>) {
         let now = self.instant();
         let request = &mut self.requests[number];
-        let has_failed = status.is_none_or(|status| Answer::of_status(status) == Answer::Failed);
-        request.has_failed = Some(has_failed);
+        let answer = status.filter(|_| self.now <= request.deadline).map_or(Answer::Abandoned, Answer::of_status);
+        request.has_failed = Some(answer != Answer::Served);
         let Some(client) = request.client.map(|it| &mut self.clients[it]) else { return };
 
         for health in client.health(request.pod) {
@@ -432,8 +437,8 @@ impl World {
         }
 
         match request.has_taken_detour {
-            true => client.account.end_detour(has_failed),
-            false => client.account.end_direct(has_failed),
+            true => client.account.end_detour(answer),
+            false => client.account.end_direct(answer),
         }
     }
 }

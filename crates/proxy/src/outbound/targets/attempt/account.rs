@@ -2,18 +2,28 @@
 
 use std::sync::Arc;
 
+use mesh::request::Answer;
+
 use crate::outbound::targets::destinations::Destination;
+use crate::overload::Share;
 
 /// One request under `overflow.onLoad`. It is entered when it is dropped, so a client that gives up counts as a failure.
 pub(super) struct AccountEntry {
     destination: Arc<Destination>,
+    /// Tells whether the client has left.
+    share: Option<Share>,
     is_detour: bool,
-    has_failed: bool,
+    answer: Answer,
 }
 
 impl AccountEntry {
-    pub(super) fn new(destination: &Arc<Destination>) -> Self {
-        Self { destination: Arc::clone(destination), is_detour: false, has_failed: true }
+    pub(super) fn new(destination: &Arc<Destination>, share: Option<&Share>) -> Self {
+        Self {
+            destination: Arc::clone(destination),
+            share: share.cloned(),
+            is_detour: false,
+            answer: Answer::Abandoned,
+        }
     }
 
     /// Whether the request may go to another cluster after a decline.
@@ -28,15 +38,16 @@ impl AccountEntry {
         }
     }
 
-    /// Notes a response. The last one counts.
-    pub(super) fn record_response(&mut self, has_failed: bool) {
-        self.has_failed = has_failed;
+    /// Notes a response. The last one counts, unless it comes too late for the client.
+    pub(super) fn record_response(&mut self, answer: Answer) {
+        let is_too_late = self.share.as_ref().is_some_and(Share::has_client_closed);
+        self.answer = if is_too_late { Answer::Abandoned } else { answer };
     }
 }
 
 impl Drop for AccountEntry {
     fn drop(&mut self) {
         let mut account = self.destination.spillover.account();
-        if self.is_detour { account.end_detour(self.has_failed) } else { account.end_direct(self.has_failed) }
+        if self.is_detour { account.end_detour(self.answer) } else { account.end_direct(self.answer) }
     }
 }

@@ -15,19 +15,17 @@ use crate::records::metrics::MetricEvent;
 impl Attempts<'_> {
     /// Lets pods decline the request, or only report a refusal. Its whole body must be buffered.
     pub(crate) fn set_marked(&mut self) {
-        let may_detour = self.account.is_some() && self.destination.spillover.account().begin_request();
+        let may_detour = self.account.is_some() && self.destination.spillover.account().begin_request(Instant::now());
         self.marking = if may_detour { Marking::Declinable } else { Marking::Refusable };
     }
 
     /// What the current attempt carries.
     pub(crate) fn mark(&self) -> Option<&Mark> {
-        let Marks { declinable, stand_in, refusable } = &self.destination.spillover.marks;
+        let Marks { declinable, if_idle, refusable } = &self.destination.spillover.marks;
         match self.marking {
             Marking::None => None,
             Marking::Refusable => Some(refusable),
-            Marking::Declinable if self.declined.as_ref().is_some_and(|it| it.why == Decline::Failing) => {
-                Some(stand_in)
-            }
+            Marking::Declinable if self.declined.as_ref().is_some_and(|it| it.needs_spare_room) => Some(if_idle),
             Marking::Declinable => Some(declinable),
         }
     }
@@ -88,7 +86,14 @@ impl Attempts<'_> {
         let declined = self.declined.get_or_insert_with(|| {
             let needs_budget = chosen.target.cluster().is_none();
             let failed_targets = self.tried.len();
-            Box::new(Declined { why, detour: Detour::default(), failed_targets, needs_budget, draw: rand::random() })
+            Box::new(Declined {
+                why,
+                detour: Detour::default(),
+                failed_targets,
+                needs_budget,
+                needs_spare_room: false,
+                draw: rand::random(),
+            })
         });
         declined.detour.record(chosen.tier, &chosen.target);
         self.tried.push(chosen.pod().unwrap_or(&chosen.key).clone());
@@ -120,7 +125,9 @@ impl Attempts<'_> {
         let for_connecting = spare_time.map_or(Duration::MAX, |spare| spare.saturating_sub(round_trip));
         self.upstream_wait_deadline = Some((now + for_connecting.min(DETOUR_WAIT + 4 * round_trip)).into());
 
-        if pick.target.cluster().is_some() {
+        let is_remote = pick.target.cluster().is_some();
+        declined.needs_spare_room = self.destination.spillover.account().needs_spare_room(declined.why, is_remote);
+        if is_remote {
             self.account.iter_mut().for_each(AccountEntry::record_leaving);
             if std::mem::take(&mut declined.needs_budget) {
                 self.destination.spillover.spend_budget(self.decision);
