@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Caller, Visit};
+use super::caller::{Caller, Visit};
 
 /// Responses are late if they take this many times as long as usual, plus [`TOLERATED_DELAY`].
 const TOLERATED_SLOWDOWN: f64 = 1.5;
