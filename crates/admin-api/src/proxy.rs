@@ -95,6 +95,8 @@ pub struct StreamRow {
     pub mtls: bool,
     /// The number of open streams.
     pub open: u64,
-    /// The time since any of them last carried data. A WebSocket reports its data up to 10 seconds late.
+    /// The number of other requests that the application is serving. Only a server reports them.
+    pub requests: u64,
+    /// The time since any of them last carried data, or 0 if there are other requests. A WebSocket reports its data up to 10 seconds late.
     pub idle_seconds: u64,
 }

@@ -47,7 +47,8 @@ clusters:
       - {name: web}
       - &chat {name: chat, export: true, ports: [{name: http, port: 9080, protocol: http}]}
       - &feed {name: feed, export: true, ports: [{name: grpc, port: 9090, protocol: grpc}]}
-  - {name: west, gateways: 1, workloads: [*chat, *feed]}
+      - {name: slow, export: true, ports: [{name: http, port: 9080, protocol: http}]}
+  - {name: west, gateways: 1, workloads: [*chat, *feed, {name: web}]}
 ";
 
 const DRY_RUN: [&str; 6] = ["drain", "east", "--all", "--dry-run", "-o", "json"];
@@ -159,8 +160,8 @@ async fn the_dry_run_and_waiting_name_open_streams_and_a_cap() {
     let both = json!([open("default/chat"), open("default/feed")]);
     let forecast = scenario.json(&DRY_RUN).await;
     assert_eq!((&forecast["openStreams"], &forecast["incomplete"]), (&both, &json!([])));
-    assert_eq!(forecast["services"][0]["outcome"], "stays");
-    assert!(forecast["services"][0]["why"].as_str().unwrap().contains("cap.maxRequests"), "{forecast}");
+    let capped = forecast["services"].as_array().unwrap().iter().find(|it| it["outcome"] == "stays").unwrap();
+    assert!(capped["why"].as_str().unwrap().contains("cap.maxRequests"), "{forecast}");
 
     step("both streams carry data");
     let talk = async {
@@ -184,7 +185,20 @@ async fn the_dry_run_and_waiting_name_open_streams_and_a_cap() {
     let (waited, said) = wait_for_east(&scenario, "90s").await;
     assert_eq!((&waited["idle"], &waited["remaining"]["openStreams"]), (&json!(true), &both), "{said}");
 
-    step("both have ended");
+    step("an ordinary request takes long");
+    let slow = scenario.call_with_headers(
+        "west/web",
+        "http://slow.default.svc.clusterset.local:9080/",
+        &["x-echo-delay: 25000"],
+    );
+    let (waited, said) = tokio::select! {
+        waited = wait_for_east(&scenario, "15s") => waited,
+        outcome = call_once(&slow) => panic!("{}", outcome.body),
+    };
+    let caller = json!([{"caller": "west/default/web", "service": "default/slow", "count": 0}]);
+    assert_eq!((&waited["remaining"]["callers"], &waited["remaining"]["openStreams"]), (&caller, &both), "{said}");
+
+    step("all have ended");
     drop((socket, messages, response, client));
     eventually("no stream is listed", PATIENCE, async || {
         let open = scenario.json(&DRY_RUN).await["openStreams"].take();

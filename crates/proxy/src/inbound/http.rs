@@ -202,6 +202,8 @@ impl Engine {
         if grpc {
             // A server may send no headers until its first message, or until the client's last.
             record.list_as_stream();
+        } else {
+            record.list();
         }
         load.begin();
         let oversize = Oversize::of(request.extensions());

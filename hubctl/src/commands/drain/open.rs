@@ -28,7 +28,7 @@ pub(super) struct Survey<T> {
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Streams {
     pub(super) open: Counts,
-    /// The callers and services of those that have carried data within [`WINDOW`].
+    /// The callers and services of those that have carried data within [`WINDOW`], and of other requests that are under way.
     pub(super) busy: BTreeSet<(String, String)>,
 }
 
@@ -77,7 +77,9 @@ impl Streams {
             if row.idle_seconds <= WINDOW.as_secs() {
                 streams.busy.insert(key.clone());
             }
-            add(if row.observer == Observer::Client { &mut streams.open } else { &mut of_servers }, key, row.open);
+            if row.open > 0 {
+                add(if row.observer == Observer::Client { &mut streams.open } else { &mut of_servers }, key, row.open);
+            }
         }
 
         // Both ends report most streams. Only the client reports a stream to a server without a sidecar.
@@ -160,7 +162,16 @@ mod tests {
     fn row(observer: Observer, from: &str, to: &str, idle_seconds: u64) -> StreamRow {
         let peer = |cluster: &str| Peer { cluster: cluster.to_owned(), ..Peer::default() };
         let service = "shop/api".to_owned();
-        StreamRow { observer, source: peer(from), destination: peer(to), service, mtls: true, open: 2, idle_seconds }
+        StreamRow {
+            observer,
+            source: peer(from),
+            destination: peer(to),
+            service,
+            mtls: true,
+            open: 2,
+            requests: 0,
+            idle_seconds,
+        }
     }
 
     #[test]

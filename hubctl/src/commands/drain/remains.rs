@@ -50,7 +50,7 @@ impl Remains {
     pub(super) fn traffic(&self) -> String {
         let calls = self.callers.iter().fold(0, |sum: u64, it| sum.saturating_add(it.count));
         let traffic = match calls {
-            0 if !self.callers.is_empty() => "only open connections or streams carried data".to_owned(),
+            0 if !self.callers.is_empty() => "only open connections, streams or requests were busy".to_owned(),
             0 if !self.relayed_calls.is_empty() => "it only relayed traffic".to_owned(),
             calls => format!("{calls} calls reached it"),
         };
@@ -104,7 +104,7 @@ impl Remains {
             )
         } else if !self.callers.is_empty() {
             format!(
-                "error: open connections or streams to {cluster} still carry data\nhint: a drain does not close them; restart their clients or servers"
+                "error: open connections or streams to {cluster} still carry data, or requests are unanswered\nhint: a drain does not close them; wait longer, or restart their clients or servers"
             )
         } else if !self.relayed_calls.is_empty() {
             format!(

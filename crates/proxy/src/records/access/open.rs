@@ -35,9 +35,9 @@ pub struct OpenRecord {
     messages: Option<[MessageCount; 2]>,
     /// Only the metrics count heads. The record's byte counts are those of the bodies.
     heads: HeadSizes,
-    /// Set for a request that may stay open for long.
+    /// Set for a request that is or will be listed as open.
     activity: Option<Activity>,
-    /// Set once such a request is among the open streams.
+    /// Set once it is.
     listing: Option<Listing>,
 }
 
@@ -158,6 +158,13 @@ impl OpenRecord {
 
     /// Lists the request among the open streams until it ends. The record must name the server by now.
     pub(crate) fn list_as_stream(&mut self) -> &Activity {
+        let activity = self.list();
+        activity.note();
+        activity
+    }
+
+    /// The same for a request that is no stream so far.
+    pub(crate) fn list(&mut self) -> &Activity {
         let activity = self.activity.get_or_insert_default();
         if let (None, Some(record)) = (&self.listing, &self.record) {
             self.listing = Some(self.recorder.live.stream_opened(record, activity));

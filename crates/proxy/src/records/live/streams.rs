@@ -1,6 +1,6 @@
-//! The requests that can stay open for long: upgrades, gRPC calls, and responses of unknown length.
+//! The requests that are open. Live traffic counts them only when they end.
 //!
-//! Other requests are not listed, so that they cost nothing here.
+//! Upgrades, gRPC calls and responses of unknown length are streams, which may be idle for long. Only a server lists other requests.
 
 use std::collections::{BTreeMap, HashMap};
 use std::pin::Pin;
@@ -22,20 +22,14 @@ use crate::http::body::{Body, BodyError};
 use crate::records::access::party::Party;
 use crate::records::access::record::{Record, Reporter};
 
-/// When a stream last carried data. Clones share the time.
-#[derive(Clone)]
-pub(crate) struct Activity(Arc<Mutex<Instant>>);
-
-impl Default for Activity {
-    fn default() -> Self {
-        Self(Arc::new(Mutex::new(Instant::now())))
-    }
-}
+/// When a stream last carried data. Clones share the time. The default has none, and is for a request that is no stream.
+#[derive(Clone, Default)]
+pub(crate) struct Activity(Arc<Mutex<Option<Instant>>>);
 
 impl Activity {
     /// Notes that the stream has carried data.
     pub(crate) fn note(&self) {
-        *lock(&self.0) = Instant::now();
+        *lock(&self.0) = Some(Instant::now());
     }
 
     /// Wraps a body, so that each of its frames is noted.
@@ -101,7 +95,8 @@ impl Streams {
                 let row = stream.row();
                 let key = (row.observer, row.source.clone(), row.destination.clone(), row.service.clone(), row.mtls);
                 let add = |sum: &mut StreamRow| {
-                    sum.open += 1;
+                    sum.open += row.open;
+                    sum.requests += row.requests;
                     sum.idle_seconds = sum.idle_seconds.min(row.idle_seconds);
                 };
                 rows.entry(key).and_modify(add).or_insert(row);
@@ -113,14 +108,16 @@ impl Streams {
 
 impl Stream {
     fn row(&self) -> StreamRow {
+        let active_at = *lock(&self.activity.0);
         StreamRow {
             observer: self.observer,
             source: edge::peer(&self.source),
             destination: edge::peer(&self.destination),
             service: self.service.as_ref().map(edge::service_name).unwrap_or_default(),
             mtls: self.mtls,
-            open: 1,
-            idle_seconds: lock(&self.activity.0).elapsed().as_secs(),
+            open: active_at.is_some().into(),
+            requests: active_at.is_none().into(),
+            idle_seconds: active_at.map_or(0, |it| it.elapsed().as_secs()),
         }
     }
 }
