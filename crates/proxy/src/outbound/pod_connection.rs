@@ -3,11 +3,14 @@
 //! The sidecar accepts such a connection and answers its pings, so the pod looks alive. These steps give the client the network
 //! errors by which it picks another pod.
 
-use std::time::Instant;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
 
-use http::Response;
-use mesh::model::ClusterName;
-use mesh::request::{ClientChoice, RouteDecision};
+use http::{Request, Response, Version};
+use mesh::model::{ClusterName, ServiceName};
+use mesh::request::{ClientChoice, DNS_TTL, RouteDecision};
+use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 use super::targets::attempt::targets;
@@ -16,6 +19,9 @@ use crate::http::body::{self, Body};
 use crate::http::serve::Reset;
 use crate::transport::health::SharedHealth;
 
+/// How long DNS can still omit the pods of a cluster that has returned.
+const DNS_DELAY: Duration = Duration::from_secs(DNS_TTL as u64 + 1);
+
 /// One such connection. Each of its requests has it as an extension.
 #[derive(Clone)]
 pub(crate) struct PodConnection {
@@ -23,6 +29,8 @@ pub(crate) struct PodConnection {
     health: SharedHealth,
     /// `None` for the local cluster.
     cluster: Option<ClusterName>,
+    service: ServiceName,
+    is_http2: Arc<AtomicBool>,
     /// Closes the connection once its other requests have ended.
     closing: CancellationToken,
 }
@@ -34,8 +42,16 @@ impl PodConnection {
         Some(Self {
             health: engine.health.entry(&TargetKey::of(decision, pod)?),
             cluster: pod.cluster().cloned(),
+            service: decision.service.clone()?,
+            is_http2: Arc::default(),
             closing: CancellationToken::new(),
         })
+    }
+
+    /// Adds the connection to one of its requests.
+    pub(super) fn attach(&self, request: &mut Request<Body>) {
+        self.is_http2.store(request.version() == Version::HTTP_2, Ordering::Relaxed);
+        request.extensions_mut().insert(self.clone());
     }
 
     /// Whether an earlier connection to the pod has been reset, and the pod has not been reached since.
@@ -53,7 +69,7 @@ impl PodConnection {
         response
     }
 
-    /// Resolves when the connection should close: after a reset, or when the pod's cluster becomes lost.
+    /// Resolves when the connection should close: after a reset, when the pod's cluster becomes lost, or when other pods return.
     pub(super) async fn until_closing(&self, engine: &Engine) {
         let gateways = &engine.remote_dialer.gateways;
         let is_lost = || self.cluster.as_ref().is_some_and(|cluster| gateways.lost_clusters().contains(cluster));
@@ -70,6 +86,40 @@ impl PodConnection {
                 was_lost = is_lost;
             }
         };
-        self.closing.run_until_cancelled(becomes_lost).await;
+        tokio::select! {
+            () = self.closing.cancelled() => {}
+            () = becomes_lost => {}
+            () = self.until_pods_return(engine) => {}
+        }
+    }
+
+    /// Resolves for HTTP/2 when DNS has the pods of a lost cluster again.
+    ///
+    /// A gRPC client resolves its name only when a connection ends, so it would never find them. GOAWAY fails no request, but
+    /// closing an HTTP/1 connection can.
+    async fn until_pods_return(&self, engine: &Engine) {
+        let gateways = &engine.remote_dialer.gateways;
+        let lost_exporters = || {
+            let (view, mut lost) = (engine.view(), gateways.lost_clusters());
+            lost.retain(|cluster| view.services.get(&self.service).is_some_and(|it| it.imports.contains_key(cluster)));
+            lost
+        };
+
+        let mut reports = gateways.loss_reports();
+        loop {
+            let lost = lost_exporters();
+            if lost.is_empty() {
+                // The engine holds the sender.
+                let _never_closed = reports.changed().await;
+                continue;
+            }
+
+            // Without remote requests, the connections to the gateways would end.
+            gateways.follow_reports(&engine.view());
+            sleep(DNS_DELAY).await;
+            if !lost.is_subset(&lost_exporters()) && self.is_http2.load(Ordering::Relaxed) {
+                return sleep(DNS_DELAY).await;
+            }
+        }
     }
 }

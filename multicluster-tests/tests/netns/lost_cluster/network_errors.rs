@@ -142,6 +142,36 @@ fn a_short_outage_is_waited_out_and_a_dead_pod_gives_network_errors_until_it_ret
 }
 
 #[test]
+fn a_frozen_gateway_hides_no_loss_and_http2_clients_resolve_again_after_it() {
+    with_netns_fleet(FILE, async |scenario| {
+        let client = Client::start(scenario).await;
+        client.served().await;
+        let east = wait_for_addresses(scenario, &pod_name("east"), 1).await[0];
+        let stream = client.runtime.handle().spawn(TcpStream::connect(SocketAddr::new(east, 9080))).await.unwrap();
+        let (mut sender, connection) = h2::client::handshake(stream.unwrap()).await.unwrap();
+        let connection = tokio::spawn(connection);
+        let request = http::Request::head(format!("http://{SERVICE}:9080/")).body(()).unwrap();
+        assert_eq!(sender.send_request(request, true).unwrap().0.await.unwrap().status(), 200);
+
+        step("a gateway of east freezes, and west dies");
+        scenario.ok(&["fleet", "kill", "east/gateway-2", "--signal", "STOP"]).await;
+        scenario.partition("west/fabric", &BETWEEN_CLUSTERS).await;
+        wait_for_addresses(scenario, SERVICE, 2).await;
+        // The first flow waits for the frozen gateway twice.
+        assert!(ends_within(client.send(9000, b"hello").await, Duration::from_secs(6)).await);
+        client.assert_west_is_reported_lost().await;
+        assert!(!connection.is_finished(), "connections to other pods stay open");
+
+        step("west returns");
+        scenario.remove_partition("west/fabric").await;
+        timeout(PATIENCE, connection).await.expect("GOAWAY").unwrap().unwrap();
+        let resolved = scenario.ok(&["fleet", "exec", "east/web", "--", "dig", "+short", SERVICE]).await;
+        assert_eq!(resolved.lines().count(), 3, "{resolved}");
+        scenario.ok(&["fleet", "kill", "east/gateway-2", "--signal", "CONT"]).await;
+    });
+}
+
+#[test]
 fn a_loss_needs_no_hub_and_is_more_than_one_broken_gateway_or_agent() {
     with_netns_fleet(FILE, async |scenario| {
         let client = Client::start(scenario).await;

@@ -96,7 +96,7 @@ impl Outbound {
         let (outbound, of_requests, pod_of_requests) = (self.clone(), ingress.clone(), pod.clone());
         let handle = move |mut request: http::Request<Body>, share| {
             if let Some(pod) = &pod_of_requests {
-                request.extensions_mut().insert(pod.clone());
+                pod.attach(&mut request);
             }
             outbound.proxy_request(request, share, of_requests.clone())
         };

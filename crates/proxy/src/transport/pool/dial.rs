@@ -82,9 +82,16 @@ pub async fn remote(
         let is_doubtful =
             pending.last().is_some_and(|it| failures.is_in_doubt(it.gateway.hbone_address, cluster, service));
         let hedge_delay = if is_doubtful { DOUBTFUL_HEDGE_DELAY } else { GATEWAY_HEDGE_DELAY };
+        let has_no_path = last.as_ref().is_some_and(|it| it.denial == Some(Denial::ClusterUnreachable));
         let (gateway, outcome) = tokio::select! {
             answered = first_answer(&mut pending) => answered,
-            () = tokio::time::sleep(hedge_delay), if left.len() > 0 => continue,
+            () = tokio::time::sleep(hedge_delay), if left.len() > 0 || has_no_path => {
+                // A gateway that has connected by now would report a path. One that is frozen must not hide the loss.
+                if left.len() == 0 && gateways.lost_clusters().contains(cluster) {
+                    pending.drain(..).for_each(|it| failures.record_stall(it.gateway.hbone_address, cluster, service));
+                }
+                continue;
+            }
             () = over.as_mut() => {
                 pending.iter().for_each(|it| failures.record_stall(it.gateway.hbone_address, cluster, service));
                 let names: Vec<_> = pending.iter().map(|it| it.gateway.name.as_str()).collect();

@@ -145,11 +145,11 @@ impl Gateways {
         has_path
     }
 
-    /// The clusters that every connected gateway reports as lost. One gateway alone may have a broken link.
+    /// The clusters that every connected gateway reports as lost, unless it is silent. One gateway alone may have a broken link.
     pub fn lost_clusters(&self) -> BTreeSet<ClusterName> {
         let mut lost: Option<BTreeSet<ClusterName>> = None;
         self.pool.for_each(|_, connection, _| {
-            let own = connection.paths.lost();
+            let Some(own) = connection.paths.lost() else { return };
             lost = Some(lost.take().map_or_else(|| own.clone(), |others| &others & &own));
         });
         lost.unwrap_or_default()
@@ -246,6 +246,7 @@ impl Gateways {
         let loss_reports = self.loss_reports.clone();
         let events = telemetry::spawn(async move {
             follow_events(&watched, &name, &on_path_event, paths, &announced, &loss_reports).await;
+            loss_reports.send_replace(());
         });
         Ok(GatewayConnection {
             hbone,

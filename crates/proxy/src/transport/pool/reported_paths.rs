@@ -68,6 +68,8 @@ struct Reports {
     usable: BTreeMap<String, PathEvent>,
     has_reported: bool,
     lost: Vec<String>,
+    /// The gateway is silent or gone, so nobody would report the return of a cluster.
+    has_ended: bool,
 }
 
 impl ReportedPaths {
@@ -91,10 +93,13 @@ impl ReportedPaths {
     }
 
     /// The clusters that the gateway has given up on. The report of a usable path comes sooner than the next list.
-    pub(super) fn lost(&self) -> BTreeSet<ClusterName> {
+    ///
+    /// `None` if its reports have ended.
+    pub(super) fn lost(&self) -> Option<BTreeSet<ClusterName>> {
         let reports = self.reports();
         let has_no_path = |name: &&String| reports.usable.values().all(|path| path.cluster != **name);
-        reports.lost.iter().filter(has_no_path).filter_map(|name| ClusterName::new(name).ok()).collect()
+        let lost = reports.lost.iter().filter(has_no_path).filter_map(|name| ClusterName::new(name).ok());
+        (!reports.has_ended).then(|| lost.collect())
     }
 
     fn reports(&self) -> MutexGuard<'_, Reports> {
@@ -142,8 +147,7 @@ impl Drop for UsablePaths {
     fn drop(&mut self) {
         let mut reports = self.reported.reports();
         reports.usable.values().for_each(|path| self.clusters.remove(path));
-        // Nobody would report their return.
-        reports.lost.clear();
+        reports.has_ended = true;
     }
 }
 
