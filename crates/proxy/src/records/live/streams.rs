@@ -162,7 +162,7 @@ mod tests {
         let streams = Streams::default();
         let record = Record::begin(Reporter::Destination, "grpc", "api".to_owned());
         let seen = || Vec::from_iter(streams.rows().iter().map(|it| (it.open, it.idle_seconds >= 60)));
-        let quiet = || Activity(Arc::new(Mutex::new(Instant::now().checked_sub(Duration::from_secs(60)).unwrap())));
+        let quiet = || Activity(Arc::new(Mutex::new(Instant::now().checked_sub(Duration::from_secs(60)))));
         let (first, second) = (quiet(), quiet());
 
         let listings = (streams.list(&record, &first), streams.list(&record, &second));
@@ -175,5 +175,11 @@ mod tests {
         assert_eq!(seen(), [(1, true)]);
         drop(listings.0);
         assert_eq!(seen(), []);
+
+        let _request = streams.list(&record, &Activity::default());
+        assert_eq!(
+            Vec::from_iter(streams.rows().iter().map(|it| (it.open, it.requests, it.idle_seconds))),
+            [(0, 1, 0)]
+        );
     }
 }
