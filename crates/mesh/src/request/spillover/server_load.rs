@@ -11,6 +11,9 @@ use errors::Errors;
 use queue::Queue;
 pub use queue::{Answer, Ticket};
 
+/// An application hangs if the clients of this many requests have given up, and it has answered none between them.
+const ABANDONED_UNTIL_HANGING: u32 = 16;
+
 /// Why a sidecar declines a request that its client can send elsewhere.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decline {
@@ -36,12 +39,14 @@ pub struct ServerLoad {
     created: Instant,
     queue: Queue,
     errors: Errors,
+    /// The requests that clients have left since the application's last answer.
+    abandoned_in_a_row: u32,
 }
 
 impl ServerLoad {
     /// A port that has had no request.
     pub fn new(now: Instant) -> Self {
-        Self { created: now, queue: Queue::default(), errors: Errors::default() }
+        Self { created: now, queue: Queue::default(), errors: Errors::default(), abandoned_in_a_row: 0 }
     }
 
     fn seconds(&self, now: Instant) -> f64 {
@@ -74,8 +79,15 @@ impl ServerLoad {
     pub fn end(&mut self, ticket: Ticket, answer: Answer, now: Instant) {
         let now = self.seconds(now);
 
+        self.abandoned_in_a_row = match answer {
+            Answer::Served | Answer::Failed => 0,
+            Answer::Abandoned => self.abandoned_in_a_row.saturating_add(1),
+            Answer::Void => self.abandoned_in_a_row,
+        };
+
         // Clients also leave long polls, which must not move local requests. Remote ones merely stay at home.
-        if answer == Answer::Abandoned && ticket.caller.visit.is_remote() {
+        let is_hanging = self.abandoned_in_a_row >= ABANDONED_UNTIL_HANGING;
+        if answer == Answer::Abandoned && (is_hanging || ticket.caller.visit.is_remote()) {
             self.errors.record(ticket.caller.id, true, now);
         }
 
@@ -86,6 +98,26 @@ impl ServerLoad {
     pub fn record_status(&mut self, caller: Caller, has_failed: bool, now: impl FnOnce() -> Instant) {
         if has_failed || !self.errors.is_clear() {
             self.errors.record(caller.id, has_failed, self.seconds(now()));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn impatient_local_clients_show_that_a_pod_hangs_unless_it_answers_others() {
+        let now = Instant::now();
+        let caller = Caller { id: 1, visit: Visit::Chosen };
+
+        for (answers_every, expected) in [(10, None), (1000, Some(Decline::Failing))] {
+            let mut load = ServerLoad::new(now);
+            for number in 1..100 {
+                let ticket = load.begin(caller, now);
+                load.end(ticket, if number % answers_every == 0 { Answer::Served } else { Answer::Abandoned }, now);
+            }
+            assert_eq!(load.decline(caller, now, || 0.5), expected);
         }
     }
 }

@@ -7,3 +7,10 @@ mod benefit;
 mod conditions;
 mod harm;
 mod world;
+
+/// The seed of a simulation: `ISTHMUS_SEED`, or 1. The results are statistics, so they must be the same in every run of CI.
+fn first_seed() -> u64 {
+    let seed = std::env::var("ISTHMUS_SEED").map_or(1, |it| it.parse().unwrap());
+    println!("REPRODUCE WITH: ISTHMUS_SEED={seed}");
+    seed
+}

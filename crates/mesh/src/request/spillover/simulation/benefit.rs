@@ -1,11 +1,12 @@
 //! Spillover under load moves the requests that another cluster can serve better, and no others.
 
 use super::conditions::{CALM, Conditions, EAST, Sickness, WEST};
+use super::first_seed;
 use super::world::{Setup, World};
 use crate::fixture::Random;
 
 fn with_on_load(clients: usize, phases: &[(u32, Conditions)]) -> World {
-    World::run(Setup { random: Random::seeded(), clients, on_load: true }, phases)
+    World::run(Setup { random: Random::from_seed(first_seed()), clients, on_load: true }, phases)
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! The same requests meet the same incident twice, and the results are compared.
 
 use super::conditions::{CALM, Conditions, EAST, EVERYWHERE, Sickness, WEST};
+use super::first_seed;
 use super::world::{Percent, Setup, World};
 use crate::fixture::Random;
 
@@ -24,6 +25,10 @@ fn harm([without, with]: &[Percent; 2]) -> f64 {
     (with.failed - without.failed).max(with.failed_anywhere - without.failed_anywhere)
 }
 
+fn mean_of_runs(runs: u32, random: &mut Random, run: impl Fn(Random) -> f64) -> f64 {
+    (0..runs).map(|_| run(random.fork())).sum::<f64>() / f64::from(runs)
+}
+
 /// The harm of an incident, without the part that is chance.
 ///
 /// A queue near its capacity amplifies any difference, so two runs can be ten points apart although no request has moved.
@@ -45,8 +50,7 @@ fn mean_harm(random: &mut Random, clients: usize, calm: Conditions, incident: Co
 #[test]
 fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
     let rounds = std::env::var("ISTHMUS_ROUNDS").map_or(60, |it| it.parse().unwrap());
-    let first: u64 = std::env::var("ISTHMUS_SEED").map_or(1, |it| it.parse().unwrap());
-    println!("the first incident is ISTHMUS_SEED={first}");
+    let first = first_seed();
 
     let mut harms = Vec::new();
     for seed in (0..rounds).map(|round| first.wrapping_add(round)) {
@@ -78,7 +82,7 @@ fn on_load_does_no_harm_in_everyday_incidents() {
     broken_path.pods.iter_mut().for_each(|paths| paths[1] = Sickness::Errors(1.0, 500));
     let waiting = Conditions { dependency: 0.65, has_paths_in_turn: true, grace: 0.5, ..far };
 
-    let mut random = Random::seeded();
+    let mut random = Random::from_seed(first_seed());
     for (name, calm, incident) in [
         ("unused standbys hang", CALM, failing.with(others.clone(), Sickness::Hangs(1.0))),
         ("unused standbys answer 429", CALM, failing.with(others, Sickness::Errors(1.0, 429))),
@@ -99,18 +103,20 @@ fn on_load_does_no_harm_in_everyday_incidents() {
 fn a_long_calm_time_gives_many_clients_no_more_to_lose() {
     let calm = Conditions { round_trips: [0.0, 0.18, 0.18], timeout: 1.0, ..CALM };
     let phases = [(900, calm), (1020, Conditions { dependency: 0.75, ..calm })];
-    let random = Random::seeded();
-    let run = |on_load| World::run(Setup { random: random.clone(), clients: 75, on_load }, &phases).percent(900..1020);
+    let mut random = Random::from_seed(first_seed());
 
-    let results = [false, true].map(run);
-    assert!(harm(&results) <= HARM_MAX, "{results:.1?}");
+    let harm = mean_of_runs(2, &mut random, |random| {
+        let run = |on_load| World::run(Setup { random: random.clone(), clients: 75, on_load }, &phases);
+        harm(&[false, true].map(|on_load| run(on_load).percent(900..1020)))
+    });
+    assert!(harm <= HARM_MAX, "{harm:.1} points");
 }
 
 #[test]
 fn when_all_clusters_are_overloaded_requests_stay_at_home() {
     let calm = Conditions { own_load_of_others: 0.5, ..CALM };
     let phases = [(15, calm), (615, Conditions { load: 1.2, own_load_of_others: 1.2, ..CALM })];
-    let random = Random::seeded();
+    let random = Random::from_seed(first_seed());
     let run = |on_load| World::run(Setup { random: random.clone(), clients: 10, on_load }, &phases).percent(15..615);
 
     let results = [false, true].map(run);
@@ -121,22 +127,27 @@ fn when_all_clusters_are_overloaded_requests_stay_at_home() {
 fn no_pod_gets_more_traffic_for_being_sicker() {
     /// Chance alone makes smaller differences, in percentage points.
     const CHANCE: f64 = 3.0;
-    let mut random = Random::seeded();
+    let mut random = Random::from_seed(first_seed());
 
-    for background in [Sickness::Well, Sickness::Errors(0.3, 429), Sickness::Errors(0.1, 500)] {
-        let timeout = random.one_of(&[0.3, 3.0, 100.0]);
+    let backgrounds = [Sickness::Well, Sickness::Errors(0.3, 429), Sickness::Errors(0.1, 500)];
+    let timeouts = [0.3, 3.0, 100.0].into_iter().cycle().skip(random.one_of(&[0, 1, 2]));
+    for (background, timeout) in backgrounds.into_iter().zip(timeouts) {
         let calm = Conditions { timeout, workers: 20, load: 0.05, ..CALM }.with(EVERYWHERE, background);
-        let setup =
-            Setup { random: random.fork(), clients: random.one_of(&[1, 10]), on_load: random.one_of(&[false, true]) };
-
-        let share = |sickness| meet(setup.clone(), calm, calm.with(0..1, sickness)).at(0..1);
-        let [well, rejecting, hanging] = [background, Sickness::Errors(1.0, 429), Sickness::Hangs(1.0)].map(share);
         let mut slow = calm;
         slow.pods[0][0] = Sickness::Slow(10.0);
-        let slow = meet(setup.clone(), calm, slow).at(0..1);
+        let incidents =
+            [calm, slow, calm.with(0..1, Sickness::Errors(1.0, 429)), calm.with(0..1, Sickness::Hangs(1.0))];
 
-        let shares = format!("well {well:.1}, slow {slow:.1}, rejecting {rejecting:.1}, hanging {hanging:.1}");
-        println!("{background:?}, {} clients, onLoad {}, {timeout} s: {shares}", setup.clients, setup.on_load);
-        assert!(slow.max(rejecting) <= well + CHANCE && hanging <= slow.min(rejecting) + CHANCE);
+        for on_load in [false, true] {
+            let clients = random.one_of(&[1, 10]);
+            let [well, slow, rejecting, hanging] = incidents.map(|incident| {
+                let share = |random| meet(Setup { random, clients, on_load }, calm, incident).at(0..1);
+                mean_of_runs(3, &mut random.clone(), share)
+            });
+
+            let shares = format!("well {well:.1}, slow {slow:.1}, rejecting {rejecting:.1}, hanging {hanging:.1}");
+            println!("{background:?}, {clients} clients, onLoad {on_load}, {timeout} s: {shares}");
+            assert!(slow.max(rejecting) <= well + CHANCE && hanging <= slow.min(rejecting) + CHANCE);
+        }
     }
 }
