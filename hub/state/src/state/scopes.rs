@@ -1,7 +1,8 @@
 //! Giving members their scopes (ADR 43).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use mesh::CollectTree as _;
 use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord};
 
 use super::apply_context::{ApplyContext, CommandEffect};
@@ -15,7 +16,7 @@ use crate::state::State;
 
 /// Any scope may have been narrowed since the backup, beyond the `narrowed` ones that are known.
 pub(super) fn mark_restored(context: &mut ApplyContext<'_>, narrowed: &BTreeMap<ClusterName, Scope>) {
-    let first = narrowed.keys().filter(|name| !context.state().is_restricted(name)).count();
+    let first = narrowed.keys().filter(|name| context.state().has_all_rights(name)).count();
     if first > 0 {
         restrictions::count(context, first as u64);
     }
@@ -25,7 +26,9 @@ pub(super) fn mark_restored(context: &mut ApplyContext<'_>, narrowed: &BTreeMap<
         Record::FormerScope { cluster, .. } => Some(cluster),
         _ => None,
     });
-    let scoped = members.chain(former).filter_map(|name| {
+    // A member that has joined after the backup gets its scope when it joins again.
+    let names: BTreeSet<&ClusterName> = members.chain(former).chain(narrowed.keys()).collect_tree();
+    let scoped = names.into_iter().filter_map(|name| {
         let scope = narrowed.get(name).or(state.scope_of_name(name).map(|it| &it.scope))?;
         Some((name.clone(), ScopeRecord { scope: scope.clone(), set_at_ms: ScopeRecord::RESTORED_MS }))
     });
@@ -90,9 +93,7 @@ pub(super) fn check_join(state: &State, Join { cluster, token_id, .. }: &Join) -
 /// Counts the join of a name that had all rights. No backup gives rights to a new name.
 pub(super) fn count_join(context: &mut ApplyContext<'_>, Join { cluster, token_id, .. }: &Join) {
     let state = context.state();
-    let is_known =
-        state.cluster(cluster).is_some() || state.records.contains_key(&RecordKey::FormerMember(cluster.clone()));
-    if is_known && !state.is_restricted(cluster) && state.token_scope(token_id).is_some_and(Scope::restricts) {
+    if state.has_all_rights(cluster) && state.token_scope(token_id).is_some_and(Scope::restricts) {
         restrictions::count(context, 1);
     }
 }
@@ -145,12 +146,11 @@ impl State {
         }
     }
 
-    /// The scopes of this backup that lose rights, given the scopes that agents have in effect.
+    /// The scopes that are narrower than this backup's, given those that agents have in effect. A name that it lacks has none.
     pub fn scopes_narrowed_by(&self, in_effect: &[(ClusterName, ScopeRecord)]) -> BTreeMap<ClusterName, Scope> {
         let mut narrowed = BTreeMap::new();
         for (cluster, record) in in_effect {
             let stored = self.scope_of_name(cluster);
-            let is_known = stored.is_some() || self.resources.contains_key(&Key::Cluster(cluster.clone()));
             let is_newer = match record.set_at_ms {
                 // An earlier restore may have narrowed it.
                 ScopeRecord::RESTORED_MS => true,
@@ -159,11 +159,17 @@ impl State {
             };
             let scope =
                 narrowed.get(cluster).or(stored.map(|it| &it.scope)).cloned().unwrap_or_else(Scope::unrestricted);
-            if is_known && is_newer && scope.excess_over(&record.scope).is_some() {
+            if is_newer && scope.excess_over(&record.scope).is_some() {
                 narrowed.insert(cluster.clone(), scope.intersection(&record.scope));
             }
         }
         narrowed
+    }
+
+    /// Whether a name is that of a member or a former member without a restriction.
+    fn has_all_rights(&self, cluster: &ClusterName) -> bool {
+        let is_former = self.records.contains_key(&RecordKey::FormerMember(cluster.clone()));
+        (self.cluster(cluster).is_some() || is_former) && !self.is_restricted(cluster)
     }
 
     /// The scope that a token gives.

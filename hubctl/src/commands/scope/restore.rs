@@ -34,7 +34,8 @@ pub(in crate::commands) async fn narrowed(
     if !members.is_empty() {
         note(&format!(
             "warning: cannot ask {} for scopes that are newer than the backup\n\
-             hint: if you changed a scope since, wait until the agents have reconnected, and run `hubctl check`",
+             hint: if you changed a scope since, wait until the agents have reconnected, and run `hubctl check`; if a \
+             member has joined since, give its new token the scope that it had",
             some_of(&members)
         ));
     }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use fleet::load::summarize;
 use multicluster_tests::scopes::{FLEET, assert_enforced, servers, until_served_by};
-use multicluster_tests::{REVIEWS, SMALL, Scenario, check_latency, require_postgresql, step};
+use multicluster_tests::{Machine, REVIEWS, SMALL, Scenario, check_latency, require_postgresql, step};
 use rustix::process::Signal;
 
 use crate::security::psql::{POSTGRES, open_session, query};
@@ -126,6 +126,26 @@ async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
     assert!(run("cluster scope east --may-import=*").await.contains("may not be in effect in west"));
     let explain = format!("explain --from east/web --to {REVIEWS}:9080");
     until("explain says why", async || run(&explain).await.contains("outside may-call-as")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_customer_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_again() {
+    let scenario = &Scenario::up(SMALL).await;
+    let backup = scenario.test_file("backup").display().to_string();
+    scenario.ok(&["hub", "backup", &backup]).await;
+    let machine = Machine::join(scenario, "acme", &[]).await;
+    scenario.ok(&["cluster", "scope", "acme", "--may-export=acme", "--may-import=", "--peers=east"]).await;
+
+    step("the restore learns the scope from the customer's peer");
+    scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
+    let printed = multicluster_tests::texts(&scenario.hubctl(&["hub", "restore", &backup]).await).1;
+    assert!(printed.contains("acme keeps the narrower scope"), "{printed}");
+
+    step("it joins with a token that has no scope");
+    let line = scenario.ok(&["token", "create", "--cluster", "acme", "--machine"]).await;
+    machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
+    let scope = scenario.ok(&["cluster", "scope", "acme"]).await;
+    assert!(scope.contains("may-import (none)") && scope.contains("peers east"), "{scope}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

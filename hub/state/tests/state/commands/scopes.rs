@@ -110,7 +110,7 @@ fn a_restore_takes_away_what_agents_have_seen_taken_away_and_adds_nothing() {
         in_effect("west2", "a", u64::MAX),
         in_effect("newer", "a", u64::MAX),
     ]);
-    assert_eq!(narrowed.len(), 2);
+    assert_eq!(narrowed.len(), 3);
     let state = state.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &narrowed);
     assert_eq!(["east", "west2"].map(|it| scope_of(&state, it).may_export.to_string()), ["b,c", "a"]);
     assert!(!state.resources().contains_key(&Key::Export(cluster("east"), "a/a".parse().unwrap())));
@@ -121,6 +121,18 @@ const EARLIER: [u8; 16] = [7; 16];
 fn restored(backup: &State, narrowed: &[(&str, Scope)]) -> State {
     let narrowed = narrowed.iter().map(|(name, scope)| (cluster(name), scope.clone())).collect();
     backup.clone().restored(hub_state::HistoryId([8; 16]), 1_800_000_000_000, "operator", &narrowed)
+}
+
+#[test]
+fn a_member_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_again() {
+    let backup = latest();
+    let rights = scope(["acme", "default/web", "acme", "east"]);
+    let narrowed = backup.scopes_narrowed_by(&[(cluster("acme"), ScopeRecord { scope: rights.clone(), set_at_ms: 9 })]);
+    let mut state = backup.restored(hub_state::HistoryId([8; 16]), 1000, "operator", &narrowed);
+    assert_eq!(state.restriction_count(), 0, "a count that is too high would hide a restriction that is lost");
+
+    member(&mut state, "acme");
+    assert_eq!(scope_of(&state, "acme"), rights);
 }
 
 #[test]
