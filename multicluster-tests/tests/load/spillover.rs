@@ -200,6 +200,6 @@ async fn a_weight_or_an_evacuation_does_not_feed_a_cluster_that_serves_nothing()
     assert_west_is_passed_over().await;
     scenario.delete("east", weighted).await;
 
-    scenario.ok(&["drain", "east", "--all", "--force", "--over", "0s"]).await;
+    scenario.ok(&["drain", "east", "--all", "--force", "--over", "1s"]).await;
     assert_west_is_passed_over().await;
 }

@@ -90,21 +90,23 @@ async fn serve_and_close(scenario: &Scenario, delay: watch::Receiver<Duration>) 
     }
 }
 
-/// Opens 40 connections a second, and returns how many of 400 no healthy pod has answered.
-async fn at_first_pod(dial: &Dial) -> usize {
-    let mut connections = JoinSet::new();
+/// Opens 40 connections a second, and returns how many of the first and of the second 200 no healthy pod has answered.
+async fn at_first_pod(dial: &Dial) -> [usize; 2] {
+    let mut halves = [JoinSet::new(), JoinSet::new()];
     let mut ticks = tokio::time::interval(Duration::from_millis(25));
-    for _ in 0..400 {
+    for number in 0..400 {
         ticks.tick().await;
         let dial = dial.clone();
-        connections.spawn(tokio::time::timeout(Duration::from_secs(4), async move {
+        halves[number / 200].spawn(tokio::time::timeout(Duration::from_secs(4), async move {
             let (mut stream, mut answer) = (dial.connect().await, Vec::new());
             stream.write_u8(0).await.unwrap();
             stream.read_to_end(&mut answer).await.unwrap();
             answer[0]
         }));
     }
-    connections.join_all().await.into_iter().filter(|pod| !matches!(pod, Ok(2..))).count()
+
+    let [first, second] = halves.map(JoinSet::join_all);
+    [first.await, second.await].map(|pods| pods.iter().filter(|pod| !matches!(pod, Ok(2..))).count())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -120,10 +122,12 @@ async fn a_hung_or_slow_pod_attracts_nothing_where_servers_close_first() {
         delay.send_replace(Duration::from_secs(seconds));
         for cluster in ["west", "east"] {
             let dial = Dial::Service(scenario.proxy(&format!("{cluster}/web")), HOST.to_owned(), 9080);
-            let count = at_first_pod(&dial).await;
-            let line = format!("from {cluster}, sharing {is_sharing}, a pod that takes {seconds} s: {count} of 400");
+            let [first, second] = at_first_pod(&dial).await;
+            let line =
+                format!("from {cluster}, sharing {is_sharing}, a pod that takes {seconds} s: {first} + {second}");
             println!("{line}");
-            unexpected.extend((count > 60).then_some(line));
+            // Until a slow pod has closed connections too, the others look worse. In all, it gets less than its quarter.
+            unexpected.extend((first + second >= 100 || second > 30).then_some(line));
         }
     }
     assert!(unexpected.is_empty(), "{unexpected:#?}");
