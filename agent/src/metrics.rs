@@ -1,6 +1,8 @@
 //! Metrics for operators.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
 use prometheus_client::encoding::EncodeLabelSet;
@@ -15,7 +17,7 @@ use crate::imports::FactRefusal;
 struct RefusalLabels {
     /// `bundle`: its root certificates; `gateways`; `export`: a service; `scope`.
     kind: &'static str,
-    /// The cluster that it claims to come from.
+    /// The cluster that it claims to come from; `other` after the first 256.
     cluster: String,
     /// `malformed`; `misfiled`: under another name than its own; `trust-domain`: claims one that is not its own; `moved`: to
     /// another trust domain; `unknown-cluster`: without an accepted bundle; `not-accepted`: needs `trust accept`; `signature`;
@@ -27,6 +29,8 @@ struct RefusalLabels {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Metrics {
     refused: Family<RefusalLabels, Counter>,
+    /// The clusters that have series in `refused`.
+    refused_clusters: Arc<Mutex<BTreeSet<String>>>,
     revision: Gauge<u64, AtomicU64>,
     hub_revision: Gauge<u64, AtomicU64>,
     hub_connected: Gauge,
@@ -45,6 +49,7 @@ pub(crate) struct Metrics {
 impl Metrics {
     pub(crate) fn register(registry: &telemetry::Registry) -> Self {
         Self {
+            refused_clusters: Arc::default(),
             refused: registry
                 .make("isthmus_agent_refused_facts", "Signed facts from other clusters that were rejected"),
             revision: registry.make("isthmus_agent_revision", "Revision of the snapshot served to proxies"),
@@ -77,11 +82,15 @@ impl Metrics {
     }
 
     pub(crate) fn refused(&self, refusal: &FactRefusal) {
-        let labels = RefusalLabels {
-            kind: refusal.kind.as_str(),
-            cluster: refusal.cluster.clone(),
-            reason: refusal.reason.as_str(),
-        };
+        const CLUSTERS_MAX: usize = 256;
+
+        let mut clusters = self.refused_clusters.lock().unwrap_or_else(PoisonError::into_inner);
+        if clusters.len() < CLUSTERS_MAX {
+            clusters.insert(refusal.cluster.clone());
+        }
+        let cluster = if clusters.contains(&refusal.cluster) { refusal.cluster.clone() } else { "other".to_owned() };
+
+        let labels = RefusalLabels { kind: refusal.kind.as_str(), cluster, reason: refusal.reason.as_str() };
         self.refused.get_or_create(&labels).inc();
     }
 

@@ -86,6 +86,7 @@ impl Paths {
             let current = Arc::clone(&view.borrow());
             let members: BTreeSet<_> = current.clusters.values().map(|cluster| &cluster.trust_domain).collect();
             self.context.holders.retain(|cluster| members.contains(cluster));
+            self.context.metrics.forget_deleted(&current);
             tokio::select! {
                 () = ended.cancelled() => break,
                 changed = view.changed() => if changed.is_err() { break },

@@ -2,6 +2,7 @@
 
 pub(crate) mod flow_bytes;
 pub(crate) mod flow_record;
+mod flow_series;
 pub(crate) mod lane_meter;
 pub(crate) mod metrics;
 pub(crate) mod path_traffic;

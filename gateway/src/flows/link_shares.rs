@@ -16,7 +16,7 @@ pub(crate) struct Links {
     streams: usize,
     /// The direction of the bytes that come over the link.
     received: Direction,
-    /// Only clusters of the mesh get an entry, and one without flows is small.
+    /// An entry without flows is removed when another cluster needs one.
     by_cluster: Mutex<BTreeMap<ClusterName, Shares>>,
 }
 
@@ -35,6 +35,9 @@ impl Links {
     /// Charges a flow to or from a cluster to the workload that opened it.
     pub(crate) fn admit(&self, cluster: &ClusterName, client: &SpiffeId) -> Result<TunnelShare, (Denial, String)> {
         let mut links = self.by_cluster.lock().unwrap_or_else(PoisonError::into_inner);
+        if !links.contains_key(cluster) {
+            links.retain(|_, link| link.is_in_use());
+        }
         let link = links.entry(cluster.clone()).or_insert_with(|| self.process.for_link(self.streams)).clone();
         drop(links);
         let open = |shares: &Shares| {

@@ -153,7 +153,7 @@ impl FlowRecord {
             let peer_cluster = self.cluster.clone();
             let service = self.label.clone();
             let labels = ByteLabels { direction: self.direction, peer_cluster, service, kind };
-            ByteCount::new(metrics.bytes.get_or_create_owned(&labels))
+            ByteCount::new(metrics.bytes.counter(&labels))
         });
         self.counts = Some([request.clone(), response.clone()]);
         match self.direction {
@@ -179,7 +179,7 @@ impl FlowRecord {
         self.duration_ms = u64::try_from(self.begun.elapsed().as_millis()).unwrap_or(u64::MAX);
         metrics
             .streams
-            .get_or_create(&StreamLabels {
+            .counter(&StreamLabels {
                 direction: self.direction,
                 peer_cluster: self.cluster.clone(),
                 service: self.label.clone(),

@@ -2,12 +2,15 @@
 
 use std::sync::atomic::AtomicU64;
 
+use mesh::model::{ClusterName, ServiceName, View};
 use mesh::transport::Transport;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use telemetry::Registry;
+
+use super::flow_series::FlowSeries;
 
 /// Labels of flows.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -163,8 +166,8 @@ pub(crate) struct PathCounters {
 /// All metrics; clones share them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Metrics {
-    pub(crate) streams: Family<StreamLabels, Counter>,
-    pub(crate) bytes: Family<ByteLabels, Counter>,
+    pub(crate) streams: FlowSeries<StreamLabels>,
+    pub(crate) bytes: FlowSeries<ByteLabels>,
     pub(crate) paths: Family<StateLabels, Gauge>,
     pub(crate) rtt: Family<PathLabels, Gauge<f64, AtomicU64>>,
     sent_packets: Family<PathLabels, Counter>,
@@ -191,8 +194,10 @@ impl Metrics {
     pub(crate) fn register(registry: &Registry) -> Self {
         let buffers = "1 if the kernel granted less than the gateway requested for each UDP buffer: raise net.core.rmem_max and net.core.wmem_max";
         Self {
-            streams: registry.make("isthmus_gateway_streams", "Completed flows"),
-            bytes: registry.make("isthmus_gateway_bytes", "Bytes carried by flows, counted as they pass"),
+            streams: FlowSeries::new(registry.make("isthmus_gateway_streams", "Completed flows")),
+            bytes: FlowSeries::new(
+                registry.make("isthmus_gateway_bytes", "Bytes carried by flows, counted as they pass"),
+            ),
             paths: registry.make("isthmus_gateway_paths", "1 for the current state of the path"),
             rtt: registry.make("isthmus_gateway_path_rtt_seconds", "Smoothed round-trip time of a path"),
             sent_packets: registry.make("isthmus_gateway_path_sent_packets", "QUIC packets sent on a path"),
@@ -233,6 +238,20 @@ impl Metrics {
             datagrams: registry.make("isthmus_gateway_datagrams", "Datagrams of UDP flows between clusters"),
             lanes: LaneMetrics::register(registry),
         }
+    }
+
+    /// Removes the series of flows whose cluster or service has left the view, if there are many.
+    pub(crate) fn forget_deleted(&self, view: &View) {
+        let is_current = |cluster: &str, service: &str| {
+            let has_cluster =
+                cluster == "unknown" || cluster.parse().is_ok_and(|it: ClusterName| view.clusters.contains_key(&it));
+            let has_service =
+                service == "unknown" || service.parse().is_ok_and(|it: ServiceName| view.services.contains_key(&it));
+            has_cluster && has_service
+        };
+
+        self.streams.sweep(|it| is_current(&it.peer_cluster, &it.service));
+        self.bytes.sweep(|it| is_current(&it.peer_cluster, &it.service));
     }
 
     /// Counts one refused connection.

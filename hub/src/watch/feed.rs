@@ -51,7 +51,11 @@ impl Feed {
 
     /// Signals when there may be news for the viewer.
     pub(super) fn subscribe(&self, viewer: Viewer) -> watch::Receiver<()> {
-        self.signals.lock().unwrap_or_else(PoisonError::into_inner).entry(viewer).or_default().subscribe()
+        let mut signals = self.signals.lock().unwrap_or_else(PoisonError::into_inner);
+        if !signals.contains_key(&viewer) {
+            signals.retain(|_, signal| !signal.is_closed());
+        }
+        signals.entry(viewer).or_default().subscribe()
     }
 
     /// Takes over all that the replica has applied.

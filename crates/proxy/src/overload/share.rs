@@ -223,6 +223,11 @@ impl Shares {
         Self::new(Cost { bytes: u64::MAX, handles: streams as u64 }, Resource::Streams, report)
     }
 
+    /// Whether a flow is charged to it, or a clone exists.
+    pub fn is_in_use(&self) -> bool {
+        self.0.as_ref().is_some_and(|account| Arc::strong_count(account) > 1)
+    }
+
     /// Charges a new flow to its source.
     pub fn open(&self, source: Source, cost: Cost) -> Result<Share, OverShare> {
         let share = Share::default();

@@ -318,6 +318,7 @@ impl Finder {
             "Counter" => ("counter", Vec::new()),
             "Gauge" => ("gauge", Vec::new()),
             "Histogram" => ("histogram", Vec::new()),
+            "FlowSeries" => ("counter", self.labels(arguments[0])),
             "Info" => ("info", self.labels(arguments[0])),
             "Family" | "Table" => (self.kind(arguments[1]).0, self.labels(arguments[0])),
             other => panic!("{other} is not a metric"),

@@ -97,7 +97,11 @@ impl<K: Ord + Clone> Outliers<K> {
     ) -> Option<Detector> {
         self.advance(rules, now);
         if self.endpoints.len() >= REMEMBERED_MAX && !self.endpoints.contains_key(key) {
-            return None;
+            // A pod whose last answer was an error stays here after it is deleted. Ejections end by themselves.
+            self.endpoints.retain(|_, endpoint| endpoint.ejection_multiplier > 0);
+            if self.endpoints.len() >= REMEMBERED_MAX {
+                return None;
+            }
         }
         let endpoint = self.endpoints.entry(key.clone()).or_default();
         endpoint.count(rules, outcome);
@@ -250,6 +254,14 @@ mod tests {
 
     fn rules() -> OutlierDetection {
         OutlierDetection { max_ejection_percent: 100, ..OutlierDetection::default() }
+    }
+
+    #[test]
+    fn pods_that_were_deleted_after_an_error_do_not_keep_another_from_being_ejected() {
+        let (mut outliers, now) = (Outliers::default(), Instant::now());
+        let mut fail = |pod| outliers.observe(&rules(), &pod, Outcome::Answered(503), 3, now);
+        assert!((0..REMEMBERED_MAX).all(|pod| fail(pod).is_none()));
+        assert!((0..5).any(|_| fail(REMEMBERED_MAX).is_some()));
     }
 
     /// Feeds outcomes to endpoint 0 of `total` and returns after how many it was ejected.
