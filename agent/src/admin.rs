@@ -20,6 +20,7 @@ use admin_api::view::MeshIdentity;
 use config::{Finding, FindingSet, LocalCluster, Severity};
 use discovery::Kind;
 use discovery::server::{ConnectedClients, Snapshot};
+use hub_client::OwnInstance;
 use mesh::CollectTree as _;
 use mesh::model::{LocalGateway, Service, virtual_ports};
 use prost::Message;
@@ -28,7 +29,6 @@ use tokio::sync::watch;
 
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::{HubMirror, RemoteFacts};
-use crate::instance::OwnInstance;
 use crate::kubernetes::status::InForce;
 use crate::kubernetes::watch::Objects;
 use crate::leadership::Leadership;
@@ -120,10 +120,10 @@ impl DebugState {
         Membership {
             scopes_in_effect: scopes.chain(record.scope_record().map(|it| (cluster, it))).collect_tree(),
             witness: listed.and_then(|it| it.witness.clone()),
-            is_contested: own.is_contested(),
-            is_holder_stalled: listed.is_some_and(|it| it.is_waiting && it.witness.is_none()),
+            is_contested: false,
+            is_holder_stalled: false,
             instance: own.instance.id,
-            standing: own.standing,
+            standing: crate::instance::describe(own.standing),
             holder: record.holder.as_ref().map(ToString::to_string),
             copies: record.copies().map(ToString::to_string).collect(),
             scope: record.restriction(),

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use crate::work::{and_free_memory, pause_until};
 use config::{FindingSet, LostObject};
 use discovery::server::Snapshot;
+use hub_client::{Fence, OwnInstance};
 use identity::bootstrap::RegistrationRecord;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, MeshId, MeshInfo};
@@ -18,7 +19,6 @@ use tokio_util::sync::CancellationToken;
 use crate::compile::{Compiler, LeavingPods, Sources, WorkloadRegistration};
 use crate::exports::ExportedConfigs;
 use crate::facts::{RemoteFacts, now_ms};
-use crate::instance::{Fence, OwnInstance};
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
@@ -167,7 +167,7 @@ impl Publisher {
     }
 
     fn fence(&self) -> Fence {
-        self.own.borrow().fence(tokio::time::Instant::now())
+        self.own.borrow().fence(tokio::time::Instant::now().into_std())
     }
 
     fn sources(
@@ -183,7 +183,7 @@ impl Publisher {
                 roots: authority.roots(),
                 bundle_serial: authority.serial,
                 evacuation: None,
-                tenure: None,
+                tenure: mesh::model::Tenure::Untracked,
             },
             content: Arc::clone(content),
             connectivity: self.connectivity.clone(),

@@ -16,7 +16,7 @@ fuzz_target!(|text: &str| {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let imported = BTreeMap::new();
     let _compiled =

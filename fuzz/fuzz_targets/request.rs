@@ -29,7 +29,7 @@ fn world() -> &'static World {
             roots: Vec::new(),
             bundle_serial: 1,
             evacuation: None,
-            tenure: None,
+            tenure: mesh::model::Tenure::Untracked,
         };
         let imported = BTreeMap::new();
         let input = config::Input { manifests: &manifests, local: &local, mesh: &info, imported: &imported };

@@ -27,7 +27,6 @@ pub(crate) struct Caller {
     pub(crate) peer: Arc<PeerIdentity>,
     /// The instance of an agent that reports one.
     pub(crate) instance: Option<String>,
-    uptime: Option<hub_client::Uptime>,
     permission: Permission,
 }
 
@@ -70,10 +69,8 @@ impl Node {
         let operator = Operator::of(&peer.id, &self.inner.mesh);
         let instance = request.metadata().get(hub_client::INSTANCE_HEADER);
         let instance = instance.map(|id| instance_id(id.to_str().unwrap_or_default())).transpose()?;
-        let uptime = request.metadata().get(hub_client::UPTIME_HEADER);
-        let uptime = uptime.and_then(|it| hub_client::Uptime::from_header(it.to_str().ok()?));
         let role = self.role_of(request)?;
-        let caller = Caller { id: peer.id.clone(), role, operator, peer, instance, uptime, permission };
+        let caller = Caller { id: peer.id.clone(), role, operator, peer, instance, permission };
         self.check(&caller).await?;
         Ok(caller)
     }
@@ -89,7 +86,7 @@ impl Node {
             (Role::Agent(cluster), Some(instance)) if self.tracks_instances() => Action::OfInstance {
                 cluster: cluster.clone(),
                 instance: instance.clone(),
-                uptime: caller.uptime.map(|it| (it.agent, it.ms)),
+                retired: hub_state::Retired::default(),
                 action: Box::new(action),
             },
             _ => action,

@@ -88,12 +88,7 @@ impl Hub for HubService {
         let request = request.into_inner();
         let version = negotiate(request.min_version, request.max_version)?;
         let renewal = match request.claim.filter(|_| self.node.tracks_instances()) {
-            Some(claim) => NodeRequest::Claim {
-                cluster: cluster.clone(),
-                reach: wire::members::reach(&claim),
-                claimant: wire::members::claimant(&claim),
-                claim: wire::members::claim(claim)?,
-            },
+            Some(claim) => NodeRequest::Claim(Box::new(wire::members::claim(cluster.clone(), claim)?)),
             None => NodeRequest::RenewLease { cluster: cluster.clone() },
         };
         let answer = self.node.consensus().execute(renewal).await?;

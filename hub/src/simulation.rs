@@ -4,11 +4,13 @@
 //! and TLS, and sled, which has threads and files of its own; a store that forgets and damages rows stands for it.
 //!
 //! `random.rs` runs the seeds, `scenarios.rs` the sequences that once went wrong; `invariants.rs` watches both.
+//! `fencing.rs` is a simulation of its own, with agents and gateways.
 
 mod clients;
 mod dice;
 mod disk;
 mod duplicates;
+mod fencing;
 mod files;
 mod invariants;
 mod nemesis;

@@ -127,7 +127,15 @@ pub(crate) fn single_cluster(manifests: Vec<Manifest>, others: &[Value]) -> Resu
 pub(crate) fn unnamed_mesh() -> Result<MeshInfo> {
     let (cluster, mesh_id) = (ClusterName::new("local")?, MeshId::new("local")?);
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
-    Ok(MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 0, evacuation: None, tenure: None })
+    Ok(MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 0,
+        evacuation: None,
+        tenure: mesh::model::Tenure::Untracked,
+    })
 }
 
 /// Every object of a directory source, with `newer` on top. A file that the agent rejects is left out, and is a finding.

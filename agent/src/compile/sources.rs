@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use config::Configured;
+use hub_client::Fence;
 use mesh::model::{ClusterName, Connectivity, MeshInfo, Namespace, Revocations, ServiceName};
 
 use crate::imports::AcceptedFacts;
-use crate::instance::Fence;
 use crate::listeners::ServicePortKey;
 use crate::source::Content;
 use crate::trust::peer_trust::PeerTrust;

@@ -81,7 +81,7 @@ impl ClusterFixture {
                 roots: vec![vec![1]],
                 bundle_serial: 1,
                 evacuation: None,
-                tenure: None,
+                tenure: mesh::model::Tenure::Untracked,
             },
             accepted: AcceptedFacts::default(),
             addresses: BTreeMap::new(),

@@ -21,7 +21,11 @@ pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     snapshot.insert(
         Kind::Mesh,
         MESH_NAME.to_owned(),
-        &api::discovery::Mesh { evacuation, tenure: inputs.sources.fence.tenure, ..(&inputs.sources.mesh).into() },
+        &api::discovery::Mesh {
+            evacuation,
+            tenure: inputs.sources.fence.tenure().into(),
+            ..(&inputs.sources.mesh).into()
+        },
     );
     add_gateways(snapshot, inputs);
     add_clusters(snapshot, inputs);
@@ -46,10 +50,10 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     let own = (&inputs.sources.mesh.cluster, &inputs.sources.connectivity);
     for ((name, member), other) in members.zip(&announced) {
         let mut peering = Peering::between(own, other, &announced);
-        peering.awaits_reverse &= !inputs.sources.fence.is_closed;
+        peering.awaits_reverse &= inputs.sources.fence.is_open();
         // Without gateways, proxies of all versions fail a call at once.
-        let reachable =
-            gateway_set(member).filter(|_| peering.reach != Reach::NoRelay && !inputs.sources.fence.is_isolated);
+        let reachable = gateway_set(member)
+            .filter(|_| peering.reach != Reach::NoRelay && inputs.sources.fence != hub_client::Fence::Isolated);
         let gateways = reachable.map(GatewaySet::all_gateways).unwrap_or_default();
         let cluster = RemoteCluster {
             name: name.clone(),
@@ -72,7 +76,7 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
 /// A fenced instance lets no member call it.
 fn rights(inputs: &Inputs<'_>, member: &AcceptedMember) -> Option<Scope> {
     let mut scope = member.scope.as_ref().map_or_else(Scope::unrestricted, |record| record.scope.clone());
-    if inputs.sources.fence.is_closed || !scope.allows_peer(&inputs.sources.mesh.cluster) {
+    if !inputs.sources.fence.is_open() || !scope.allows_peer(&inputs.sources.mesh.cluster) {
         scope.may_import = Default::default();
     }
     scope.restricts().then_some(scope)

@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use admin_api::agent::Standing;
 use api::hub::{ClusterQuota, TransactRequest};
-use hub_client::{HubClient, HubError};
+use hub_client::{HubClient, HubError, OwnInstance, Standing};
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, ServiceName};
 use rand::RngExt;
@@ -24,7 +23,6 @@ use super::signed_exports::{SignedExports, SignedExportsError};
 use super::{ExportChange, ExportedConfigs, name_of, plan_exports, relay_request};
 use crate::facts::{HubMirror, now_ms};
 use crate::hub::{BACKOFF, wait_for_retry};
-use crate::instance::OwnInstance;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::source::Content;

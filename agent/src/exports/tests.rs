@@ -301,7 +301,7 @@ spec: {hosts: [web], http: [{route: [{destination: {host: web}, weight: 90}, {de
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let content = Arc::new(Content::of(&files, &mesh.trust_domain));
     let compiler = Compiler::new(Sources::new(mesh, Arc::clone(&content)), &mut |_| BTreeMap::new());

@@ -4,9 +4,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use admin_api::agent::Standing;
 use api::hub::{InstanceClaim, RenewLeaseResponse};
-use hub_client::{HubClient, Uptime};
+use hub_client::{HubClient, OwnInstance, Standing};
 use mesh::model::ClusterName;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -14,7 +13,6 @@ use tokio::time::Instant;
 use super::retry::{BACKOFF, reset_backoff_if_unreachable, wait_for_retry};
 use super::{Cadence, lineage};
 use crate::facts::HubMirror;
-use crate::instance::OwnInstance;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state;
@@ -45,23 +43,22 @@ pub(crate) struct LeaseKeeper {
     pub(crate) shortfall: Shortfall,
     pub(crate) reach: watch::Receiver<GatewayReach>,
     pub(crate) leadership: Leadership,
-    /// False for an agent with a data directory. It never runs beside its successor, so that one must not wait for it.
-    pub(crate) has_replicas: bool,
+    pub(crate) mark_interval: Duration,
     pub(crate) metrics: Metrics,
 }
 
 impl LeaseKeeper {
     /// Separate loops, so that a store that hangs costs no lease.
     pub(super) async fn run(&self, client: &HubClient) {
-        let marks = lineage::keep(&self.lineage_path, &self.own, self.leadership.clone());
+        let marks = lineage::keep(&self.lineage_path, self.mark_interval, &self.own, self.leadership.clone());
         tokio::join!(self.renew(client), self.store_verdicts(), marks);
     }
 
     async fn renew(&self, client: &HubClient) {
         let mut backoff = BACKOFF;
         let mut is_late = false;
-        let mut is_new = self.has_replicas;
-        let process = (rand::random(), Instant::now());
+        let agent = rand::random();
+
         loop {
             let mirror = self.mirror.borrow().clone();
             let own = self.own.borrow().clone();
@@ -72,23 +69,9 @@ impl LeaseKeeper {
             };
             let is_prompt = !is_late && matches!(own.standing, Standing::Unknown | Standing::Waiting);
             let caller = if is_prompt { client.clone().with_deadline(PROMPT_DEADLINE) } else { client.clone() };
-            is_new &= self.writer.borrow().is_none();
-            let now = Instant::now().into_std();
-            let reached = self.reach.borrow().reached(now);
-            let gateways = if is_new { self.reach.borrow().own_gateways(now) } else { Vec::new() };
-            let clock = self.clock(process, &own.instance.id);
-            let Uptime { agent, ms: uptime_ms } = clock();
-            let claim = InstanceClaim {
-                reached,
-                is_new,
-                gateways,
-                agent,
-                uptime_ms,
-                has_replicas: self.has_replicas,
-                passed_over_tenure: self.reach.borrow().passed_over_tenure(now),
-                leads: self.leadership.leads(),
-                ..own.claim(shortfall, is_late)
-            };
+            let reached = self.reach.borrow().reached(Instant::now().into_std());
+            let claim = InstanceClaim { reached, agent, ..own.claim(shortfall, is_late) };
+
             let renewed = caller.claim_lease(Some(claim)).await;
             self.answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
             match renewed {
@@ -96,16 +79,13 @@ impl LeaseKeeper {
                 Ok(_) if own.lineage != self.own.borrow().lineage => {}
                 Ok(response) => {
                     backoff.reset();
-                    let interval = self.handle_answer(&response, client.clone().with_clock(clock));
+                    let interval = self.handle_answer(&response, client.clone());
                     // A handover must not wait for the next renewal.
                     let holder = |mirror: &Option<Arc<HubMirror>>| mirror.as_ref()?.member(&self.cluster)?.holder;
                     let known = holder(&mirror);
                     let mut mirrors = self.mirror.clone();
-                    let mut changes = self.own.subscribe();
                     tokio::select! {
                         _ = mirrors.wait_for(|it| holder(it) != known) => {}
-                        // Another agent may wait until the hub has seen the new mark here.
-                        _ = changes.wait_for(|it| self.has_replicas && it.lineage != own.lineage) => {}
                         () = tokio::time::sleep(interval) => {}
                     }
                 }
@@ -120,20 +100,11 @@ impl LeaseKeeper {
         }
     }
 
-    /// The agents of a machine follow each other, so they share one number and one clock, on which a clone is behind.
-    fn clock(&self, (agent, started_at): (u64, Instant), instance: &str) -> hub_client::Clock {
-        if self.has_replicas {
-            return Arc::new(move || Uptime { agent, ms: started_at.elapsed().as_millis() as u64 });
-        }
-        let agent = u64::from_str_radix(instance, 16).unwrap_or(agent);
-        Arc::new(move || Uptime { agent, ms: telemetry::machine_uptime().map_or(0, |it| it.as_millis() as u64) })
-    }
-
     /// Returns the time until the next renewal.
     fn handle_answer(&self, response: &RenewLeaseResponse, client: HubClient) -> Duration {
         let mut next = self.own.borrow().clone();
         let before = next.standing;
-        next.handle_answer(response, Instant::now());
+        next.handle_answer(response, Instant::now().into_std());
         let standing = next.standing;
         if standing == Standing::Fenced && before != standing {
             let hint = "stop this instance, or run `hubctl cluster handover`";
@@ -143,10 +114,10 @@ impl LeaseKeeper {
                 "this instance is fenced, because another has the cluster's name"
             );
         }
-        if response.is_outdated && !self.has_replicas {
-            tracing::warn!("the hub has seen newer state of this member, so this copy from a snapshot takes a new ID");
-        }
-        if next.is_overdue && !self.own.borrow().is_overdue {
+        if standing == Standing::Waiting
+            && next.why_unpublished().is_some()
+            && self.own.borrow().why_unpublished().is_none()
+        {
             tracing::warn!(why = next.why_unpublished(), "this agent publishes nothing");
         }
         let writer = next.may_publish().then(|| client.with_instance(&next.instance.id));
@@ -155,7 +126,7 @@ impl LeaseKeeper {
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));
         self.metrics.renewed(record.map_or(0, |it| it.copies().count()));
         let ttl = if response.ttl_ms > 0 { Duration::from_millis(response.ttl_ms) } else { DEFAULT_TTL };
-        if response.standing() == api::hub::Standing::Waiting || response.awaits_mark {
+        if response.standing() == api::hub::Standing::Waiting {
             SHORT_INTERVAL.min(ttl / 3)
         } else {
             self.cadence.renewal(ttl)

@@ -8,13 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::hub::{HubRoots, SyncRootsRequest};
-use hub_client::{HubClient, HubError, MemberFile, MemberFileError, unix_ms};
+use hub_client::{HubClient, HubError, MemberFile, MemberFileError, OwnInstance, unix_ms};
 use identity::{Svid, TrustBundles, root_hash};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::Cadence;
-use crate::instance::OwnInstance;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::state::{self, StateError};

@@ -5,14 +5,13 @@ use std::sync::Arc;
 
 use config::{FindingSet, LocalCluster};
 use discovery::server::Snapshot;
-use hub_client::HubClient;
+use hub_client::{HubClient, OwnInstance};
 use tokio::sync::watch;
 
 use super::restored::RestoredState;
 use crate::exports::ExportedConfigs;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::{HubMirror, RemoteFacts};
-use crate::instance::OwnInstance;
 use crate::kubernetes::status::InForce;
 use crate::source::{Content, ContentSenders, Files};
 use crate::trust::peer_trust::PeerTrust;

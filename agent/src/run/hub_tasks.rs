@@ -11,7 +11,6 @@ use crate::exports::reconcile::Exporter;
 use crate::exports::shortfall::shortfall;
 use crate::facts::Importer;
 use crate::hub::{Cadence, HubConnector, LeaseKeeper};
-use crate::instance::Verdict;
 use crate::traffic::GatewayReach;
 
 /// Starts the importer, the exporter and the connector. The returned channel says whether the hub responds.
@@ -56,7 +55,7 @@ pub(super) fn start(
     let lease = LeaseKeeper {
         cluster: config.cluster.clone(),
         cadence: if config.connectivity.outbound_only { Cadence::Sparing } else { Cadence::Normal },
-        verdict_path: Verdict::path(&config.data_dir),
+        verdict_path: hub_client::Verdict::path(&config.data_dir),
         lineage_path: hub_client::Lineage::path(&config.data_dir),
         own: senders.own,
         writer: senders.client,
@@ -68,7 +67,10 @@ pub(super) fn start(
             shortfall(&own, hub)
         }),
         leadership: leadership.clone(),
-        has_replicas: wiring.cluster.is_some(),
+        mark_interval: match wiring.cluster {
+            Some(_) => hub_client::Lineage::MARK_INTERVAL,
+            None => hub_client::Lineage::MARK_INTERVAL_IN_DIRECTORY,
+        },
         metrics: metrics.clone(),
     };
     let connector = HubConnector {

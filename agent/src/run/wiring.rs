@@ -11,7 +11,6 @@ use super::channels::{self, Receivers, Senders};
 use super::error::RunError;
 use super::restored::{Allocators, RestoredState, load_ca, mesh_id};
 use crate::config::Config;
-use crate::instance::{OwnInstance, Verdict};
 use crate::kubernetes::start::Cluster;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
@@ -64,8 +63,7 @@ impl<'a> Wiring<'a> {
         let credentials = own_svid::credentials(&authority, config.svid_ttl, &stop).map_err(RunError::Own)?;
         let svid = credentials.watch_svid();
         let instance = cluster.map_or_else(|| hub_client::instance_in_directory(&config.data_dir), Cluster::instance);
-        let lineage = crate::state::read(&hub_client::Lineage::path(&config.data_dir))?.unwrap_or_default();
-        let own = OwnInstance::new(instance, lineage, crate::state::read(&Verdict::path(&config.data_dir))?);
+        let own = crate::instance::load(instance, &config.data_dir)?;
         let (senders, receivers) = channels::open(restored, own);
         let trust_domain = ca.trust_domain().clone();
         let wiring =

@@ -22,19 +22,9 @@ impl GatewayReach {
     pub(crate) fn reached(&self, now: Instant) -> BTreeMap<String, Reached> {
         let mut all = BTreeMap::<String, Reached>::new();
         for (cluster, reached) in self.current(now).flat_map(|it| &it.reached) {
-            all.entry(cluster.clone()).or_default().add(reached.tenure, &reached.processes);
+            all.entry(cluster.clone()).or_default().add(reached.tenure);
         }
         all
-    }
-
-    /// The processes that send the reports.
-    pub(crate) fn own_gateways(&self, now: Instant) -> Vec<u32> {
-        self.current(now).map(|it| it.process).collect()
-    }
-
-    /// The tenure with which other members pass over all gateways, or 0.
-    pub(crate) fn passed_over_tenure(&self, now: Instant) -> u64 {
-        self.current(now).map(|it| it.passed_over_tenure).min().unwrap_or(0)
     }
 
     fn current(&self, now: Instant) -> impl Iterator<Item = &Reach> {
@@ -51,21 +41,13 @@ mod tests {
         let now = Instant::now();
         let interval = Duration::from_secs(5);
         let mut reach = GatewayReach::default();
-        for (process, tenure, expected) in [
-            (1, Some(9), (9, vec![11])),
-            (2, Some(9), (9, vec![11, 12])),
-            (2, Some(7), (9, vec![11])),
-            (1, None, (7, vec![12])),
-        ] {
-            let reached = tenure.map(|tenure| ("west".to_owned(), Reached { tenure, processes: vec![10 + process] }));
-            let (gateway, reached) = (process.to_string(), reached.into_iter().collect());
-            let report = Reach { gateway, reached, process, passed_over_tenure: u64::from(process - 1) * 9 };
+        for (gateway, tenure, expected) in [("a", Some(9), 9), ("b", Some(9), 9), ("b", Some(7), 9), ("a", None, 7)] {
+            let reached = tenure.map(|tenure| ("west".to_owned(), Reached { tenure, ..Reached::default() }));
+            let report =
+                Reach { gateway: gateway.to_owned(), reached: reached.into_iter().collect(), ..Reach::default() };
             reach.handle_report(report, interval, now);
-            let Reached { tenure, processes } = reach.reached(now + 2 * interval).remove("west").unwrap();
-            assert_eq!((tenure, processes), expected);
+            assert_eq!(reach.reached(now + 2 * interval)["west"].tenure, expected);
         }
-        assert_eq!(reach.own_gateways(now), [2, 1]);
-        assert_eq!(reach.passed_over_tenure(now), 0, "one gateway gets flows");
         assert!(reach.reached(now + 3 * interval).is_empty());
     }
 }

@@ -255,6 +255,7 @@ pub struct InstanceClaim {
     pub previous_id: ::prost::alloc::string::String,
     #[prost(bool, tag = "3")]
     pub was_fenced: bool,
+    /// The tenure in that answer.
     #[prost(uint64, tag = "4")]
     pub held_since_ms: u64,
     /// As in FencedInstance.
@@ -269,7 +270,7 @@ pub struct InstanceClaim {
         ::prost::alloc::string::String,
         super::super::traffic::v1::Reached,
     >,
-    /// Tells the agents of one instance apart. Outside Kubernetes, an agent has the number of its predecessor.
+    /// A random number, which tells the reports of the agents of one instance apart.
     #[prost(fixed64, tag = "8")]
     pub agent: u64,
     /// How often the instance has marked its stored state, and when it last did. A snapshot of it falls behind.
@@ -277,21 +278,17 @@ pub struct InstanceClaim {
     pub mark_count: u64,
     #[prost(fixed64, tag = "10")]
     pub marked_at_ns: u64,
-    /// How long the agent has run, or outside Kubernetes its machine. A clone of its memory reports less.
+    /// Only 0.5.0 sends and reads the remaining fields.
     #[prost(uint64, tag = "11")]
     pub uptime_ms: u64,
-    /// It holds the Lease on Kubernetes.
     #[prost(bool, tag = "12")]
     pub leads: bool,
-    /// The hub has not yet let this agent publish. It then lists the processes of the gateways that report to it.
     #[prost(bool, tag = "13")]
     pub is_new: bool,
     #[prost(fixed32, repeated, tag = "14")]
     pub gateways: ::prost::alloc::vec::Vec<u32>,
-    /// It runs on Kubernetes.
     #[prost(bool, tag = "15")]
     pub has_replicas: bool,
-    /// As in isthmus.traffic.v1.Reach, if all gateways that report to it agree.
     #[prost(uint64, tag = "16")]
     pub passed_over_tenure: u64,
 }
@@ -309,16 +306,15 @@ pub struct RenewLeaseResponse {
     /// The lease was renewed unless the instance is waiting or fenced.
     #[prost(enumeration = "Standing", tag = "5")]
     pub standing: i32,
-    /// When the name last changed hands, in Unix milliseconds.
+    /// The tenure: when the name last changed hands, in Unix milliseconds.
     #[prost(uint64, tag = "6")]
     pub held_since_ms: u64,
-    /// The claim was ignored, because the instance has shown a later mark or uptime.
+    /// The claim was ignored, because the instance has shown a later mark.
     #[prost(bool, tag = "7")]
     pub is_outdated: bool,
-    /// A new agent has the instance's id. The leading agent stores a mark now, which the agent of a snapshot cannot read.
+    /// Only 0.5.0 sends and reads the remaining fields.
     #[prost(bool, tag = "8")]
     pub is_mark_due: bool,
-    /// This is that new agent. It publishes nothing until it has read the mark.
     #[prost(bool, tag = "9")]
     pub awaits_mark: bool,
 }

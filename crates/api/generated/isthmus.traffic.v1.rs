@@ -18,10 +18,10 @@ pub struct Reach {
         ::prost::alloc::string::String,
         Reached,
     >,
-    /// The gateway's own process, as in Reached.
+    /// The low half of the gateway's random number. An agent of 0.5.0 needs it to recognise its own gateways.
     #[prost(fixed32, tag = "3")]
     pub process: u32,
-    /// Its own tenure, if every gateway that it dials sends the flows to another process of its name. Otherwise 0.
+    /// Only 0.5.0 sends and reads it.
     #[prost(uint64, tag = "4")]
     pub passed_over_tenure: u64,
 }
@@ -30,7 +30,7 @@ pub struct Reach {
 pub struct Reached {
     #[prost(uint64, tag = "1")]
     pub tenure: u64,
-    /// The low half of the random number of each of its gateways that answers.
+    /// Only 0.5.0 sends and reads it.
     #[prost(fixed32, repeated, tag = "2")]
     pub processes: ::prost::alloc::vec::Vec<u32>,
 }

@@ -51,7 +51,7 @@ fn cluster() -> (Vec<Manifest>, LocalCluster, MeshInfo) {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     (manifests, local, mesh)
 }

@@ -25,7 +25,7 @@ use tonic::{Request, Response, Status};
 
 use crate::connection;
 use crate::error::{HubError, certificate_rejection, is_retriable};
-use crate::instance::{Clock, INSTANCE_HEADER, UPTIME_HEADER};
+use crate::instance::INSTANCE_HEADER;
 use crate::nodes::{Node, Nodes};
 
 /// A call is retried for this long: longer than an election takes.
@@ -44,7 +44,6 @@ pub struct HubClient {
     /// How long one call is retried.
     deadline: Duration,
     instance: Option<AsciiMetadataValue>,
-    clock: Option<Clock>,
 }
 
 struct Inner {
@@ -64,7 +63,7 @@ impl HubClient {
     ) -> Result<Self, HubError> {
         let nodes = Nodes::new(Vec::new());
         let inner = Arc::new(Inner { credentials, hub_trust_domain, nodes: Mutex::new(nodes) });
-        let client = Self { inner, deadline: DEADLINE, instance: None, clock: None };
+        let client = Self { inner, deadline: DEADLINE, instance: None };
         client.set_addresses(addresses)?;
         Ok(client)
     }
@@ -84,21 +83,11 @@ impl HubClient {
         self
     }
 
-    /// The same client for one agent. The hub refuses the writes of a clone of its memory.
-    #[must_use]
-    pub fn with_clock(mut self, clock: Clock) -> Self {
-        self.clock = Some(clock);
-        self
-    }
-
     /// A request that changes what the hub knows of the calling member.
     pub(crate) fn of_instance<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         if let Some(id) = &self.instance {
             request.metadata_mut().insert(INSTANCE_HEADER, id.clone());
-        }
-        if let Some(uptime) = self.clock.as_ref().and_then(|clock| clock().to_header().parse().ok()) {
-            request.metadata_mut().insert(UPTIME_HEADER, uptime);
         }
         request
     }

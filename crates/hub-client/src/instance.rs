@@ -1,40 +1,16 @@
 //! Tells an installation of a member from its copies, by what no backup and no disk image contains (ADR 42).
 
+mod own;
+
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::time::Duration;
 
 use api::hub::Instance;
+pub use own::{Fence, OwnInstance, Standing, Verdict};
 use serde::{Deserialize, Serialize};
 
 /// The gRPC metadata in which a member's calls name its instance.
 pub const INSTANCE_HEADER: &str = "isthmus-instance";
-
-/// The gRPC metadata in which an agent's writes carry its [`Uptime`].
-pub const UPTIME_HEADER: &str = "isthmus-uptime";
-
-/// A reading of an agent's clock, as in [`api::hub::InstanceClaim`]. A clone of the agent's memory is behind.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Uptime {
-    /// Whose clock it is.
-    pub agent: u64,
-    /// It only grows.
-    pub ms: u64,
-}
-
-/// Reads an agent's clock.
-pub type Clock = Arc<dyn Fn() -> Uptime + Send + Sync>;
-
-impl Uptime {
-    pub(crate) fn to_header(self) -> String {
-        format!("{}/{}", self.agent, self.ms)
-    }
-
-    /// Parses the value of [`UPTIME_HEADER`].
-    pub fn from_header(value: &str) -> Option<Self> {
-        let (agent, ms) = value.split_once('/')?;
-        Some(Self { agent: agent.parse().ok()?, ms: ms.parse().ok()? })
-    }
-}
 
 /// Tells an instance from a snapshot of its etcd or memory, which has the same surroundings.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +24,11 @@ pub struct Lineage {
 }
 
 impl Lineage {
+    /// How often a cluster on Kubernetes stores a mark.
+    pub const MARK_INTERVAL: Duration = Duration::from_secs(60);
+    /// The same for a data directory. Only a clone of its machine's memory has its ID, and its disk may be an SD card.
+    pub const MARK_INTERVAL_IN_DIRECTORY: Duration = Duration::from_secs(3600);
+
     /// Where the agent stores it.
     pub fn path(data_dir: &Path) -> PathBuf {
         data_dir.join("state/lineage.json")
@@ -56,7 +37,7 @@ impl Lineage {
     /// The instance with this lineage in these surroundings.
     pub fn instance(&self, surroundings: &Instance) -> Instance {
         let Some(branch) = self.branched_at_ns else { return surroundings.clone() };
-        let since = mesh::request::rfc3339(std::time::Duration::from_nanos(branch));
+        let since = mesh::request::rfc3339(Duration::from_nanos(branch));
         Instance {
             id: id_of(&format!("{}/{branch}", surroundings.id)),
             description: format!("{}, with a new ID since {since}", surroundings.description),

@@ -41,7 +41,7 @@ pub use init::{
     Advertised, InitError, InitRequest, Member, check_members, distinct, init, is_host_port, issue_node, issue_node_tls,
 };
 pub use instance::{
-    Clock, INSTANCE_HEADER, Lineage, UPTIME_HEADER, Uptime, instance_in_directory, instance_on_kubernetes,
+    Fence, INSTANCE_HEADER, Lineage, OwnInstance, Standing, Verdict, instance_in_directory, instance_on_kubernetes,
 };
 pub use join::{FIRST_BUNDLE_SERIAL, JoinConfig, JoinError, JoinOutcome, PreparedJoin, join, join_proof_message};
 pub use lifetime::{Expiry, NODE_TTL, unix_ms};

@@ -35,7 +35,7 @@ impl Mesh {
             roots: Vec::new(),
             bundle_serial: 1,
             evacuation: None,
-            tenure: None,
+            tenure: crate::model::Tenure::Untracked,
         };
         let gateway = LocalGateway {
             name: "gateway-1".into(),

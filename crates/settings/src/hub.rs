@@ -19,7 +19,7 @@ pub const SNAPSHOT_EVERY: u64 = 5000;
 pub const HEARTBEAT_INTERVAL_MS: u64 = 150;
 const ELECTION_TIMEOUT_MAX_MS: u64 = 20_000;
 /// The hub's latest feature level. A test of the hub keeps it current.
-pub const FEATURE_LEVEL_MAX: u32 = 4;
+pub const FEATURE_LEVEL_MAX: u32 = 5;
 
 /// The whole file.
 #[derive(Debug, Deserialize, JsonSchema)]

@@ -48,7 +48,6 @@ pub use exposition::Format;
 pub use listen::{bind_address, listen};
 pub use logging::{LOG_VARIABLE, init_logging, with_causes};
 pub use memory::{MEMORY_LIMIT_VARIABLE, MemoryLimit, return_free_memory};
-pub use process::machine_uptime;
 pub use readiness::{Readiness, ReadyBlock};
 pub use registry::{Registry, StreamedFamily};
 pub use scrape::MetricsText;

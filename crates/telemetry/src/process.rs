@@ -2,7 +2,6 @@
 
 use std::fmt;
 use std::fs;
-use std::time::Duration;
 
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric};
@@ -11,12 +10,6 @@ use prometheus_client::metrics::gauge::ConstGauge;
 
 /// Clock ticks a second in /proc: 100 on every Linux that we run on (`USER_HZ` is part of the kernel's ABI).
 const TICKS_PER_SECOND: f64 = 100.0;
-
-/// How long the kernel has run. A snapshot of the machine's memory continues where it was taken.
-pub fn machine_uptime() -> Option<Duration> {
-    let seconds = fs::read_to_string("/proc/uptime").ok()?.split(' ').next()?.parse().ok()?;
-    Duration::try_from_secs_f64(seconds).ok()
-}
 
 /// Reads the process' own numbers; one that cannot be read is left out.
 #[derive(Debug)]

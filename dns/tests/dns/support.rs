@@ -37,7 +37,7 @@ pub(crate) fn view(revision: u64, hosts: impl IntoIterator<Item = (ServiceName, 
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let hosts = hosts.into_iter().collect();
     Arc::new(View { revision, mesh: Some(Arc::new(mesh)), hosts, ..View::default() })

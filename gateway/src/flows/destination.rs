@@ -169,7 +169,7 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
                 lost_packets,
                 splices,
                 instance: context.instance,
-                tenure: context.current_view().tenure(),
+                tenure: context.current_view().tenure().into(),
                 link_rate: io.flows().link_rate().unwrap_or(0),
                 ..Accepted::default()
             };

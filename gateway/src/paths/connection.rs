@@ -42,7 +42,7 @@ pub(super) enum Origin {
 #[derive(Debug)]
 pub(super) struct RemoteDialler {
     pub(super) is_proxied: bool,
-    pub(super) tenure: Option<u64>,
+    pub(super) tenure: mesh::model::Tenure,
     pub(super) instance: u64,
     /// It gets no answers from this gateway, so its heartbeats are no sign of health.
     pub(super) is_unheard: AtomicBool,
@@ -70,7 +70,7 @@ pub(super) struct PeerReport {
     /// Differs after a restart; zero if it is unknown.
     pub(super) instance: u64,
     /// See [`mesh::model::MeshInfo::tenure`].
-    pub(super) tenure: Option<u64>,
+    pub(super) tenure: mesh::model::Tenure,
 }
 
 /// One live connection.

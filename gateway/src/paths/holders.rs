@@ -1,13 +1,13 @@
 //! Which instance of each cluster holds its name, as its gateways show it (ADR 42).
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
 
 use api::tunnel::ReverseHello;
-use mesh::model::TrustDomain;
+use mesh::model::{Tenure, TrustDomain};
 use mesh::timers::HOLDER_WAIT;
-use mesh::transport::{Greeting, Rivals, Transport};
+use mesh::transport::{Greeting, Rivals};
 
 /// A trust domain from TLS, and the name that a gateway claims.
 type GatewayName = (TrustDomain, String);
@@ -22,18 +22,21 @@ pub(crate) struct Holders {
 
 #[derive(Debug, Default)]
 struct State {
-    newest_tenures: BTreeMap<TrustDomain, u64>,
+    newest_tenures: BTreeMap<TrustDomain, Tenure>,
     rivals: BTreeMap<GatewayName, Rivals>,
+}
+
+impl State {
+    fn newest_tenure(&self, cluster: &TrustDomain) -> Tenure {
+        self.newest_tenures.get(cluster).copied().unwrap_or_default()
+    }
 }
 
 /// A reverse connection among those of its name, for as long as its heartbeats last.
 pub(super) struct Candidate<'a> {
     holders: &'a Holders,
     name: GatewayName,
-    greeting: Greeting,
-    greeted_at: Instant,
-    /// Set when it is admitted.
-    process: OnceLock<u64>,
+    process: u64,
 }
 
 impl Default for Holders {
@@ -50,20 +53,15 @@ fn own_place() -> u64 {
 }
 
 impl Holders {
-    /// How long this process has run.
-    pub(crate) fn uptime(&self) -> Duration {
-        self.started_at.elapsed()
-    }
-
-    pub(super) fn observe(&self, cluster: &TrustDomain, tenure: Option<u64>) {
+    pub(super) fn observe(&self, cluster: &TrustDomain, tenure: Tenure) {
         let mut state = self.state();
         let newest = state.newest_tenures.entry(cluster.clone()).or_default();
-        *newest = tenure.unwrap_or(0).max(*newest);
+        *newest = tenure.max(*newest);
     }
 
     /// Whether the name has gone to another instance than the one with this tenure.
-    pub(super) fn is_superseded(&self, cluster: &TrustDomain, tenure: Option<u64>) -> bool {
-        tenure.is_some() && tenure < self.state().newest_tenures.get(cluster).copied()
+    pub(super) fn is_superseded(&self, cluster: &TrustDomain, tenure: Tenure) -> bool {
+        !tenure.is_untracked() && tenure < self.state().newest_tenure(cluster)
     }
 
     /// Forgets the clusters that have left, whose names may be used again.
@@ -71,15 +69,13 @@ impl Holders {
         self.state().newest_tenures.retain(|cluster, _| is_member(cluster));
     }
 
-    pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello, transport: Transport) -> Candidate<'_> {
-        self.observe(cluster, hello.tenure);
+    pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello) -> Candidate<'_> {
+        let greeting = Greeting { process: hello.instance, tenure: hello.tenure.into(), place: hello.place };
+        self.observe(cluster, greeting.tenure);
+
         let name = (cluster.clone(), hello.gateway.clone());
-        let [uptime, machine_uptime] =
-            [hello.uptime_ms, hello.machine_uptime_ms].map(|it| it.map(Duration::from_millis));
-        let ReverseHello { instance: process, tenure, place, dial, .. } = *hello;
-        let is_tcp = transport == Transport::Tcp;
-        let greeting = Greeting { process, tenure, uptime, place, machine_uptime, dial, is_tcp };
-        Candidate { holders: self, name, greeting, greeted_at: Instant::now(), process: OnceLock::new() }
+        self.state().rivals.entry(name.clone()).or_default().arrive(greeting, Instant::now());
+        Candidate { holders: self, name, process: greeting.process }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -90,28 +86,27 @@ impl Holders {
 impl Candidate<'_> {
     pub(super) fn try_choose(&self) -> bool {
         let mut state = self.holders.state();
-        let newest = state.newest_tenures.get(&self.name.0).copied().unwrap_or(0);
-        let rivals = state.rivals.entry(self.name.clone()).or_default();
-        let now = Instant::now();
-        let admitted = self.process.get().copied().or_else(|| rivals.try_admit(self.greeting, self.greeted_at, now));
-        let Some(admitted) = admitted else { return false };
-        rivals.try_choose(*self.process.get_or_init(|| admitted), newest, self.holders.started_at + HOLDER_WAIT, now)
+        let newest = state.newest_tenure(&self.name.0);
+        let settled_at = self.holders.started_at + HOLDER_WAIT;
+        state
+            .rivals
+            .get_mut(&self.name)
+            .is_some_and(|it| it.try_choose(self.process, newest, settled_at, Instant::now()))
     }
 
     /// Notes a heartbeat, and returns whether another process gets the flows.
-    pub(super) fn is_passed_over(&self, dials: u8) -> bool {
+    pub(super) fn is_passed_over(&self) -> bool {
         let mut state = self.holders.state();
-        let Some((rivals, &process)) = state.rivals.get_mut(&self.name).zip(self.process.get()) else { return false };
-        rivals.hear(process, dials, Instant::now());
-        !rivals.is_chosen(process)
+        let Some(rivals) = state.rivals.get_mut(&self.name) else { return false };
+        rivals.hear(self.process, Instant::now());
+        !rivals.is_chosen(self.process)
     }
 }
 
 impl Drop for Candidate<'_> {
     fn drop(&mut self) {
-        let Some(&process) = self.process.get() else { return };
         let mut state = self.holders.state();
-        if state.rivals.get_mut(&self.name).is_some_and(|rivals| rivals.leave(process)) {
+        if state.rivals.get_mut(&self.name).is_some_and(|rivals| rivals.leave(self.process)) {
             state.rivals.remove(&self.name);
         }
     }

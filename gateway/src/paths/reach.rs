@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use api::traffic::{Reach, Reached};
+use mesh::model::Tenure;
 
 use super::Paths;
 
 impl Paths {
     /// `process` is the random number of this gateway.
-    pub(crate) fn reach(&self, process: u64, is_passed_over: bool) -> Reach {
+    pub(crate) fn reach(&self, process: u64) -> Reach {
         let view = self.context.view.borrow().clone();
         let mut reached = BTreeMap::<String, Reached>::new();
         for peer in self.peers.matching(|_| true) {
@@ -20,13 +21,12 @@ impl Paths {
                     // A newcomer may be waiting, and the last probe of an idle connection can be minutes old.
                     connection.request_probe(Instant::now());
                 }
-                let report = connection.report();
-                if let Some(tenure @ 1..) = report.tenure {
-                    reached.entry(cluster.to_string()).or_default().add(tenure, &[report.instance as u32]);
+                if let Tenure::Since(tenure) = connection.report().tenure {
+                    reached.entry(cluster.to_string()).or_default().add(tenure);
                 }
             }
         }
-        let passed_over_tenure = view.tenure().filter(|_| is_passed_over).unwrap_or(0);
-        Reach { gateway: self.context.name.clone(), reached, process: process as u32, passed_over_tenure }
+
+        Reach { gateway: self.context.name.clone(), reached, process: process as u32, ..Reach::default() }
     }
 }

@@ -41,8 +41,8 @@ impl Offer<'_> {
             self.arrivals.put(self.key.clone(), connection);
             std::future::pending().await
         };
-        let is_passed_over = |dials| {
-            let is_passed_over = candidate.is_passed_over(dials);
+        let is_passed_over = || {
+            let is_passed_over = candidate.is_passed_over();
             if is_passed_over && is_offered.load(Ordering::Relaxed) {
                 self.dialler.is_displaced.store(true, Ordering::Relaxed);
                 if self.arrivals.withdraw(&self.key, &self.dialler) {
@@ -81,13 +81,13 @@ impl Paths {
             Ok(Err(error)) => return error,
             Err(_) => return "the gateway did not send its name".to_owned(),
         };
-        let candidate = self.context.holders.arrive(peer.id.trust_domain(), &hello, wire.transport());
+        let candidate = self.context.holders.arrive(peer.id.trust_domain(), &hello);
         let offer = Offer {
             arrivals: &self.context.arrivals,
             key: (peer.id.trust_domain().clone(), hello.gateway, wire.transport()),
             dialler: Arc::new(RemoteDialler {
                 is_proxied: hello.is_proxied,
-                tenure: hello.tenure,
+                tenure: hello.tenure.into(),
                 instance: hello.instance,
                 is_unheard: false.into(),
                 is_displaced: false.into(),

@@ -298,8 +298,7 @@ impl RunningGateway {
         };
         let paths = Arc::clone(&self.context.paths);
         let process = self.context.instance;
-        let reverse = self.reverse.clone();
-        client.report_traffic_and_reach(take, move || paths.reach(process, reverse.is_passed_over()))
+        client.report_traffic_and_reach(take, move || paths.reach(process))
     }
 
     /// Adds the gateway's debug pages.

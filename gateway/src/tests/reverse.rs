@@ -137,24 +137,24 @@ async fn a_reverse_connection_lasts_as_long_as_its_dialler_renews() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_clone_with_the_number_and_the_uptime_of_its_original_gets_no_flow() {
+async fn a_second_process_with_the_name_of_a_running_gateway_gets_no_flow() {
     let central = Central::start().await;
-    let twin = async |backend| {
+    let twin = async |process, backend| {
         let peering = Peering { awaits_reverse: true, ..Peering::default() };
         let view = with_peer(west_view(), "east", Some(central.east.quic()), peering);
         let change = |parts: &mut crate::GatewayComponents, _: &mut _| {
-            (parts.process, parts.tcp, parts.tunnel.outbound_only) = (7, None, true);
+            (parts.process, parts.tcp, parts.tunnel.outbound_only) = (process, None, true);
         };
         gateway_with("west.demo", central.trust.west_gateway(), view, backend, change).await
     };
-    let original = twin(echo().await).await;
+    let original = twin(7, echo().await).await;
     flow(&central.hbone).await;
     let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let clone = twin(silent.local_addr().unwrap()).await;
+    let clone = twin(8, silent.local_addr().unwrap()).await;
     let is_told =
         |row: &admin_api::gateway::ReverseRow| row.last_error.iter().any(|it| it.contains("another instance"));
     until("it is passed over", || clone.running.reverse.rows().iter().any(is_told)).await;
-    assert_eq!([&original, &clone].map(|it| it.running.reverse.is_passed_over()), [false, true]);
+    assert!(!original.running.reverse.rows().iter().any(is_told));
     assert_echoes(&mut flow(&central.hbone).await.0, b"from the original").await;
 }
 

@@ -2,12 +2,12 @@
 
 use std::convert::Infallible;
 use std::io;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use api::tunnel::ReverseHello;
 use mesh::timers::TICK;
-use mesh::transport::{DIALS_MODULUS, Observation, PathHealth};
+use mesh::transport::{Observation, PathHealth};
 use proxy::io::stream::Io;
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -17,33 +17,29 @@ use super::stream::TunnelIo;
 use super::tcp::SocketBytes;
 use super::ticks::next_tick;
 
-/// The first byte of a gateway that understands the number of dials in a heartbeat.
-const COUNTS_DIALS: u8 = 1;
-
 /// Asks the dialler for its name.
 pub(crate) async fn read_hello(io: &mut TunnelIo) -> io::Result<ReverseHello> {
     // A QUIC stream does not exist for the peer until it has carried a byte.
-    io.write_u8(COUNTS_DIALS).await?;
+    io.write_u8(0).await?;
     tunnel::read_frame(io).await.map_err(io::Error::other)
 }
 
-/// The counterpart of [`read_hello`]. Returns whether the heartbeats may carry the number of dials.
-pub(crate) async fn send_hello(io: &mut TunnelIo, hello: &ReverseHello) -> io::Result<bool> {
-    let first_byte = io.read_u8().await?;
-    io.write_all(&tunnel::to_frame(hello).map_err(io::Error::other)?).await?;
-    Ok(first_byte == COUNTS_DIALS)
+/// The counterpart of [`read_hello`].
+pub(crate) async fn send_hello(io: &mut TunnelIo, hello: &ReverseHello) -> io::Result<()> {
+    io.read_u8().await?;
+    io.write_all(&tunnel::to_frame(hello).map_err(io::Error::other)?).await
 }
 
-/// Answers heartbeats, and notes whether the dialler misses the answers. `is_passed_over` gets its number of dials.
+/// Answers heartbeats, and notes whether the dialler misses the answers.
 pub(crate) async fn echo(
     mut io: TunnelIo,
     is_unheard: &AtomicBool,
-    is_passed_over: impl Fn(u8) -> bool,
+    is_passed_over: impl Fn() -> bool,
 ) -> io::Result<Infallible> {
     loop {
         let beat = io.read_u8().await?;
         is_unheard.store(beat & 1 == 1, Ordering::Relaxed);
-        io.write_u8(is_passed_over(beat >> 1).into()).await?;
+        io.write_u8(is_passed_over().into()).await?;
     }
 }
 
@@ -61,7 +57,6 @@ pub(crate) async fn send(
     io: impl Io,
     mut rtt: Duration,
     socket: Option<&SocketBytes>,
-    dials: Option<&AtomicU64>,
     learned: &Echoes,
 ) -> io::Result<Infallible> {
     let mut sent_at = Instant::now();
@@ -69,8 +64,6 @@ pub(crate) async fn send(
     let mut beats = 0;
     let mut echoes = 0;
     let mut is_due = false;
-    let count_dials = || dials.map_or(0, |it| it.load(Ordering::Relaxed) as u8 % DIALS_MODULUS);
-    let mut known_dials = count_dials();
     let (mut reader, mut writer) = tokio::io::split(io);
     loop {
         tokio::select! {
@@ -84,7 +77,7 @@ pub(crate) async fn send(
                 }
             }
             // On a dead connection, this may never complete.
-            written = writer.write_u8(known_dials << 1 | u8::from(!health.is_usable())), if is_due => {
+            written = writer.write_u8(u8::from(!health.is_usable())), if is_due => {
                 written?;
                 beats += 1;
                 sent_at = Instant::now();
@@ -95,8 +88,6 @@ pub(crate) async fn send(
         let received = echoes + socket.map_or(0, |it| it.totals().received_bytes);
         // The other end also learns at once when a silence begins or ends.
         is_due |= !health.observe(Instant::now().into_std(), Observation { received, rtt, streams: 0 }).is_empty();
-        // A new connection waits until an older one has confirmed it.
-        is_due |= std::mem::replace(&mut known_dials, count_dials()) != known_dials;
         learned.are_missing.store(!health.is_usable(), Ordering::Relaxed);
     }
 }
@@ -110,7 +101,7 @@ mod tests {
     /// The seconds at which the other end is told that a silence begins or ends.
     async fn changes(rtt: Duration, outages: &[std::ops::Range<u64>]) -> Vec<u64> {
         let (near, mut far) = tokio::io::duplex(1024);
-        telemetry::spawn(async move { send(near, rtt, None, None, &Echoes::default()).await });
+        telemetry::spawn(async move { send(near, rtt, None, &Echoes::default()).await });
         let start = Instant::now();
         let mut echoes = VecDeque::new();
         let mut changes = Vec::new();

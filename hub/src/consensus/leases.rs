@@ -3,10 +3,11 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use hub_state::{Claim, Claimant, HolderSign, Instances, LeaseClock, Mark, Proof, Reach};
+use hub_state::{ClaimDecision, ClaimTime, LeaseClock, Reach};
 use mesh::model::ClusterName;
 use tokio::time::Instant;
 
+use crate::peer::NameClaim;
 use crate::raft_types::Vote;
 use crate::storage::Replica;
 use crate::timing::millis;
@@ -46,46 +47,17 @@ impl Leases {
         self.with_clock(leadership, expired).unwrap_or_default()
     }
 
-    /// Records a claim; `None` without a leadership.
-    pub(super) fn claim(
+    /// Decides on a claim; `None` without a leadership.
+    pub(super) fn decide_claim(
         &self,
         leadership: Option<Vote>,
-        cluster: &ClusterName,
-        claim: &Claim,
-        instances: &Instances,
-    ) -> Option<HolderSign> {
-        self.with_clock(leadership, |clock, now| clock.handle_claim(cluster, claim, instances, now))
-    }
-
-    /// Records an agent of the holder; `None` without a leadership.
-    pub(super) fn proof(
-        &self,
-        leadership: Option<Vote>,
-        instance: (ClusterName, String),
-        claimant: &Claimant,
-        recorded: (Mark, u64),
-    ) -> Option<Proof> {
-        self.with_clock(leadership, |clock, now| clock.handle_claimant(instance, claimant, recorded, now))
-    }
-
-    /// See [`LeaseClock::is_behind`]; `None` without a leadership.
-    pub(super) fn is_behind(
-        &self,
-        leadership: Option<Vote>,
-        instance: &(ClusterName, String),
-        (agent, uptime_ms): (u64, u64),
-    ) -> Option<bool> {
-        self.with_clock(leadership, |clock, _| clock.is_behind(instance, agent, uptime_ms))
-    }
-
-    /// See [`LeaseClock::is_familiar`]; `None` without a leadership.
-    pub(super) fn is_familiar(
-        &self,
-        leadership: Option<Vote>,
-        instance: &(ClusterName, String),
-        agent: u64,
-    ) -> Option<bool> {
-        self.with_clock(leadership, |clock, now| clock.is_familiar(instance, agent, now))
+        NameClaim { cluster, claim, mark, .. }: &NameClaim,
+        unix_ms: u64,
+        replica: &Replica,
+    ) -> Option<ClaimDecision> {
+        self.with_clock(leadership, |clock, monotonic_ms| {
+            replica.read(|state| clock.decide_claim(state, cluster, claim, *mark, ClaimTime { monotonic_ms, unix_ms }))
+        })
     }
 
     /// Records what the gateways of a member reach.

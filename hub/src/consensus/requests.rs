@@ -20,8 +20,6 @@ impl Consensus {
     pub(crate) async fn propose(&self, actor: String, action: Action) -> Result<Outcome, Status> {
         match self.execute(NodeRequest::Propose { actor, action: Box::new(action) }).await? {
             NodeResponse::Proposed(result) => result.map_err(|refusal| refusal_status(&refusal)),
-            // The next attempt has a new uptime, so a write that was only delayed succeeds.
-            NodeResponse::Outdated => Err(Status::unavailable("this agent may belong to a copy of its member")),
             other => Err(Status::internal(format!("the leader sent an unexpected response: {other:?}"))),
         }
     }

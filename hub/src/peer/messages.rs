@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hub_state::{Action, Claim, Claimant, FeatureLevel, HistoryId, Outcome, Proof, Reach, Refusal, Standing};
+use hub_state::{Action, Claim, FeatureLevel, HistoryId, Mark, Outcome, Reach, Refusal, Retired, Standing};
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
@@ -49,17 +49,24 @@ pub(crate) enum NodeRequest {
         node: HubNode,
     },
     /// Renew a cluster's lease if the instance has its name, or can get it. Since feature level 4.
-    Claim {
-        /// The member.
-        cluster: ClusterName,
-        /// What its agent says.
-        claim: Claim,
-        /// What its gateways reach.
-        reach: Reach,
-        /// Which of its agents calls.
-        claimant: Claimant,
-    },
+    Claim(Box<NameClaim>),
 }
+
+/// An agent's renewal of its lease.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct NameClaim {
+    pub(crate) cluster: ClusterName,
+    pub(crate) claim: Claim,
+    /// What its gateways reach.
+    pub(crate) reach: Reach,
+    pub(crate) retired_number: Retired<u64>,
+    /// The mark in its stored state.
+    pub(crate) mark: Mark,
+    pub(crate) retired_process: Retired<AgentProcess>,
+}
+
+/// The encoding of what 0.5.0 says about the process of an agent.
+type AgentProcess = (u64, bool, u64, bool, bool, Vec<u32>);
 
 /// The answer to a [`NodeRequest`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -79,9 +86,15 @@ pub(crate) enum NodeResponse {
     /// The leader has no space to write.
     DiskFull(String),
     /// The response to `Claim`.
-    Claimed { standing: Standing, held_since_ms: u64, proof: Proof },
-    /// The response to a claim or a write that may come from a snapshot of the holder.
+    Claimed { standing: Standing, tenure: u64, retired: Retired<(bool, bool)> },
+    /// The response to a claim whose mark is behind.
     Outdated,
+}
+
+impl NodeResponse {
+    pub(crate) fn claimed(standing: Standing, tenure: u64) -> Self {
+        Self::Claimed { standing, tenure, retired: Retired::default() }
+    }
 }
 
 /// Precedes the data of a snapshot.

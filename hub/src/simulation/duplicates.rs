@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{
-    Action, Claim, Claimant, FactContent, Instance, Operation, Reach, Role, SignedFact, Standing, Statement,
-};
+use hub_state::{Action, FactContent, Operation, Retired, Role, SignedFact, Standing, Statement};
 use mesh::model::ClusterName;
 use tokio::task::JoinSet;
 
@@ -12,32 +10,25 @@ use super::clients::Agent;
 use super::invariants::DUPLICATED;
 use super::world::World;
 use crate::peer::{NodeRequest, NodeResponse};
+use crate::wire;
 
 const INSTANCES: [&str; 3] = ["blue", "green", "drill"];
 
 /// One attempt to claim a name, at any node.
 pub(super) async fn claim(world: &World, cluster: &ClusterName, id: &str) -> Option<Standing> {
-    match claim_as(world, cluster, id, Claimant::default()).await? {
+    let instance = Some(api::hub::Instance { id: id.to_owned(), ..Default::default() });
+    let claim = wire::members::claim(cluster.clone(), api::hub::InstanceClaim { instance, ..Default::default() });
+    let request = NodeRequest::Claim(Box::new(claim.unwrap()));
+
+    let listener = world.network.connect(world.dice.pick(&world.ids())).ok()?;
+    match listener.serve(listener.node.execute(request)).await.ok()? {
         NodeResponse::Claimed { standing, .. } => Some(standing),
         _ => None,
     }
 }
 
-pub(super) async fn claim_as(
-    world: &World,
-    cluster: &ClusterName,
-    id: &str,
-    claimant: Claimant,
-) -> Option<NodeResponse> {
-    let instance = Instance { id: id.to_owned(), ..Instance::default() };
-    let claim = Claim { instance, ..Claim::default() };
-    let request = NodeRequest::Claim { cluster: cluster.clone(), claim, reach: Reach::default(), claimant };
-    let listener = world.network.connect(world.dice.pick(&world.ids())).ok()?;
-    listener.serve(listener.node.execute(request)).await.ok()
-}
-
 /// One attempt to publish an export, at any node. Returns whether it succeeded.
-pub(super) async fn publish(agent: &Agent, id: &str, serial: u64, uptime: Option<(u64, u64)>) -> bool {
+async fn publish(agent: &Agent, id: &str, serial: u64) -> bool {
     let cluster = &agent.cluster;
     let statement = Statement::Export { service: format!("default/{id}").parse().unwrap(), to_clusters: [].into() };
     let fact = SignedFact { bytes: vec![7], content: FactContent { cluster: cluster.clone(), serial, statement } };
@@ -47,7 +38,8 @@ pub(super) async fn publish(agent: &Agent, id: &str, serial: u64, uptime: Option
         compares: Vec::new(),
         operations: vec![Operation::Put { key: fact.content.key(), fact }],
     });
-    let action = Action::OfInstance { cluster: cluster.clone(), instance: id.to_owned(), uptime, action };
+    let action =
+        Action::OfInstance { cluster: cluster.clone(), instance: id.to_owned(), retired: Retired::default(), action };
     agent.propose(agent.any_node(), action).await.is_ok()
 }
 
@@ -68,6 +60,6 @@ async fn run_instance(world: Arc<World>, agent: Arc<Agent>, id: &str) {
     for serial in 1..u64::MAX {
         world.dice.pause(if world.dice.percent(10) { 3000..9000 } else { 300..1200 }).await;
         claim(&world, cluster, id).await;
-        publish(&agent, id, serial, None).await;
+        publish(&agent, id, serial).await;
     }
 }

@@ -86,8 +86,8 @@ fn check_succession(earlier: &State, later: &State) {
 fn check_fences(earlier: &State, later: &State) {
     let twin = DUPLICATED.parse().unwrap();
     let [before, after] = [earlier, later].map(|state| state.instances(&twin));
-    assert!(before.held_since_ms <= after.held_since_ms, "a tenure fell");
-    if before.held_since_ms < after.held_since_ms {
+    assert!(before.tenure <= after.tenure, "a tenure fell");
+    if before.tenure < after.tenure {
         return;
     }
     assert_eq!(before.holder, after.holder, "two holders have one tenure");

@@ -3,16 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub_state::{Claimant, FeatureLevel, Key, Mark, Standing, Value};
+use hub_state::{FeatureLevel, Key, Standing, Value};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
 use super::clients::Agent;
-use super::duplicates::{claim, claim_as, publish};
+use super::duplicates::claim;
 use super::operator::Operator;
 use super::world::{LEASE_TTL, Setup, World, addresses_of, simulate};
 use crate::consensus::MemberChange;
-use crate::peer::NodeResponse;
 use crate::raft_types::NodeId;
 
 const THREE: Setup = Setup { voters: 3, snapshot_every: 10, level: FeatureLevel::LATEST, rtt_ms: 2 };
@@ -219,60 +218,6 @@ fn a_copy_that_is_first_after_an_outage_of_the_hub_does_not_get_the_name() {
         assert_eq!(claim(world, name, "green").await, Some(Standing::Fenced));
         assert_eq!(claim(world, name, "rebuilt").await, Some(Standing::Serving));
     });
-}
-
-/// Whether the hub lets the agent of a machine publish.
-async fn may_publish(world: &World, east: &Agent, mark: Mark, uptime_ms: u64) -> bool {
-    let claimant = Claimant { agent: 1, mark, uptime_ms, ..Claimant::default() };
-    match claim_as(world, &east.cluster, "blue", claimant).await.unwrap() {
-        NodeResponse::Claimed { standing, proof, .. } => standing == Standing::Serving && !proof.must_wait,
-        _ => false,
-    }
-}
-
-#[test]
-fn a_clone_of_an_agents_memory_publishes_nothing_even_before_its_first_claim() {
-    scenario(THREE, async |world, east| {
-        let mark = Mark::default();
-        assert!(may_publish(world, east, mark, 50_000).await);
-        assert!(!publish(east, "blue", 1, Some((1, 45_000))).await);
-        assert!(!may_publish(world, east, mark, 49_999).await);
-        assert!(publish(east, "blue", 2, Some((1, 49_500))).await, "a claim has overtaken the original's write");
-
-        // The original's agent falls silent.
-        sleep(LEASE_TTL * 3).await;
-        assert!(!may_publish(world, east, mark, 45_000).await);
-        assert!(may_publish(world, east, mark, 62_000).await);
-    });
-}
-
-#[test]
-fn a_new_leader_waits_for_the_original_of_an_agent_that_has_paused() {
-    for has_original in [true, false] {
-        scenario(THREE, async |world, east| {
-            let mark = Mark { count: 1, at_ns: 1 };
-            let booted = Instant::now();
-            let paused = || 50_000 + booted.elapsed().as_millis() as u64;
-            let original = || paused() + 5000;
-            assert!(may_publish(world, east, mark, original()).await);
-            [1, 2, 3].into_iter().for_each(|id| world.process(id).kill());
-            world.heal();
-            east.write(1).await;
-            sleep(LEASE_TTL * 2).await;
-
-            assert!(!publish(east, "blue", 1, Some((1, paused()))).await);
-            for _ in 0..5 {
-                assert!(!may_publish(world, east, mark, paused()).await);
-                sleep(LEASE_TTL / 4).await;
-            }
-            for _ in 0..2 {
-                assert!(!has_original || may_publish(world, east, mark, original()).await);
-                sleep(LEASE_TTL / 4).await;
-            }
-            assert_eq!(may_publish(world, east, mark, paused()).await, !has_original);
-            assert_eq!(publish(east, "blue", 2, Some((1, paused()))).await, !has_original);
-        });
-    }
 }
 
 #[test]

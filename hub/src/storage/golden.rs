@@ -89,21 +89,14 @@ fn requests(level: FeatureLevel) -> Samples {
     ];
     samples.extend(forwarded.map(|request| ("Forward", envelope.wrap(&request))));
     if level >= FeatureLevel::MEMBER_CONTROLS {
-        let claim = NodeRequest::Claim {
+        let claim = NodeRequest::Claim(Box::new(crate::peer::NameClaim {
             cluster: "east".parse().unwrap(),
             claim: hub_state::Claim::default(),
             reach: hub_state::Reach::default(),
-            claimant: hub_state::Claimant {
-                agent: 1,
-                mark: hub_state::Mark { count: 2, at_ns: 3 },
-                uptime_ms: 4,
-                has_replicas: true,
-                passed_over_tenure: 6,
-                leads: true,
-                is_new: true,
-                gateways: [5].into(),
-            },
-        };
+            retired_number: hub_state::Retired(1),
+            mark: hub_state::Mark { count: 2, at_ns: 3 },
+            retired_process: hub_state::Retired((4, true, 6, true, true, vec![5])),
+        }));
         samples.push(("Forward", envelope.wrap(&claim)));
     }
     samples
@@ -130,8 +123,8 @@ fn answers(level: FeatureLevel) -> Samples {
     if level >= FeatureLevel::MEMBER_CONTROLS {
         let answer = NodeResponse::Claimed {
             standing: hub_state::Standing::Fenced,
-            held_since_ms: 5,
-            proof: hub_state::Proof { is_mark_due: false, must_wait: true },
+            tenure: 5,
+            retired: hub_state::Retired((false, true)),
         };
         samples.extend([answer, NodeResponse::Outdated].map(|answer| ("to Forward", format::encode(level, &answer))));
     }

@@ -1,19 +1,16 @@
 //! The scopes and instances of members.
 
-use std::collections::BTreeSet;
-
 use api::hub as pb;
-use hub_state::{Claim, Claimant, FencedInstance, Instance, Mark, MemberDetails, Reach, Reached, Standing};
+use hub_state::{Claim, FencedInstance, Instance, Mark, MemberDetails, Reach, Reached, Retired, Standing};
 use mesh::CollectTree as _;
+use mesh::model::ClusterName;
 use mesh::model::Scope;
 use tonic::Status;
 
-use crate::peer::NodeResponse;
+use crate::peer::{NameClaim, NodeResponse};
 
 const ID_MAX: usize = 64;
 const TEXT_MAX: usize = 200;
-/// The most gateways of one member that the leader remembers from a claim.
-const PROCESSES_MAX: usize = 256;
 
 pub(crate) fn scope(scope: Option<&api::trust::Scope>) -> Result<Option<Scope>, Status> {
     scope.map(Scope::try_from).transpose().map_err(|error| Status::invalid_argument(error.to_string()))
@@ -25,32 +22,33 @@ pub(crate) fn instance_id(id: &str) -> Result<String, Status> {
     is_valid.then(|| id.to_owned()).ok_or_else(invalid)
 }
 
-pub(crate) fn claim(claim: pb::InstanceClaim) -> Result<Claim, Status> {
-    let instance = claim.instance.unwrap_or_default();
-    Ok(Claim {
+pub(crate) fn claim(cluster: ClusterName, message: pb::InstanceClaim) -> Result<NameClaim, Status> {
+    let reach = reach(&message);
+    let mark = Mark { count: message.mark_count, at_ns: message.marked_at_ns };
+
+    let instance = message.instance.unwrap_or_default();
+    let claim = Claim {
         instance: Instance { id: instance_id(&instance.id)?, description: printable(&instance.description) },
-        previous_id: printable(&claim.previous_id),
-        was_fenced: claim.was_fenced,
-        held_since_ms: claim.held_since_ms,
-        shortfall: printable(&claim.shortfall),
-        is_late: claim.is_late,
+        previous_id: printable(&message.previous_id),
+        was_fenced: message.was_fenced,
+        tenure: message.held_since_ms,
+        shortfall: printable(&message.shortfall),
+        is_late: message.is_late,
+    };
+
+    Ok(NameClaim {
+        cluster,
+        claim,
+        reach,
+        mark,
+        retired_number: Retired::default(),
+        retired_process: Retired::default(),
     })
 }
 
-pub(crate) fn claimant(claim: &pb::InstanceClaim) -> Claimant {
-    let mark = Mark { count: claim.mark_count, at_ns: claim.marked_at_ns };
-    let pb::InstanceClaim { agent, uptime_ms, has_replicas, passed_over_tenure, leads, is_new, .. } = *claim;
-    let gateways = processes(&claim.gateways);
-    Claimant { agent, mark, uptime_ms, has_replicas, passed_over_tenure, leads, is_new, gateways }
-}
-
-fn processes(numbers: &[u32]) -> BTreeSet<u32> {
-    numbers.iter().copied().take(PROCESSES_MAX).collect_tree()
-}
-
 /// An invalid name is skipped, so that it costs no lease.
-pub(crate) fn reach(claim: &pb::InstanceClaim) -> Reach {
-    let reached = |it: &api::traffic::Reached| Reached { tenure: it.tenure, processes: processes(&it.processes) };
+fn reach(claim: &pb::InstanceClaim) -> Reach {
+    let reached = |it: &api::traffic::Reached| Reached { tenure: it.tenure, ..Reached::default() };
     let members = claim.reached.iter().filter_map(|(name, it)| Some((name.parse().ok()?, reached(it))));
     Reach { agent: claim.agent, members: members.collect_tree() }
 }
@@ -63,11 +61,9 @@ fn printable(text: &str) -> String {
 /// The part of the response to a renewal that is about the instance.
 pub(crate) fn to_verdict(answer: &NodeResponse) -> pb::RenewLeaseResponse {
     match *answer {
-        NodeResponse::Claimed { standing, held_since_ms, proof } => pb::RenewLeaseResponse {
+        NodeResponse::Claimed { standing, tenure, .. } => pb::RenewLeaseResponse {
             standing: to_standing(standing).into(),
-            held_since_ms,
-            is_mark_due: proof.is_mark_due,
-            awaits_mark: proof.must_wait,
+            held_since_ms: tenure,
             ..Default::default()
         },
         NodeResponse::Outdated => {

@@ -3,7 +3,6 @@
 use mesh::model::{ClusterName, CredentialName, Scope, TrustDomain};
 use serde::{Deserialize, Serialize};
 
-use crate::agents::AgentStart;
 use crate::authorize::Role;
 use crate::credential::IssuedCredential;
 use crate::drain::DrainOptions;
@@ -14,6 +13,7 @@ use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
 use crate::refusal::Refusal;
 use crate::resource::{Resource, SignedFact};
+use crate::retired::Retired;
 
 /// One requested change. `actor` and `now_ms` are stamped by the leader before the command is logged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -200,8 +200,8 @@ pub enum Action {
         cluster: ClusterName,
         /// The instance's id.
         instance: String,
-        /// [`crate::Claimant::agent`] and its uptime. Only the leader checks them, before it proposes.
-        uptime: Option<(u64, u64)>,
+        /// The uptime of the agent.
+        retired: Retired<Option<(u64, u64)>>,
         /// What the agent asks for.
         action: Box<Self>,
     },
@@ -213,8 +213,8 @@ pub enum Action {
         instance: String,
         /// Ignored unless it is later than the known one.
         mark: Mark,
-        /// Of the agent that has shown it.
-        start: AgentStart,
+        /// The start of the agent.
+        retired: Retired<(u64, u64)>,
     },
     /// A member knows of more restrictions than the backup from which the hub was restored.
     DoubtScopes {

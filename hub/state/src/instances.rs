@@ -3,6 +3,8 @@
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
+use crate::feature_level::FeatureLevel;
+
 /// The most fenced instances that are listed. The others remember by themselves that they are fenced.
 const FENCED_MAX: usize = 16;
 
@@ -37,8 +39,8 @@ pub struct FencedInstance {
 pub struct Instances {
     /// The only one that may write.
     pub holder: Option<Instance>,
-    /// When the name last changed hands, in Unix milliseconds. It only grows.
-    pub held_since_ms: u64,
+    /// The fencing token: when the name last changed hands, in Unix milliseconds. It only grows.
+    pub tenure: u64,
     /// The oldest first.
     pub fenced: Vec<FencedInstance>,
 }
@@ -52,8 +54,8 @@ pub struct Claim {
     pub previous_id: String,
     /// Whether that answer was [`Standing::Fenced`].
     pub was_fenced: bool,
-    /// [`Instances::held_since_ms`] in that answer.
-    pub held_since_ms: u64,
+    /// [`Instances::tenure`] in that answer.
+    pub tenure: u64,
     /// See [`FencedInstance::shortfall`].
     pub shortfall: String,
     /// It did not reach the hub at once, so the holder may have been cut off too.
@@ -87,8 +89,21 @@ pub enum HolderSign {
     Unheard,
     /// Its agents are silent, but this member reaches its gateways.
     ReachedBy(ClusterName),
-    /// Its agents call, but the claimant has continued their stored state. They may only have lost their API server.
+    /// Its agents call, but store nothing. Only a leader of 0.5.0 says so.
     Stalled,
+}
+
+/// What decides a claim, besides the instances of its member.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Circumstances {
+    /// Whether the member's lease has not run out.
+    pub is_lease_live: bool,
+    /// What the leader has heard of the holder.
+    pub sign: HolderSign,
+    /// The leader's time, in Unix milliseconds.
+    pub now_ms: u64,
+    /// The level whose rules apply.
+    pub level: FeatureLevel,
 }
 
 /// The hub's answer to a claim.
@@ -112,66 +127,92 @@ impl Instances {
         self.fenced.iter().find(|it| it.instance.id == id)
     }
 
-    /// Whether an instance waits because the holder stores nothing. The holder's next marks fence it.
-    pub fn is_holder_stalled(&self) -> bool {
-        self.fenced.iter().any(|it| it.is_running && it.is_waiting && it.witness.is_none())
-    }
-
-    /// Answers a claim, and records what follows from it.
-    pub fn claim(&mut self, claim: &Claim, is_lease_live: bool, sign: HolderSign, now_ms: u64) -> Standing {
-        let id = &claim.instance.id;
-        // A hub that was restored from a backup learns of a later handover from either of the two instances.
-        let is_hub_behind = claim.held_since_ms > self.held_since_ms;
-        if self.is_held_by(id) {
-            if !(is_hub_behind && claim.was_fenced) {
-                self.held_since_ms = self.held_since_ms.max(claim.held_since_ms);
-                return Standing::Serving;
-            }
-            self.holder = None;
-        } else if is_hub_behind && !claim.was_fenced && claim.previous_id == *id {
-            self.hand_over(claim.instance.clone(), claim.held_since_ms);
+    /// Answers a claim, and records what follows from it. ADR 42 has these rules as a table.
+    pub fn claim(&mut self, claim: &Claim, circumstances: Circumstances) -> Standing {
+        let Circumstances { is_lease_live, sign, now_ms, level } = circumstances;
+        if claim.tenure > self.tenure {
+            self.catch_up(claim, level);
+        }
+        if self.is_held_by(&claim.instance.id) {
             return Standing::Serving;
         }
-        let listed =
-            [id, &claim.previous_id].into_iter().filter_map(|id| self.find_fenced(id)).find(|it| !it.is_waiting);
-        let was_replaced = listed.is_some_and(|it| it.was_replaced);
-        let entry = |is_waiting, witness| FencedInstance {
+
+        let has_holder = self.holder.is_some();
+        let listed = self.lasting_fence(claim, level);
+        let entry = FencedInstance {
             instance: claim.instance.clone(),
             is_running: true,
-            was_replaced,
+            was_replaced: listed.is_some_and(|it| it.was_replaced),
             shortfall: claim.shortfall.clone(),
-            is_waiting,
-            witness,
+            is_waiting: false,
+            witness: None,
         };
-        // Another instance has served since this one did, so their data has diverged.
-        let is_superseded = claim.previous_id == *id && claim.held_since_ms < self.held_since_ms;
-        if listed.is_some() || claim.was_fenced || is_superseded || (sign == HolderSign::Heard && self.holder.is_some())
-        {
-            self.fence(entry(false, None));
+
+        // Level 4 fences an earlier holder even if its successor is gone, and so also its restored snapshot.
+        let is_superseded =
+            level < FeatureLevel::RECOVERY && claim.previous_id == claim.instance.id && claim.tenure < self.tenure;
+        if listed.is_some() || claim.was_fenced || is_superseded || (has_holder && sign == HolderSign::Heard) {
+            self.fence(entry);
             return Standing::Fenced;
         }
-        if self.holder.is_some() && sign == HolderSign::Stalled {
-            self.fence(entry(true, None));
-            return Standing::Waiting;
-        }
-        if self.holder.is_some() && (is_lease_live || sign == HolderSign::Awaited) {
-            return Standing::Waiting;
-        }
-        if let (Some(_), HolderSign::ReachedBy(witness)) = (&self.holder, sign) {
+
+        match sign {
+            _ if !has_holder => {}
+            HolderSign::Stalled => return self.list_as_waiting(entry, None),
+            HolderSign::Awaited => return Standing::Waiting,
+            _ if is_lease_live => return Standing::Waiting,
             // The report may be older than a crash of the holder, so it is no reason for a lasting fence.
-            self.fence(entry(true, Some(witness)));
-            return Standing::Waiting;
+            HolderSign::ReachedBy(witness) => return self.list_as_waiting(entry, Some(witness)),
+            HolderSign::Heard | HolderSign::Unheard => {}
         }
-        // The previous holder is not fenced, so that its backups can still replace a successor that is lost.
-        self.holder = None;
-        self.hand_over(claim.instance.clone(), now_ms.max(claim.held_since_ms.saturating_add(1)));
+
+        self.succeed(claim.instance.clone(), now_ms.max(claim.tenure.saturating_add(1)));
         Standing::Serving
+    }
+
+    /// Learns from a claim with a later tenure what has happened since the backup from which the hub was restored.
+    fn catch_up(&mut self, claim: &Claim, level: FeatureLevel) {
+        let is_listed_as_holder = self.is_held_by(&claim.instance.id);
+        let has_served_since = !claim.was_fenced && claim.previous_id == claim.instance.id;
+
+        if is_listed_as_holder && claim.was_fenced {
+            self.holder = None;
+        } else if is_listed_as_holder {
+            self.tenure = claim.tenure;
+        } else if has_served_since && level >= FeatureLevel::RECOVERY {
+            // It may merely have rebooted. A holder that was replaced is fenced by its own claim.
+            self.succeed(claim.instance.clone(), claim.tenure);
+        } else if has_served_since {
+            self.hand_over(claim.instance.clone(), claim.tenure);
+        }
+    }
+
+    /// The fence of the claimant, or of the instance whose stored state it has.
+    fn lasting_fence(&self, claim: &Claim, level: FeatureLevel) -> Option<&FencedInstance> {
+        let is_lifted_since_backup = claim.tenure > self.tenure && !claim.was_fenced;
+        if is_lifted_since_backup && level >= FeatureLevel::RECOVERY {
+            return None;
+        }
+
+        let ids = [&claim.instance.id, &claim.previous_id];
+        ids.into_iter().filter_map(|id| self.find_fenced(id)).find(|it| !it.is_waiting)
+    }
+
+    fn list_as_waiting(&mut self, entry: FencedInstance, witness: Option<ClusterName>) -> Standing {
+        self.fence(FencedInstance { is_waiting: true, witness, ..entry });
+        Standing::Waiting
+    }
+
+    /// Gives the name to an instance without fencing its holder, whose backups can thus replace a successor that is lost.
+    fn succeed(&mut self, successor: Instance, now_ms: u64) {
+        self.holder = None;
+        self.hand_over(successor, now_ms);
     }
 
     /// Gives the name to an instance, and fences its holder.
     pub(crate) fn hand_over(&mut self, to: Instance, now_ms: u64) {
         self.fenced.retain(|it| it.instance.id != to.id);
-        self.held_since_ms = now_ms.max(self.held_since_ms.saturating_add(1));
+        self.tenure = now_ms.max(self.tenure.saturating_add(1));
         if let Some(instance) = self.holder.replace(to) {
             self.fence(FencedInstance {
                 instance,

@@ -19,11 +19,11 @@
 
 mod access;
 mod address;
-mod agents;
 mod audit;
 mod authorize;
 pub mod backup;
 mod bytes;
+mod claims;
 mod command;
 mod credential;
 mod drain;
@@ -42,6 +42,7 @@ mod quota;
 mod record;
 mod refusal;
 mod resource;
+mod retired;
 mod row;
 mod state;
 mod token;
@@ -50,8 +51,8 @@ mod visibility;
 
 pub use access::{AccessDenied, Permission};
 pub use address::{AddressRecord, SWEEP_INTERVAL, SWEEPS_UNTIL_RELEASE};
-pub use agents::{AgentStart, Claimant, Proof};
 pub use authorize::{Role, Verb, authorize};
+pub use claims::{ClaimDecision, ClaimTime};
 pub use command::{
     Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, NewToken, Operation, Outcome,
     RowChange,
@@ -63,16 +64,19 @@ pub use drain::{DrainOptions, DrainRecord};
 pub use feature_level::{FeatureLevel, HistoryId};
 pub use format::FormatError;
 pub use history::History;
-pub use instances::{Claim, FencedInstance, HolderSign, Instance, Instances, Mark, Standing};
+pub use instances::{Circumstances, Claim, FencedInstance, HolderSign, Instance, Instances, Mark, Standing};
 pub use key::{Key, Kind};
 pub use lease::LeaseRecord;
 pub use lease_clock::{LeaseClock, Reach, Reached};
 pub use projection::{Delta, Viewer, diff, patch, projection};
 pub use projections::{Audience, Entry, Filter, Projections, Update};
-pub use quota::{AUDIT_KEPT, CREDENTIALS_KEPT, ClusterQuota, QuotaOverrides, REQUESTS_KEPT, TOKENS_KEPT, Usage};
+pub use quota::{
+    AUDIT_KEPT, CREDENTIALS_KEPT, ClusterQuota, FORMER_MEMBERS_KEPT, QuotaOverrides, REQUESTS_KEPT, TOKENS_KEPT, Usage,
+};
 pub use record::NodeChange;
 pub use refusal::Refusal;
 pub use resource::{ClusterRecord, FactContent, MemberDetails, Resource, Resources, SignedFact, Statement, Value};
+pub use retired::Retired;
 pub use row::RowError;
 pub use state::State;
 pub use state::former_members::Lineage;

@@ -15,6 +15,9 @@ pub const TOKENS_KEPT: usize = 4096;
 /// The most named credentials of operators, including those that have ended.
 pub const CREDENTIALS_KEPT: usize = 1000;
 
+/// The most members whose names and scopes are kept after they have left, from feature level 5 on.
+pub const FORMER_MEMBERS_KEPT: usize = 1000;
+
 /// Bounds per cluster. Replicas must agree on them, so they are changed by a command, not by configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClusterQuota {

@@ -5,13 +5,13 @@
 use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
-use crate::agents::AgentStart;
 use crate::credential::Credential;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::instances::Mark;
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::resource::{ClusterRecord, SignedFact};
+use crate::retired::Retired;
 
 /// A change of the hub's own nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,6 +43,14 @@ pub(crate) enum RecordKey {
     FormerScope(ClusterName),
     Marks(ClusterName),
     Restrictions,
+    Departures,
+}
+
+/// The names that a member had when it left.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Departure {
+    pub(crate) cluster: ClusterName,
+    pub(crate) trust_domain: TrustDomain,
 }
 
 /// One record.
@@ -76,10 +84,12 @@ pub(crate) enum Record {
     TokenScope { token_id: String, scope: Scope },
     /// The scope of a cluster that left, so that it cannot shed it by joining again.
     FormerScope { cluster: ClusterName, scope: ScopeRecord },
-    /// The latest marks of the instances that have held a member's name, by id and newest first, and who has shown the newest.
-    Marks { cluster: ClusterName, marks: Vec<(String, Mark)>, start: AgentStart },
+    /// The latest marks of the instances that have held a member's name, by id and newest first.
+    Marks { cluster: ClusterName, marks: Vec<(String, Mark)>, retired: Retired<(u64, u64)> },
     /// How often a member with all rights has been restricted, and how often before the last restore.
     Restrictions { count: u64, inherited: u64 },
+    /// The members that have left, the earliest first.
+    Departures(Vec<Departure>),
 }
 
 impl Record {
@@ -101,6 +111,7 @@ impl Record {
             Self::FormerScope { cluster, .. } => RecordKey::FormerScope(cluster.clone()),
             Self::Marks { cluster, .. } => RecordKey::Marks(cluster.clone()),
             Self::Restrictions { .. } => RecordKey::Restrictions,
+            Self::Departures(_) => RecordKey::Departures,
         }
     }
 }

@@ -59,7 +59,7 @@ pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
     for Row { instance: id, witness, .. } in rows.iter().filter(|it| it.running && it.state == "waiting") {
         let evidence = match witness {
             Some(witness) => format!("{witness} still reaches the gateways of the serving instance"),
-            None => "an agent of the serving instance runs, but may be unable to store its state".to_owned(),
+            None => "the serving instance may still run".to_owned(),
         };
         note(&format!(
             "{id} waits, because {evidence}\nhint: repair the serving instance, stop one of the two, or run `hubctl cluster \

@@ -254,6 +254,6 @@ pub(super) fn mesh_info(cluster: &Cluster) -> Result<MeshInfo> {
         roots: Vec::new(),
         bundle_serial: 0,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     })
 }

@@ -18,9 +18,9 @@ pub struct Membership {
     /// While this instance waits, a member that still reaches the holder's gateways.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub witness: Option<String>,
-    /// This instance waits because the holder's agents call the hub, but store nothing.
+    /// Always false since 0.6.0.
     pub is_holder_stalled: bool,
-    /// This agent has not shown that it belongs to the instance whose id it has.
+    /// Always false since 0.6.0.
     pub is_contested: bool,
     /// The fenced or waiting instances that are running.
     pub copies: Vec<String>,
@@ -56,23 +56,13 @@ impl Membership {
     pub fn problem(&self, cluster: &str) -> Option<String> {
         let id = &self.instance;
         let holder = self.holder.as_deref().unwrap_or("another instance");
-        let evidence = match &self.witness {
-            Some(witness) => Some(format!("{witness} still reaches the gateways of {holder}")),
-            None => self
-                .is_holder_stalled
-                .then(|| format!("an agent of {holder} runs, but may be unable to store its state")),
-        };
-        if let (Standing::Waiting, Some(evidence)) = (self.standing, evidence) {
+        if let (Standing::Waiting, Some(witness)) = (self.standing, &self.witness) {
             return Some(format!(
-                "instance {id} waits for the name {cluster}, because {evidence}; hint: stop one of the two instances, or \
-                 run `hubctl cluster handover {cluster} --to {id}`"
+                "instance {id} waits for the name {cluster}, because {witness} still reaches the gateways of {holder}; \
+                 hint: stop one of the two instances, or run `hubctl cluster handover {cluster} --to {id}`"
             ));
         }
         match self.standing {
-            Standing::Serving if self.is_contested => Some(format!(
-                "this agent publishes nothing, because it may belong to a copy of {cluster}; hint: if this is a copy from a \
-                 snapshot, stop it; otherwise, check that all agents can read and store their state"
-            )),
             Standing::Waiting => Some(format!(
                 "instance {id} waits for the name {cluster}, which {holder} has; hint: if that has stopped, this takes a \
                  few seconds once the hub is reachable"

@@ -60,16 +60,9 @@ impl hub::Cluster {
 }
 
 impl crate::traffic::Reached {
-    /// Adds gateways that answer, and keeps only those with the newest tenure.
-    pub fn add(&mut self, tenure: u64, processes: &[u32]) {
-        if tenure > self.tenure {
-            *self = Self { tenure, processes: Vec::new() };
-        }
-        if tenure == self.tenure {
-            self.processes.extend(processes);
-            self.processes.sort_unstable();
-            self.processes.dedup();
-        }
+    /// Adds a gateway that answers. Only the newest tenure counts.
+    pub fn add(&mut self, tenure: u64) {
+        self.tenure = self.tenure.max(tenure);
     }
 }
 

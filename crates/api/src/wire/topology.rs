@@ -20,7 +20,7 @@ impl TryFrom<&discovery::Mesh> for MeshInfo {
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
             evacuation: mesh.evacuation,
-            tenure: mesh.tenure,
+            tenure: mesh.tenure.into(),
         })
     }
 }
@@ -34,7 +34,7 @@ impl From<&MeshInfo> for discovery::Mesh {
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
             evacuation: mesh.evacuation,
-            tenure: mesh.tenure,
+            tenure: mesh.tenure.into(),
         }
     }
 }

@@ -47,7 +47,7 @@ fn cluster(name: &str, texts: &[&str]) -> ClusterManifests {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     ClusterManifests::new(mesh, manifests)
 }

@@ -248,7 +248,7 @@ fn names_of(inventory: &SharedInventory, local: &LocalCluster) -> Store {
         roots: Vec::new(),
         bundle_serial: 0,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let input = SharedInput {
         manifests: inventory.manifests.clone(),

@@ -20,7 +20,15 @@ fn mesh() -> MeshInfo {
     let cluster = ClusterName::new("east").unwrap();
     let mesh_id = "demo".parse().unwrap();
     let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
-    MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1, evacuation: None, tenure: None }
+    MeshInfo {
+        mesh_id,
+        cluster,
+        trust_domain,
+        roots: Vec::new(),
+        bundle_serial: 1,
+        evacuation: None,
+        tenure: mesh::model::Tenure::Untracked,
+    }
 }
 
 /// A meshed pod with labels as `key=value`.

@@ -69,7 +69,7 @@ fn compile(manifests: Vec<Manifest>) -> Compiled {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let local = config::local::build(&Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     config::compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() })

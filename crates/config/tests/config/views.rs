@@ -15,7 +15,7 @@ pub(crate) fn mesh_info() -> MeshInfo {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     }
 }
 

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::Serialize;
 
+use super::Tenure;
 use super::peering::Peering;
 use super::scope::Scope;
 use super::trust::{FederatedBundle, Revocations};
@@ -105,8 +106,8 @@ impl View {
     }
 
     /// See [`MeshInfo::tenure`].
-    pub fn tenure(&self) -> Option<u64> {
-        self.mesh.as_ref()?.tenure
+    pub fn tenure(&self) -> Tenure {
+        self.mesh.as_ref().map_or(Tenure::Untracked, |mesh| mesh.tenure)
     }
 
     /// Whether a member that both views have has another scope.
@@ -154,10 +155,9 @@ pub struct MeshInfo {
     /// Set while the cluster is evacuated: the percentage of its own callers' traffic that it still prefers to serve.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evacuation: Option<u32>,
-    /// Since when this instance holds the cluster's name, in Unix milliseconds (ADR 42). It is 0 until the hub confirms
-    /// that, and `None` if the hub tracks no instances.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub tenure: Option<u64>,
+    /// Whether this instance holds the cluster's name, and since when (ADR 42).
+    #[serde(skip_serializing_if = "Tenure::is_untracked")]
+    pub tenure: Tenure,
 }
 
 /// Another member cluster.

@@ -97,7 +97,7 @@ impl ViewBuilder {
             roots: Vec::new(),
             bundle_serial: 1,
             evacuation: None,
-            tenure: None,
+            tenure: mesh::model::Tenure::Untracked,
         };
         let other = if name == "east" { "west" } else { "east" };
         let clusters = BTreeMap::from([(ClusterName::new(other).unwrap(), Arc::new(member(other)))]);

@@ -5,12 +5,12 @@
 mod connection;
 
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use admin_api::gateway::ReverseRow;
-use mesh::model::ClusterName;
+use mesh::model::Tenure;
 use mesh::timers::TICK;
 use mesh::transport::{Transport, TransportChoice, TransportObservation, needs_reverse_connections};
 use tokio_util::task::AbortOnDropHandle;
@@ -33,10 +33,7 @@ impl ReverseConnections {
         let mut views = context.view.clone();
         let draining = context.shutdown.draining();
         views.mark_changed();
-        let mut tenure = None;
-        // A count outlives its diallers, because a gateway takes a number that it has seen for that of a clone.
-        let mut dials = BTreeMap::<ClusterName, Arc<AtomicU64>>::new();
-        let mut most_dials = 0;
+        let mut tenure = Tenure::Untracked;
         while let Some(Ok(())) = draining.run_until_cancelled(views.changed()).await {
             let view = Arc::clone(&views.borrow_and_update());
             let targets = Target::all(&view, |cluster| needs_reverse_connections(&view, cluster));
@@ -46,17 +43,12 @@ impl ReverseConnections {
                 diallers.clear();
             }
             diallers.retain(|target, _| targets.contains(target));
-            most_dials = dials.values().map(|it| it.load(Ordering::Relaxed)).fold(most_dials, u64::max);
-            dials.retain(|cluster, _| view.clusters.contains_key(cluster));
             for target in targets {
                 diallers.entry(target).or_insert_with_key(|target| {
-                    // A cluster that returns to the view may still know the old connections.
-                    let dials = &*dials.entry(target.cluster.clone()).or_insert_with(|| Arc::new(most_dials.into()));
                     let slot = |transport| Slot {
                         context: Arc::clone(&context),
                         target: target.clone(),
                         transport,
-                        dials: Arc::clone(dials),
                         is_wanted: AtomicBool::new(false),
                         state: Mutex::default(),
                     };
@@ -72,13 +64,6 @@ impl ReverseConnections {
     /// What `/debug/reverse-connections` shows.
     pub(crate) fn rows(&self) -> Vec<ReverseRow> {
         self.diallers().values().map(|(dialler, _)| dialler.row()).collect()
-    }
-
-    /// Whether every gateway that answers sends its flows to another process.
-    pub(crate) fn is_passed_over(&self) -> bool {
-        let diallers = self.diallers();
-        let mut used = diallers.values().filter_map(|(dialler, _)| dialler.used()).peekable();
-        used.peek().is_some() && used.all(Slot::is_passed_over)
     }
 
     fn diallers(&self) -> MutexGuard<'_, Diallers> {
@@ -97,8 +82,6 @@ struct Slot {
     context: Arc<Context>,
     target: Target,
     transport: Transport,
-    /// See [`mesh::transport::Greeting::dial`].
-    dials: Arc<AtomicU64>,
     is_wanted: AtomicBool,
     state: Mutex<SlotState>,
 }
@@ -134,7 +117,7 @@ impl Redial for Slot {
 
     /// It continues if the old connection recovers, because the other end may have switched already.
     async fn connect(&self) -> Result<ReverseConnection, String> {
-        ReverseConnection::dial(&self.context, &self.target, self.transport, Arc::clone(&self.dials)).await
+        ReverseConnection::dial(&self.context, &self.target, self.transport).await
     }
 
     async fn hold(&self, connection: ReverseConnection) {

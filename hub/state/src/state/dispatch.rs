@@ -79,13 +79,16 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
             instances::claim(context, cluster, claim, sign.clone(), command.now_ms)
         }
         Action::NoteStoppedInstance { cluster, instance } => instances::note_stopped(context, cluster, instance),
-        Action::NoteMark { cluster, instance, mark, start } => {
-            instances::note_mark(context, cluster, instance, *mark, *start)
+        Action::NoteMark { cluster, instance, mark, retired } => {
+            instances::note_mark(context, cluster, instance, *mark, *retired)
         }
         Action::DoubtScopes { count } => restrictions::doubt(context, *count),
         Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
         Action::OfInstance { cluster, instance, action, .. } => {
-            context.state().check_instance(cluster, instance)?;
+            match **action {
+                Action::Transact { .. } => context.state().check_publisher(cluster, instance)?,
+                _ => context.state().check_instance(cluster, instance)?,
+            }
             dispatch(context, command, action)
         }
     }

@@ -5,8 +5,10 @@ use mesh::model::ClusterName;
 use super::apply_context::ApplyContext;
 use super::serials;
 use crate::command::Join;
+use crate::feature_level::FeatureLevel;
 use crate::key_range;
-use crate::record::{Record, RecordKey};
+use crate::quota::FORMER_MEMBERS_KEPT;
+use crate::record::{Departure, Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::resource::{ClusterRecord, SignedFact, Statement};
 use crate::state::State;
@@ -66,6 +68,7 @@ pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
         && let Some(record) = context.state().cluster(cluster).cloned()
     {
         let bundle = context.state().bundle(cluster).cloned();
+        let departure = Departure { cluster: cluster.clone(), trust_domain: record.trust_domain.clone() };
         context.put_record(Record::FormerTrustDomain { trust_domain: record.trust_domain.clone() });
         context.put_record(Record::FormerMember { cluster: cluster.clone(), record, bundle });
         if let Some(scope) = context.state().scope_of_name(cluster).cloned() {
@@ -74,11 +77,56 @@ pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
         context.delete_record(RecordKey::Marks(cluster.clone()));
         context.delete_record(RecordKey::Quota(cluster.clone()));
         serials::forget(context, |key| key.cluster() == Some(cluster));
+        note_departures(context, vec![departure]);
     }
     let owned = key_range::of_cluster(&context.state().resources, cluster);
     for key in owned.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
         context.delete(key);
     }
+}
+
+/// Lists the members that left before the hub kept their order, by the time at which they had joined.
+pub(super) fn list_earlier_departures(context: &mut ApplyContext<'_>) {
+    let mut former = Vec::from_iter(context.state().records.values().filter_map(|record| match record {
+        Record::FormerMember { cluster, record, .. } => Some((cluster, record)),
+        _ => None,
+    }));
+    if former.is_empty() || context.state().records.contains_key(&RecordKey::Departures) {
+        return;
+    }
+
+    former.sort_by_key(|(_, record)| record.joined_at_ms);
+    let departure = |(cluster, record): (&ClusterName, &ClusterRecord)| Departure {
+        cluster: cluster.clone(),
+        trust_domain: record.trust_domain.clone(),
+    };
+    let departures = former.into_iter().map(departure).collect();
+    note_departures(context, departures);
+}
+
+/// Adds to the list of departures, and forgets the members for which it has no room.
+fn note_departures(context: &mut ApplyContext<'_>, new: Vec<Departure>) {
+    if context.state().feature_level() < FeatureLevel::RECOVERY {
+        return;
+    }
+
+    let mut departures = match context.state().records.get(&RecordKey::Departures) {
+        Some(Record::Departures(known)) => Vec::from_iter(known.iter().filter(|it| !new.contains(it)).cloned()),
+        _ => Vec::new(),
+    };
+    departures.extend(new);
+    let kept = departures.split_off(departures.len().saturating_sub(FORMER_MEMBERS_KEPT));
+
+    for Departure { cluster, trust_domain } in departures {
+        if kept.iter().all(|it| it.cluster != cluster) {
+            context.delete_record(RecordKey::FormerMember(cluster.clone()));
+            context.delete_record(RecordKey::FormerScope(cluster));
+        }
+        if kept.iter().all(|it| it.trust_domain != trust_domain) {
+            context.delete_record(RecordKey::FormerTrustDomain(trust_domain));
+        }
+    }
+    context.put_record(Record::Departures(kept));
 }
 
 /// Ends the reservations that stand in the way of a join, if it is the same cluster or an operator allowed it.

@@ -4,10 +4,11 @@ use mesh::model::ClusterName;
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::leases;
-use crate::agents::AgentStart;
-use crate::instances::{Claim, HolderSign, Instance, Instances, Mark, Standing};
+use crate::feature_level::FeatureLevel;
+use crate::instances::{Circumstances, Claim, HolderSign, Instance, Instances, Mark, Standing};
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
+use crate::retired::Retired;
 use crate::state::State;
 
 /// The most instances of a member whose marks are kept. A snapshot of an earlier one needs a handover.
@@ -21,8 +22,8 @@ pub(super) fn claim(
     now_ms: u64,
 ) -> Result<CommandEffect, Refusal> {
     let before = context.state().instances(cluster);
-    let is_live = context.state().is_live(cluster);
-    let standing = context.change_details(cluster, |details| details.instances.claim(claim, is_live, sign, now_ms))?;
+    let circumstances = context.state().circumstances(cluster, sign, now_ms);
+    let standing = context.change_details(cluster, |details| details.instances.claim(claim, circumstances))?;
     if context.state().instances(cluster) == before {
         return Ok(CommandEffect::Replayed(context.revision() - 1));
     }
@@ -59,7 +60,7 @@ pub(super) fn note_mark(
     cluster: &ClusterName,
     id: &str,
     mark: Mark,
-    start: AgentStart,
+    retired: Retired<(u64, u64)>,
 ) -> Result<CommandEffect, Refusal> {
     context.require_member(cluster)?;
     if mark.count <= context.state().mark(cluster, id).count {
@@ -67,7 +68,7 @@ pub(super) fn note_mark(
     }
     let others = context.state().marks(cluster).iter().filter(|(other, _)| other != id).cloned();
     let marks = std::iter::once((id.to_owned(), mark)).chain(others).take(MARKS_MAX).collect();
-    context.put_record(Record::Marks { cluster: cluster.clone(), marks, start });
+    context.put_record(Record::Marks { cluster: cluster.clone(), marks, retired });
     Ok(CommandEffect::Changed(format!("instance {id} of cluster {cluster} has marked its state")))
 }
 
@@ -104,18 +105,9 @@ impl State {
         self.marks(cluster).iter().find(|(known, _)| known == id).map(|(_, mark)| *mark).unwrap_or_default()
     }
 
-    /// Whether a claimant descends from the holder, and has stored more marks than the holder has shown.
-    pub fn has_overtaken_holder(&self, cluster: &ClusterName, claim: &Claim, mark: Mark) -> bool {
-        let descends = self.details(cluster).is_some_and(|it| it.instances.is_held_by(&claim.previous_id));
-        descends && claim.instance.id != claim.previous_id && mark.count > self.mark(cluster, &claim.previous_id).count
-    }
-
-    /// The start of the agent that has shown a member's newest mark.
-    pub fn agent_start(&self, cluster: &ClusterName) -> Option<AgentStart> {
-        match self.records.get(&RecordKey::Marks(cluster.clone())) {
-            Some(Record::Marks { start, .. }) => Some(*start),
-            _ => None,
-        }
+    /// What a claim of a member's name meets.
+    pub(crate) fn circumstances(&self, cluster: &ClusterName, sign: HolderSign, now_ms: u64) -> Circumstances {
+        Circumstances { is_lease_live: self.is_live(cluster), sign, now_ms, level: self.feature_level() }
     }
 
     fn marks(&self, cluster: &ClusterName) -> &[(String, Mark)] {
@@ -123,6 +115,15 @@ impl State {
             Some(Record::Marks { marks, .. }) => marks,
             _ => &[],
         }
+    }
+
+    /// Whether an instance may publish the facts of a member. A lease that has run out gives no other instance that right.
+    pub fn check_publisher(&self, cluster: &ClusterName, id: &str) -> Result<(), Refusal> {
+        let holder = self.details(cluster).and_then(|details| details.instances.holder.as_ref());
+        if holder.is_some_and(|it| it.id != id) && self.feature_level() >= FeatureLevel::RECOVERY {
+            return Err(Refusal::Fenced { cluster: cluster.clone() });
+        }
+        self.check_instance(cluster, id)
     }
 
     /// Whether an instance may act for a member. An unknown one may while no agent runs, so that a machine can leave

@@ -1,6 +1,7 @@
 //! Raising the feature level: the one place where data is migrated.
 
 use super::apply_context::{ApplyContext, CommandEffect};
+use super::former_members;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::key::Kind;
 use crate::record::Record;
@@ -28,6 +29,7 @@ pub(super) fn apply(
 pub(super) fn migrate(context: &mut ApplyContext<'_>, level: FeatureLevel, history_id: HistoryId) {
     delete_foreign_bundles(context);
     context.put_record(Record::Version { level, history_id });
+    former_members::list_earlier_departures(context);
 }
 
 /// At level 1 a second join could store a bundle for a trust domain that is not the member's. It has to join again.

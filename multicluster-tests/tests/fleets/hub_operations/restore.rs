@@ -90,7 +90,7 @@ async fn a_hub_of_the_first_release_is_saved_raised_and_restored() {
     assert_eq!(json(&scenario, &format!("hub backup {file}")).await["featureLevel"], 1);
     let exports = column(&json(&scenario, "exports").await, "service");
     let levels = json(&scenario, "hub feature-level").await;
-    assert!(levels["featureLevel"] == 1 && levels["maxFeatureLevel"] == 4, "{levels}");
+    assert!(levels["featureLevel"] == 1 && levels["maxFeatureLevel"] == 5, "{levels}");
     assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], 4);
 
     for node in ["hub-1", "hub-2", "hub-3"] {

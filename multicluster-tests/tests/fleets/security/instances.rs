@@ -89,6 +89,22 @@ async fn a_copy_gets_no_call_until_a_handover_which_fences_the_original() {
     assert_only_served_by(scenario, COPY).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_machine_returns_after_a_power_cut_has_emptied_the_files_about_its_instance() {
+    let scenario = &Scenario::up(SMALL).await;
+    let mut machine = exporting_machine(scenario).await;
+    machine.kill();
+    until("it is gone", async || status(scenario, "east/web", HOST).await != 200).await;
+
+    let mut rebooted = machine.copy("rebooted", |settings| settings);
+    for file in ["lineage.json", "instance.json"] {
+        fs::write(rebooted.directory.join("agent/state").join(file), "").unwrap();
+    }
+    rebooted.start(&["run"]);
+    eventually("it has the name", 2 * PATIENCE, async || rebooted.hubctl(&["status"]).await).await;
+    until_served_by(scenario, ORIGINAL).await;
+}
+
 /// Exchanges the inodes of two directories, and leaves the content of each path as it is.
 fn exchange_inodes(one: &Path, other: &Path) {
     let spare = one.with_extension("spare");
@@ -114,7 +130,7 @@ async fn a_snapshot_with_the_id_of_its_original_is_fenced_and_calls_nobody() {
     let paused = PausedAgent::of(&original);
     exchange_inodes(&original.directory.join("agent"), &copy.directory.join("agent"));
     drop(paused);
-    // As in a snapshot from before the first mark, so that the test need not wait a minute for the second.
+    // As in a snapshot from before the first mark, so that the test need not wait for the second.
     fs::remove_file(copy.directory.join("agent/state/lineage.json")).unwrap();
     assert_only_served_by(scenario, ORIGINAL).await;
 

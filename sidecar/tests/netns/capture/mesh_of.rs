@@ -131,7 +131,7 @@ fn view(workload: Workload) -> View {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let pods = addresses(["10.77.0.2", "fd77::2"]).into_iter().map(|address| {
         let services = services.iter().map(|service| service.name.clone()).collect();

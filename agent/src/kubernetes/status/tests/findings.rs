@@ -22,7 +22,7 @@ fn cluster(text: &str, app: &str) -> InForce {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let mut inventory = Inventory::from_manifests(parse_manifests(text, "test.yaml").expect("valid"));
     let labels = [("app".to_owned(), app.to_owned())].into();

@@ -19,7 +19,7 @@ pub(super) fn cluster() -> InForce {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     });
     InForce { inventory: Arc::new(inventory.into()), local, mesh, ..InForce::default() }
 }

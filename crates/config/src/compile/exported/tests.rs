@@ -47,7 +47,7 @@ fn routing(objects: &[&str]) -> ExportedRouting {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let local = local::build(&Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     let mut compiled = compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &[].into() });

@@ -96,7 +96,7 @@ impl Cluster {
             roots: Vec::new(),
             bundle_serial: 1,
             evacuation: None,
-            tenure: None,
+            tenure: mesh::model::Tenure::Untracked,
         };
         let local = local::build(&inventory, &mesh.trust_domain);
         let imported =

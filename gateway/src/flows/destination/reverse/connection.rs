@@ -1,7 +1,7 @@
 //! One reverse connection, at the gateway that dials it.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use api::tunnel::ReverseHello;
@@ -27,13 +27,8 @@ pub(super) struct ReverseConnection {
 }
 
 impl ReverseConnection {
-    /// Dials, and serves the streams of the other gateway in a task. `dials` counts the connections to its cluster.
-    pub(super) async fn dial(
-        context: &Arc<Context>,
-        target: &Target,
-        transport: Transport,
-        dials: Arc<AtomicU64>,
-    ) -> Result<Self, String> {
+    /// Dials, and serves the streams of the other gateway in a task.
+    pub(super) async fn dial(context: &Arc<Context>, target: &Target, transport: Transport) -> Result<Self, String> {
         let paths = context.paths.context();
         let (sender, first_stream) = oneshot::channel();
         let (serving, socket) = match transport {
@@ -53,19 +48,15 @@ impl ReverseConnection {
         let mut io = first_stream.await.map_err(|_| "the gateway rejected the connection; hint: see its log, and if this cluster has a new CA, run `hubctl trust accept` there")?;
         let rtt = connected_at.elapsed();
         let is_proxied = paths.proxy_to(target).is_some();
-        let tenure = context.current_view().tenure();
-        let uptime_ms = Some(paths.holders.uptime().as_millis() as u64);
         let hello = ReverseHello {
             gateway: context.name.clone(),
             is_proxied,
             instance: context.instance,
-            tenure,
-            uptime_ms,
+            tenure: context.current_view().tenure().into(),
             place: paths.holders.place,
-            machine_uptime_ms: telemetry::machine_uptime().map(|it| it.as_millis() as u64),
-            dial: dials.fetch_add(1, Ordering::Relaxed) + 1,
+            ..ReverseHello::default()
         };
-        let counts_dials = heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
+        heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
 
         let echoes = Arc::new(Echoes::default());
         let retired = CancellationToken::new();
@@ -77,7 +68,7 @@ impl ReverseConnection {
                 biased;
                 () = draining.cancelled() => drop(serving.detach()),
                 // This ends the connection too: without heartbeats, nothing would replace it.
-                _ = heartbeat::send(io, rtt, socket.as_deref(), counts_dials.then_some(&dials), &echoes) => {}
+                _ = heartbeat::send(io, rtt, socket.as_deref(), &echoes) => {}
                 () = until_unused(&retired, &flows) => {}
             }
             echoes.are_missing.store(true, Ordering::Relaxed);

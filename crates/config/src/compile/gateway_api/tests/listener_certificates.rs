@@ -63,7 +63,7 @@ fn a_rejected_certificate_is_a_finding() {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: None,
+        tenure: mesh::model::Tenure::Untracked,
     };
     let input = Input { manifests: &inventory.manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() };
     let findings = of_running_cluster(&input, reject_old).into_iter().filter(|it| it.code == codes::INVALID_CREDENTIAL);

@@ -1,8 +1,8 @@
 //! What the golden files are made of. Every action is accepted, and together they write every kind of row.
 
 use hub_state::{
-    Action, AgentStart, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, Mark, NodeChange,
-    Operation, OperatorRole, QuotaOverrides, Refusal, Role, SignedFact, Statement,
+    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, Mark, NodeChange, Operation,
+    OperatorRole, QuotaOverrides, Refusal, Retired, Role, SignedFact, Statement,
 };
 
 use crate::commands::support::*;
@@ -31,6 +31,16 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
         actions.push(Action::DrainWithOptions { cluster: cluster("east"), role: east(), over_ms: 5, options });
         actions.push(Action::EndDrill { cluster: cluster("east") });
         actions.extend(member_actions());
+    }
+    if level >= FeatureLevel::RECOVERY {
+        actions.push(Action::RaiseFeatureLevel { level: FeatureLevel::RECOVERY, history_id: HistoryId([7; 16]) });
+        let rebooted = hub_state::Claim { previous_id: "green".to_owned(), tenure: 5000, ..claim("green") };
+        let claims = [claim("blue"), rebooted].into_iter();
+        actions.extend(claims.map(|claim| Action::ClaimName {
+            cluster: cluster("north"),
+            claim,
+            sign: HolderSign::Unheard,
+        }));
     }
     actions
 }
@@ -87,9 +97,14 @@ fn member_actions() -> Vec<Action> {
             cluster: site(),
             instance: green(),
             mark: Mark { count: 1, at_ns: 2 },
-            start: AgentStart { agent: 3, at_ms: 4 },
+            retired: Retired((3, 4)),
         },
-        Action::OfInstance { cluster: site(), instance: green(), uptime: Some((1, 2)), action: Box::new(withdraw) },
+        Action::OfInstance {
+            cluster: site(),
+            instance: green(),
+            retired: Retired(Some((1, 2))),
+            action: Box::new(withdraw),
+        },
         remove,
         Action::DoubtScopes { count: 3 },
     ]

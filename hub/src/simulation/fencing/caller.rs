@@ -1,0 +1,87 @@
+//! The gateway of another member, which the simulated gateways dial.
+
+use std::time::{Duration, Instant};
+
+use mesh::model::Tenure;
+use mesh::timers::{HEARTBEAT_INTERVAL, HOLDER_WAIT};
+use mesh::transport::{Greeting, Rivals};
+
+/// A silent connection is closed after this time.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
+
+pub(super) struct Connection {
+    pub(super) greeting: Greeting,
+    pub(super) opened_at: Instant,
+    heard_at: Instant,
+    is_offered: bool,
+}
+
+pub(super) struct Caller {
+    started_at: Instant,
+    rivals: Rivals,
+    pub(super) newest: Tenure,
+    connections: Vec<Connection>,
+}
+
+impl Caller {
+    pub(super) fn new(now: Instant) -> Self {
+        Self { started_at: now, rivals: Rivals::default(), newest: Tenure::Untracked, connections: Vec::new() }
+    }
+
+    /// Notes a heartbeat of a gateway. One that has no connection with its current tenure dials again.
+    pub(super) fn hear(&mut self, greeting: Greeting, now: Instant) {
+        let Greeting { process, tenure, .. } = greeting;
+        let is_current = |it: &Connection| {
+            it.greeting.process == process
+                && it.greeting.tenure == tenure
+                && now <= it.heard_at + 2 * HEARTBEAT_INTERVAL
+        };
+
+        if !self.connections.iter().any(is_current) {
+            self.newest = self.newest.max(tenure);
+            self.rivals.arrive(greeting, now);
+            self.close(|it| it.greeting.process == process);
+            self.connections.push(Connection { greeting, opened_at: now, heard_at: now, is_offered: false });
+            return;
+        }
+
+        self.rivals.hear(process, now);
+        self.connections.iter_mut().filter(|it| it.greeting.process == process).for_each(|it| it.heard_at = now);
+        if !self.rivals.is_chosen(process) {
+            self.close(|it| it.greeting.process == process && it.is_offered);
+        }
+    }
+
+    fn close(&mut self, is_one: impl Fn(&Connection) -> bool) {
+        for connection in self.connections.extract_if(.., |it| is_one(it)) {
+            if self.rivals.leave(connection.greeting.process) {
+                self.rivals = Rivals::default();
+            }
+        }
+    }
+
+    /// Lets each waiting connection ask for the flows. Returns the greeting of one that has got them.
+    pub(super) fn choose(&mut self, now: Instant) -> Option<Greeting> {
+        self.close(|it| now > it.heard_at + IDLE_TIMEOUT);
+
+        let mut winner = None;
+        for connection in self.connections.iter_mut().filter(|it| !it.is_offered) {
+            let id = connection.greeting.process;
+            let was_chosen = self.rivals.is_chosen(id);
+            connection.is_offered = self.rivals.try_choose(id, self.newest, self.started_at + HOLDER_WAIT, now);
+            winner = (connection.is_offered && !was_chosen).then_some(connection.greeting).or(winner);
+        }
+        winner
+    }
+
+    pub(super) fn connection_of(&self, process: u64) -> Option<&Connection> {
+        self.connections.iter().find(|it| it.greeting.process == process)
+    }
+
+    /// The gateway that gets the flows, if it answers.
+    pub(super) fn reached(&self, now: Instant) -> Option<Greeting> {
+        let is_used = |it: &&Connection| it.is_offered && self.rivals.is_chosen(it.greeting.process);
+        let connection = self.connections.iter().find(is_used)?;
+        (now <= connection.heard_at + HEARTBEAT_INTERVAL).then_some(connection.greeting)
+    }
+}

@@ -1,0 +1,89 @@
+//! How the leader answers an agent that claims its member's name (ADR 42).
+
+use mesh::model::ClusterName;
+
+use crate::command::Action;
+use crate::instances::{Circumstances, Claim, Mark, Standing};
+use crate::lease_clock::LeaseClock;
+use crate::retired::Retired;
+use crate::state::State;
+
+/// The leader's two clocks, in milliseconds.
+#[derive(Debug, Clone, Copy)]
+pub struct ClaimTime {
+    /// The clock of [`LeaseClock`]. It decides who is silent.
+    pub monotonic_ms: u64,
+    /// It only numbers tenures, so it may jump.
+    pub unix_ms: u64,
+}
+
+/// What follows from a claim.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum ClaimDecision {
+    /// The claim is ignored, because it comes from a snapshot of an instance.
+    Outdated,
+    /// The claimant may get the name. The leader commits this, and decides again.
+    Pending(Action),
+    /// The claimant does not have the name.
+    Refused {
+        /// Whether it waits or is fenced.
+        standing: Standing,
+        /// The tenure of the holder.
+        tenure: u64,
+        /// What the leader commits before it answers.
+        change: Option<Action>,
+    },
+    /// The claimant has the name, and its lease is renewed.
+    Held {
+        /// Its tenure.
+        tenure: u64,
+        /// Records its new mark. The answer does not depend on that.
+        new_mark: Option<Action>,
+    },
+}
+
+impl LeaseClock {
+    /// Tries a claim on a copy of the member's instances, so that only a change goes through the log.
+    pub fn decide_claim(
+        &mut self,
+        state: &State,
+        cluster: &ClusterName,
+        claim: &Claim,
+        mark: Mark,
+        now: ClaimTime,
+    ) -> ClaimDecision {
+        let instance = &claim.instance.id;
+        let recorded_mark = state.mark(cluster, instance);
+        if mark.is_behind(recorded_mark) {
+            return ClaimDecision::Outdated;
+        }
+
+        let before = state.instances(cluster);
+        let sign = self.handle_claim(cluster, claim, &before, now.monotonic_ms);
+        let circumstances = state.circumstances(cluster, sign.clone(), now.unix_ms);
+        let Circumstances { is_lease_live, .. } = circumstances;
+        let mut after = before.clone();
+        let standing = after.claim(claim, circumstances);
+        let change =
+            (after != before).then(|| Action::ClaimName { cluster: cluster.clone(), claim: claim.clone(), sign });
+
+        // Two agents of a copy may report different shortfalls. If each decided again, they would never finish.
+        if standing != Standing::Serving {
+            return ClaimDecision::Refused { standing, tenure: after.tenure, change };
+        }
+
+        self.handle_renewal(cluster, now.monotonic_ms);
+        let revival = (!is_lease_live).then(|| Action::ReviveLease { cluster: cluster.clone() });
+        if let Some(action) = change.or(revival) {
+            return ClaimDecision::Pending(action);
+        }
+
+        let new_mark = (mark != recorded_mark).then(|| Action::NoteMark {
+            cluster: cluster.clone(),
+            instance: instance.clone(),
+            mark,
+            retired: Retired::default(),
+        });
+        ClaimDecision::Held { tenure: after.tenure, new_mark }
+    }
+}
