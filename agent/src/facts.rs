@@ -1,7 +1,10 @@
 //! From the hub's watch to accepted facts: a mirror of the hub, and the pure function that reads it.
 
 mod addresses;
+#[cfg(test)]
+mod churn;
 mod draining;
+mod former;
 mod history;
 mod importer;
 mod mirror;
@@ -20,7 +23,9 @@ use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
-use crate::imports::{AcceptancePolicy, AcceptedFacts, FactKind, FactRefusal, accept, scope, store, withdraw};
+use crate::imports::{
+    AcceptancePolicy, AcceptedFacts, FactKind, FactRefusal, accept, scope, store, withdraw, withdrawn,
+};
 use crate::state::{self, StateError};
 use addresses::UnusedAddresses;
 pub(crate) use draining::now_ms;
@@ -92,6 +97,10 @@ pub(crate) fn import(
             withdraw(&mut facts.accepted, &key);
         }
     }
+
+    facts.history.memberships.follow(&mut facts.accepted, now_ms);
+    withdrawn::forget(&mut facts.accepted);
+
     follow_scopes(&mut facts, &previous.accepted, policy, mirror);
     facts.unused_addresses.expire(&mut facts.hub_facts.addresses, &facts.accepted, mirror, now_ms);
     addresses::add_new(&mut facts.hub_facts.addresses, mirror);

@@ -2,13 +2,13 @@
 //!
 //! The hub only relays these facts. Each is accepted when a root of the cluster's *accepted* bundle signed it and its
 //! serial did not go back; a new bundle must be signed by the one before it or a successor of that, or accepted by an operator.
-//! What was accepted last is kept on disk,
-//! also when it was withdrawn since, so that a restart forgets no serial.
+//! What was accepted last is kept on disk, so that a restart forgets no serial. [`withdrawn`] says what remains of a withdrawn export.
 
 mod accept;
 pub(crate) mod scope;
 pub(crate) mod store;
 mod succession;
+pub(crate) mod withdrawn;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -188,6 +188,7 @@ impl Exporter {
             .set_gateways(&ca, &content.gateways, &self.connectivity, revoked, now_ms())
             .map_err(SignedExportsError::Sign)?;
         signed_exports.sign_anew(&ca, renews_all, now_ms()).map_err(SignedExportsError::Sign)?;
+        signed_exports.raise_floor_if_due(&ca, mirror.as_deref(), now_ms()).map_err(SignedExportsError::Sign)?;
         if !signed_exports.is_unstored && signed_exports == **self.signed_exports.borrow() {
             return Ok(unsigned);
         }

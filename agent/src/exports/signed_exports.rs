@@ -1,6 +1,7 @@
 //! The signed exports of this cluster: the serial counter and the last signed facts, on disk.
 
 use std::collections::BTreeMap;
+use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use api::hub::{Key, Kind, Operation, Put, operation};
@@ -20,6 +21,9 @@ use crate::config::GatewayConfig;
 use crate::facts::HubMirror;
 use crate::imports::{FactKind, check_export};
 use crate::state::{self, StateError};
+
+/// The floor of the serials rises after this many withdrawals, or after as many as there are exports if that is more.
+pub(crate) const WITHDRAWALS_PER_FLOOR: usize = 256;
 
 /// Why signed exports cannot be updated.
 #[derive(Debug, thiserror::Error)]
@@ -44,6 +48,8 @@ pub(crate) struct SignedExports {
     cluster: ClusterName,
     /// The last allocated serial.
     serial: u64,
+    /// How many exports were withdrawn since the floor last rose.
+    withdrawals: usize,
     exports: BTreeMap<ServiceName, SignedFact<Export>>,
     gateways: Option<SignedFact<GatewaySet>>,
     pub(crate) refused: RefusedExports,
@@ -54,6 +60,8 @@ pub(crate) struct SignedExports {
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct StoredExports {
     serial: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    withdrawals: Option<NonZeroUsize>,
     gateways: Option<String>,
     exports: BTreeMap<ServiceName, String>,
 }
@@ -73,6 +81,7 @@ impl SignedExports {
             path: path.to_owned(),
             cluster,
             serial: stored.serial,
+            withdrawals: stored.withdrawals.map_or(0, NonZeroUsize::get),
             exports,
             gateways,
             refused,
@@ -147,7 +156,7 @@ impl SignedExports {
                     let signed = sign(ca, FactKind::Export, value.encode_to_vec())?;
                     self.exports.insert(name, SignedFact { signed, value });
                 }
-                ExportChange::Withdraw(name) => drop(self.exports.remove(&name)),
+                ExportChange::Withdraw(name) => self.withdrawals += usize::from(self.exports.remove(&name).is_some()),
             }
         }
         Ok(())
@@ -175,6 +184,7 @@ impl SignedExports {
             cluster: self.cluster.to_string(),
             serial,
             revoked_ids,
+            export_floor: self.export_floor(),
             ..gateway_set(gateways, connectivity)
         };
         if self.gateways() == Some(&value) {
@@ -196,10 +206,45 @@ impl SignedExports {
             let value = GatewaySet { serial: self.serial, ..old.value };
             self.gateways = Some(SignedFact { signed: sign(ca, FactKind::Gateways, value.encode_to_vec())?, value });
         }
-        let old = self.exports.values().filter(|entry| renews_all || entry.signed.signer != signer);
+
+        // State that is restored from a backup can have exports below a floor that was signed later.
+        let is_old =
+            |entry: &&SignedFact<Export>| entry.signed.signer != signer || entry.value.serial < self.export_floor();
+        let old = self.exports.values().filter(|entry| renews_all || is_old(entry));
         let changes =
             old.map(|entry| ExportChange::Publish { export: entry.value.clone(), only_counts: false }).collect();
         self.apply_changes(ca, changes, now_ms)
+    }
+
+    fn export_floor(&self) -> u64 {
+        self.gateways().map_or(0, |set| set.export_floor)
+    }
+
+    /// Tells importers below which serial they may forget withdrawn exports, if enough have been withdrawn.
+    ///
+    /// The floor is the lowest serial in use, so it refuses nothing that the hub has. All exports are then signed again, so that
+    /// one that never changes does not hold the next floor down.
+    pub(crate) fn raise_floor_if_due(
+        &mut self,
+        ca: &ClusterCa,
+        mirror: Option<&HubMirror>,
+        now_ms: u64,
+    ) -> Result<(), IssueError> {
+        if self.withdrawals < WITHDRAWALS_PER_FLOOR.max(self.exports.len()) {
+            return Ok(());
+        }
+
+        // The hub keeps the earlier version of an export whose update it rejects.
+        let at_hub = |name: &ServiceName| {
+            let resource = mirror?.get(Kind::Export, &self.cluster, &name.to_string())?;
+            Some(Export::decode(Signed::decode(resource.value.as_slice()).ok()?.payload.as_slice()).ok()?.serial)
+        };
+        let in_use = self.exports.iter().flat_map(|(name, entry)| at_hub(name).into_iter().chain([entry.value.serial]));
+        let floor = in_use.min().unwrap_or(self.serial + 1).max(self.export_floor());
+
+        self.withdrawals = 0;
+        self.gateways.iter_mut().for_each(|entry| entry.value.export_floor = floor);
+        self.sign_anew(ca, true, now_ms)
     }
 
     /// Adopts this cluster's facts in the hub that are missing here: after the state was lost, the counter continues
@@ -267,6 +312,7 @@ impl SignedExports {
         let text = |signed: &Signed| STANDARD.encode(signed.encode_to_vec());
         let stored = StoredExports {
             serial: self.serial,
+            withdrawals: NonZeroUsize::new(self.withdrawals),
             gateways: self.gateways.as_ref().map(|entry| text(&entry.signed)),
             exports: self.exports.iter().map(|(name, entry)| (name.clone(), text(&entry.signed))).collect_tree(),
         };

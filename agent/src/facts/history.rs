@@ -12,6 +12,7 @@ use mesh::model::ClusterName;
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
+use super::former::Memberships;
 use super::mirror::HubMirror;
 use crate::imports::{AcceptedFact, AcceptedFacts, AcceptedMember};
 
@@ -34,6 +35,9 @@ pub(crate) struct History {
     restriction_count: Option<NonZeroU64>,
     /// Clusters about which the hub is behind.
     pub(crate) awaited: BTreeMap<ClusterName, AwaitedCluster>,
+    /// Unlike the other fields, it outlasts a history.
+    #[serde(default, skip_serializing_if = "Memberships::is_empty")]
+    pub(super) memberships: Memberships,
 }
 
 /// What a cluster has yet to send again.
@@ -98,6 +102,7 @@ impl History {
         });
         Self {
             awaited: awaited.collect_tree(),
+            memberships: self.memberships.clone(),
             id: Some(id),
             has_seen_restore: self.has_seen_restore || is_restored,
             restriction_count: NonZeroU64::new(mirror.restriction_count),

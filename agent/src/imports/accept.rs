@@ -58,7 +58,7 @@ pub fn accept(accepted: &mut AcceptedFacts, policy: &AcceptancePolicy, resource:
     done.map_err(refuse)
 }
 
-/// Withdraws a fact. It is out of force but not forgotten.
+/// Withdraws a fact. It is out of force, but its serial is remembered.
 pub fn withdraw(accepted: &mut AcceptedFacts, key: &Key) {
     let Some((kind, key)) = fact_key(Some(key)) else { return };
     let member = key.cluster.parse().ok().and_then(|cluster: ClusterName| accepted.members.get_mut(&cluster));
@@ -70,7 +70,7 @@ pub fn withdraw(accepted: &mut AcceptedFacts, key: &Key) {
         FactKind::Export => {
             let name: Option<ServiceName> = key.name.parse().ok();
             let fact = name.and_then(|name| member.exports.get_mut(&name));
-            fact.into_iter().for_each(|fact| fact.present = false);
+            fact.into_iter().for_each(|fact| *fact = AcceptedFact::withdrawn(fact.value.serial));
         }
     }
 }
@@ -214,10 +214,7 @@ fn accept_export(
     signed: Signed,
 ) -> Result<(), Reason> {
     let name: ServiceName = key.name.parse().map_err(|error| malformed(&error))?;
-    if let Some(current) = member.exports.get(&name).filter(|current| current.signed.payload == signed.payload) {
-        if !current.present {
-            Arc::make_mut(member).exports.get_mut(&name).into_iter().for_each(|fact| fact.present = true);
-        }
+    if member.exports.get(&name).is_some_and(|current| current.present && current.signed.payload == signed.payload) {
         return Ok(());
     }
     verify_signed(&signed_parts(&signed), &member.trust).map_err(Reason::Signature)?;
@@ -226,8 +223,14 @@ fn accept_export(
         return Err(Reason::KeyMismatch);
     }
     check_export(&value)?;
-    if let Some(current) = member.exports.get(&name) {
-        check_serial(value.serial, current.value.serial)?;
+    match member.exports.get(&name) {
+        // The hub may only have hidden it.
+        Some(known) if !known.present && known.value.serial == value.serial => {}
+        Some(known) => check_serial(value.serial, known.value.serial)?,
+        None => {}
+    }
+    if value.serial < member.export_floor() {
+        return Err(Reason::Replayed { serial: value.serial, seen: member.export_floor() });
     }
     if value.routes.iter().any(|route| !route.hash_key.is_empty() && ExportedRoute::from(route).hash_key.is_none()) {
         tracing::warn!(

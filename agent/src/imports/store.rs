@@ -31,6 +31,9 @@ struct StoredMember {
     gateways: Option<StoredFact>,
     #[serde(default)]
     exports: BTreeMap<ServiceName, StoredFact>,
+    /// The serials of withdrawn exports. Up to 0.5.0, those were among `exports`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    withdrawn: BTreeMap<ServiceName, u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     scope: Option<ScopeRecord>,
 }
@@ -50,17 +53,24 @@ pub(crate) fn load(path: &Path) -> Result<AcceptedFacts, StateError> {
         let member = restore(stored).map_err(|why| state::damaged(path, &why))?;
         accepted.members.insert(cluster, Arc::new(member));
     }
+
+    super::withdrawn::forget(&mut accepted);
     Ok(accepted)
 }
 
 /// Saves the accepted facts.
 pub(crate) fn save(path: &Path, accepted: &AcceptedFacts) -> Result<(), StateError> {
-    let member = |member: &AcceptedMember| StoredMember {
-        scope: member.scope.clone(),
-        bundle: to_stored(&member.bundle),
-        gateways: member.gateways.as_ref().map(to_stored),
-        exports: member.exports.iter().map(|(name, fact)| (name.clone(), to_stored(fact))).collect_tree(),
+    let member = |member: &AcceptedMember| {
+        let exports = |is_present| member.exports.iter().filter(move |(_, fact)| fact.present == is_present);
+        StoredMember {
+            scope: member.scope.clone(),
+            bundle: to_stored(&member.bundle),
+            gateways: member.gateways.as_ref().map(to_stored),
+            exports: exports(true).map(|(name, fact)| (name.clone(), to_stored(fact))).collect_tree(),
+            withdrawn: exports(false).map(|(name, fact)| (name.clone(), fact.value.serial)).collect_tree(),
+        }
     };
+
     let members = accepted.members.iter().map(|(cluster, it)| (cluster.clone(), member(it))).collect_tree();
     state::write(path, &StoredImports { members, retired: accepted.retired.clone() })
 }
@@ -73,10 +83,14 @@ fn restore(stored: StoredMember) -> Result<AcceptedMember, String> {
     let bundle: AcceptedFact<Bundle> = fact(stored.bundle)?;
     let trust = parse_bundle(&bundle.value).map_err(|reason| reason.to_string())?;
     let gateways: Option<AcceptedFact<GatewaySet>> = stored.gateways.map(fact).transpose()?;
-    let mut exports: BTreeMap<ServiceName, AcceptedFact<Export>> = BTreeMap::new();
+
+    let withdrawn = stored.withdrawn.into_iter().map(|(name, serial)| (name, AcceptedFact::withdrawn(serial)));
+    let mut exports: BTreeMap<ServiceName, AcceptedFact<Export>> = withdrawn.collect_tree();
     for (name, stored) in stored.exports {
-        exports.insert(name, fact(stored)?);
+        let fact: AcceptedFact<Export> = fact(stored)?;
+        exports.insert(name, if fact.present { fact } else { AcceptedFact::withdrawn(fact.value.serial) });
     }
+
     Ok(AcceptedMember { bundle, trust, gateways, exports, scope: stored.scope })
 }
 

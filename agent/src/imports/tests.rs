@@ -30,6 +30,10 @@ impl Signer {
         Self { _directory: directory, name, ca }
     }
 
+    pub(crate) fn ca(&self) -> &ClusterCa {
+        &self.ca
+    }
+
     fn root(&self) -> Vec<u8> {
         self.ca.root_der().as_ref().to_vec()
     }

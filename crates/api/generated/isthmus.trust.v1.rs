@@ -67,6 +67,9 @@ pub struct GatewaySet {
     /// The clusters for which this one agrees to relay, at most 256; "*" = all.
     #[prost(string, repeated, tag = "8")]
     pub relay_for: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// No export of the cluster has a lower serial. Importers need not remember the withdrawn exports below it.
+    #[prost(uint64, tag = "9")]
+    pub export_floor: u64,
     /// SPIFFE ids of its own trust domain that the cluster has revoked.
     #[prost(string, repeated, tag = "15")]
     pub revoked_ids: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,

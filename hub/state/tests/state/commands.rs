@@ -1,5 +1,6 @@
 //! One test per rule: what is rejected, for which reason, and what a retry does.
 
+mod churn;
 mod credentials;
 mod fan_out;
 mod golden;

@@ -1,0 +1,160 @@
+//! An exporter and an importer, while exports and members come and go. What the importer stores must not grow with that.
+
+use std::path::Path;
+
+use api::hub::{Kind, Resource, operation};
+use api::trust::Export;
+use identity::ClusterCa;
+use mesh::model::ServiceName;
+
+use super::former::FORMER_MAX;
+use super::tests::mirror;
+use super::{HubMirror, RemoteFacts, import, load, paths, save};
+use crate::exports::ExportChange;
+use crate::exports::signed_exports::{SignedExports, WITHDRAWALS_PER_FLOOR};
+use crate::imports::tests::{Signer, policy};
+use crate::imports::withdrawn::WITHDRAWN_MAX;
+
+/// West, its part of the hub, and what east has imported.
+struct Pair {
+    west: Signer,
+    signed: SignedExports,
+    hub: HubMirror,
+    facts: RemoteFacts,
+    /// False for an exporter of 0.5.0.
+    signs_floors: bool,
+}
+
+impl Pair {
+    fn new(signs_floors: bool) -> Self {
+        let west = Signer::new("west");
+        let mut signed = SignedExports::load(Path::new("none/exports.json"), "west".parse().unwrap()).unwrap();
+        signed.set_gateways(west.ca(), &[], &Default::default(), Vec::new(), 0).unwrap();
+        Self { hub: mirror(1, vec![west.bundle(1)]), west, signed, facts: RemoteFacts::default(), signs_floors }
+    }
+
+    fn change(&mut self, changes: Vec<ExportChange>) {
+        let ca: &ClusterCa = self.west.ca();
+        self.signed.apply_changes(ca, changes, 0).unwrap();
+        if self.signs_floors {
+            self.signed.raise_floor_if_due(ca, Some(&self.hub), 0).unwrap();
+        }
+
+        let mut message = api::hub::WatchResponse { revision: self.hub.revision + 1, ..Default::default() };
+        for operation in self.signed.hub_operations(&self.hub) {
+            match operation.operation.unwrap() {
+                operation::Operation::Put(put) => {
+                    message.put.push(Resource { key: put.key, revision: 1, value: put.value })
+                }
+                operation::Operation::Delete(key) => message.deleted.push(key),
+            }
+        }
+        self.hub.handle_message(message);
+        self.facts = import(&self.facts, &policy(), &self.hub, 0);
+        assert_eq!(self.facts.refused, []);
+    }
+
+    /// Creates and deletes exports, 500 at a time.
+    fn churn(&mut self, count: usize) {
+        for first in (0..count).step_by(500) {
+            let names = Vec::from_iter((first..first + 500).map(|number| format!("preview-{number}")));
+            self.change(names.iter().map(|name| publish(name, "1")).collect());
+            self.change(names.iter().map(|name| ExportChange::Withdraw(service(name))).collect());
+        }
+    }
+
+    fn at_hub(&self, name: &str) -> Resource {
+        self.hub.get(Kind::Export, self.signed.cluster(), &service(name).to_string()).unwrap().clone()
+    }
+
+    /// Whether east imports an export that the hub shows in addition.
+    fn imports(&self, facts: &RemoteFacts, resource: &Resource) -> bool {
+        let hub = mirror(self.hub.revision, self.hub.resources.values().chain([resource]).cloned().collect());
+        let facts = import(facts, &policy(), &hub, 0);
+        let name = &resource.key.as_ref().unwrap().name;
+        facts.accepted.members[self.signed.cluster()].offered_to(&policy().own).any(|it| it.0.to_string() == *name)
+    }
+
+    fn remembered(&self) -> usize {
+        self.facts.accepted.members[self.signed.cluster()].exports.values().filter(|it| !it.present).count()
+    }
+}
+
+fn service(name: &str) -> ServiceName {
+    format!("default/{name}").parse().unwrap()
+}
+
+fn publish(name: &str, version: &str) -> ExportChange {
+    let labels = [("version".to_owned(), version.to_owned())].into();
+    let export =
+        Export { cluster: "west".into(), namespace: "default".into(), name: name.into(), labels, ..Export::default() };
+    ExportChange::Publish { export, only_counts: false }
+}
+
+/// The facts after a restart, and the bytes of their files.
+fn restart(facts: &RemoteFacts) -> (RemoteFacts, u64) {
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::create_dir(directory.path().join("state")).unwrap();
+    save(directory.path(), None, facts).unwrap();
+    let bytes = paths(directory.path()).iter().map(|path| path.metadata().unwrap().len()).sum();
+    (load(directory.path()).unwrap(), bytes)
+}
+
+/// `ISTHMUS_ROUNDS` sets the number of exports.
+#[test]
+fn deleted_exports_take_no_space_and_cannot_be_replayed() {
+    let count = std::env::var("ISTHMUS_ROUNDS").map_or(3000, |it| it.parse().unwrap());
+    let mut pair = Pair::new(true);
+    pair.change(vec![publish("lasting", "1"), publish("deleted", "1")]);
+    let first_version = pair.at_hub("deleted");
+    pair.change(vec![publish("deleted", "2")]);
+    pair.change(vec![ExportChange::Withdraw(service("deleted"))]);
+
+    pair.churn(count);
+    let (restarted, bytes) = restart(&pair.facts);
+    println!("after {count} exports: {} serials, {bytes} bytes", pair.remembered());
+    assert!(pair.remembered() <= 2 * WITHDRAWALS_PER_FLOOR.max(500) && bytes < 50_000);
+    assert!(!pair.imports(&restarted, &first_version));
+
+    // As after a wider scope, or for a new member.
+    let mut unaware = restarted;
+    unaware.accepted.members.values_mut().for_each(|it| std::sync::Arc::make_mut(it).exports.clear());
+    assert!(pair.imports(&unaware, &pair.at_hub("lasting")), "an old export that lasts is above the floor");
+}
+
+#[test]
+fn an_exporter_without_a_floor_fills_no_state_either() {
+    let mut pair = Pair::new(false);
+    pair.change(vec![publish("lasting", "1")]);
+    pair.churn(WITHDRAWN_MAX + 500);
+    pair.change(vec![publish("deleted", "1")]);
+    let first_version = pair.at_hub("deleted");
+    pair.change(vec![publish("deleted", "2")]);
+    let last_version = pair.at_hub("deleted");
+    pair.change(vec![ExportChange::Withdraw(service("deleted"))]);
+
+    let (restarted, bytes) = restart(&pair.facts);
+    println!("{} serials, {bytes} bytes", pair.remembered());
+    assert!(pair.remembered() == WITHDRAWN_MAX && bytes < 200_000);
+    assert!(!pair.imports(&restarted, &first_version));
+    assert!(pair.imports(&restarted, &last_version), "a scope may only have hidden it");
+}
+
+#[test]
+fn members_that_come_and_go_do_not_push_out_one_that_was_there_for_longer() {
+    let west = Signer::new("west");
+    let mut facts = import(&RemoteFacts::default(), &policy(), &mirror(1, vec![west.bundle(1)]), 0);
+
+    for batch in 1..=10 {
+        let sites = (0..100).map(|number| Signer::new(format!("site-{batch}-{number}").leak()));
+        let resources = sites.flat_map(|it| [it.bundle(1), it.gateways(2, "127.2.0.2:15443"), it.export(3)]).collect();
+        facts = import(&facts, &policy(), &mirror(1, resources), batch * 1000);
+        facts = import(&facts, &policy(), &mirror(1, Vec::new()), batch * 1000 + 500);
+    }
+
+    let (restarted, bytes) = restart(&facts);
+    println!("after 1,000 members: {bytes} bytes");
+    assert!(restarted.accepted.members.len() == FORMER_MAX && bytes < 500_000);
+    let impostor = mirror(1, vec![Signer::new("west").bundle(1)]);
+    assert_eq!(import(&restarted, &policy(), &impostor, 20_000).refused.len(), 1);
+}
