@@ -267,7 +267,8 @@ impl SignedExports {
                 };
                 self.exports.insert(name, SignedFact { signed, value });
             } else if let (true, Ok(value)) = (signed.kind == "gateways", GatewaySet::decode(signed.payload.as_slice()))
-                && value.serial > self.gateways().map_or(self.serial, |it| it.serial)
+                // An instance that replaces another must keep its floor, because importers have forgotten what is below.
+                && (value.serial > self.gateways().map_or(self.serial, |it| it.serial) || value.export_floor > self.export_floor())
                 && is_own(&signed)
             {
                 self.gateways = Some(SignedFact { signed, value });

@@ -123,6 +123,26 @@ fn deleted_exports_take_no_space_and_cannot_be_replayed() {
 }
 
 #[test]
+fn an_instance_that_replaces_another_keeps_its_floor() {
+    let mut pair = Pair::new(true);
+    pair.change(vec![publish("deleted", "1")]);
+    let deleted = pair.at_hub("deleted");
+    pair.change(vec![ExportChange::Withdraw(service("deleted"))]);
+    pair.churn(500);
+
+    // It has signed its own facts while it waited.
+    let (ca, now_ms) = (pair.west.ca(), 1_000_000);
+    let mut successor = SignedExports::load(Path::new("none/exports.json"), "west".parse().unwrap()).unwrap();
+    successor.set_gateways(ca, &[], &Default::default(), Vec::new(), now_ms).unwrap();
+    successor.adopt_from_hub(ca, &pair.hub);
+    successor.sign_anew(ca, true, now_ms).unwrap();
+
+    pair.signed = successor;
+    pair.change(vec![publish("new", "1")]);
+    assert!(!pair.imports(&pair.facts, &deleted));
+}
+
+#[test]
 fn an_exporter_without_a_floor_fills_no_state_either() {
     let mut pair = Pair::new(false);
     pair.change(vec![publish("lasting", "1")]);

@@ -91,7 +91,7 @@ async fn a_hub_of_the_first_release_is_saved_raised_and_restored() {
     let exports = column(&json(&scenario, "exports").await, "service");
     let levels = json(&scenario, "hub feature-level").await;
     assert!(levels["featureLevel"] == 1 && levels["maxFeatureLevel"] == 5, "{levels}");
-    assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], 4);
+    assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], 5);
 
     for node in ["hub-1", "hub-2", "hub-3"] {
         scenario.ok(&["fleet", "kill", node]).await;
