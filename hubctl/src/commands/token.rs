@@ -28,7 +28,19 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
     let CreateToken { cluster, trust_domain, ttl, reuse_name, machine: is_machine, scope } = options;
     let cluster = ClusterName::new(cluster)?;
     let trust_domain = trust_domain.map(TrustDomain::new).transpose()?;
-    let wanted = scope.over(None)?;
+    let mut wanted = scope.over(None)?;
+    let operator = context.operator()?;
+
+    if wanted.is_none() && !reuse_name {
+        wanted = Box::pin(super::scope::restore::lost(context, &operator, &cluster)).await?;
+        if wanted.is_some() {
+            note(&format!(
+                "other members still have a scope for {cluster}, so the token has it too\n\
+                 hint: for a new member with that name, pass --reuse-name or its scope"
+            ));
+        }
+    }
+
     let request = CreateTokenRequest {
         cluster: cluster.to_string(),
         trust_domain: trust_domain.as_ref().map(ToString::to_string).unwrap_or_default(),
@@ -36,7 +48,6 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
         reuse_name,
         scope: wanted.as_ref().map(Into::into),
     };
-    let operator = context.operator()?;
     let token = operator.client()?.create_token(request).await?;
     let scope = token.scope.as_ref().map(api::trust::Scope::rights);
     if wanted.is_some() && scope.is_none() {

@@ -53,7 +53,12 @@ impl State {
 
     /// Whether this history, or an earlier one, began with a backup. No hub reaches such a revision by itself.
     pub(super) fn is_restored(&self) -> bool {
-        self.meta.revision > REVISIONS_UNREACHED
+        Self::is_revision_of_restored(self.meta.revision)
+    }
+
+    /// Whether a hub with this revision has ever been restored.
+    pub fn is_revision_of_restored(revision: u64) -> bool {
+        revision > REVISIONS_UNREACHED
     }
 }
 

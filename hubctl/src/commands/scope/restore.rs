@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::agent::{GetMembership, Membership};
 use anyhow::Result;
+use api::hub::{Kind, ReadRequest};
 use futures_util::future::join_all;
+use hub_client::OperatorCredential;
+use hub_state::State;
 use hub_state::backup::Backup;
 use mesh::model::{ClusterName, Scope, ScopeRecord};
 
@@ -18,16 +21,10 @@ pub(in crate::commands) async fn narrowed(
     backup: &Backup,
     mut members: Vec<String>,
 ) -> Result<BTreeMap<ClusterName, Scope>> {
-    let installation = super::reachable(context).await?;
-    let clusters = installation.clusters.iter().filter(|it| it.mesh_id == backup.metadata.mesh_id.as_str());
-    let agents = clusters.flat_map(|cluster| cluster.agents.iter().map(move |agent| (&cluster.name, agent)));
-    let asked = agents.map(async |(cluster, agent)| {
-        let answer = agent.admin.get_document(&GetMembership, AGENT_TIMEOUT).await.ok()?;
-        Some((cluster, credible(cluster, answer)))
-    });
-    let (answered, in_effect): (BTreeSet<_>, Vec<_>) = join_all(asked).await.into_iter().flatten().unzip();
-    members.retain(|name| !answered.contains(name));
-    let narrowed = backup.state.scopes_narrowed_by(&in_effect.concat());
+    let Answers { clusters, in_effect } = ask_agents(context, backup.metadata.mesh_id.as_str()).await?;
+    members.retain(|name| !clusters.contains(name));
+
+    let narrowed = backup.state.scopes_narrowed_by(&in_effect);
     for (cluster, scope) in &narrowed {
         note(&format!("{cluster} keeps the narrower scope that it got after the backup: {scope}"));
     }
@@ -40,6 +37,48 @@ pub(in crate::commands) async fn narrowed(
         ));
     }
     Ok(narrowed)
+}
+
+/// The scope that a restored hub has lost for a name that is no member, if agents still have it.
+///
+/// The restore may not have reached the member's peers. They have often returned by the time that it joins again.
+pub(in crate::commands) async fn lost(
+    context: &Context,
+    operator: &OperatorCredential,
+    name: &ClusterName,
+) -> Result<Option<Scope>> {
+    // A token creator may read neither.
+    let hub = operator.client()?;
+    if !hub.status().await.is_ok_and(|it| State::is_revision_of_restored(it.revision)) {
+        return Ok(None);
+    }
+    let request = ReadRequest { kind: Kind::Cluster.into(), cluster: name.to_string(), stale: false };
+    if !hub.read(request).await.is_ok_and(|it| it.resources.is_empty()) {
+        return Ok(None);
+    }
+
+    let answers = ask_agents(context, operator.mesh_id.as_str()).await?;
+    Ok(State::default().scopes_narrowed_by(&answers.in_effect).remove(name))
+}
+
+/// What the operator's clusters say.
+struct Answers {
+    /// Those that have answered.
+    clusters: BTreeSet<String>,
+    in_effect: Vec<(ClusterName, ScopeRecord)>,
+}
+
+async fn ask_agents(context: &Context, mesh_id: &str) -> Result<Answers> {
+    let installation = super::reachable(context).await?;
+    let clusters = installation.clusters.iter().filter(|it| it.mesh_id == mesh_id);
+    let agents = clusters.flat_map(|cluster| cluster.agents.iter().map(move |agent| (&cluster.name, agent)));
+    let asked = agents.map(async |(cluster, agent)| {
+        let answer = agent.admin.get_document(&GetMembership, AGENT_TIMEOUT).await.ok()?;
+        Some((cluster.clone(), credible(cluster, answer)))
+    });
+
+    let (clusters, in_effect): (BTreeSet<_>, Vec<_>) = join_all(asked).await.into_iter().flatten().unzip();
+    Ok(Answers { clusters, in_effect: in_effect.concat() })
 }
 
 /// A restricted member speaks only for itself. It could cut off others, and the hub hides their peers from it.

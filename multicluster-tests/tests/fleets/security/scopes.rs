@@ -1,5 +1,6 @@
 //! Members that are trusted only in part. `load/scopes.rs` compares random scopes with a model.
 
+use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use fleet::load::summarize;
@@ -134,18 +135,35 @@ async fn a_customer_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_
     let backup = scenario.test_file("backup").display().to_string();
     scenario.ok(&["hub", "backup", &backup]).await;
     let machine = Machine::join(scenario, "acme", &[]).await;
-    scenario.ok(&["cluster", "scope", "acme", "--may-export=acme", "--may-import=", "--peers=east"]).await;
+    scenario
+        .ok(&["cluster", "scope", "acme", "--may-export=acme", "--may-import=default/reviews", "--peers=west"])
+        .await;
+    let knows_scope = async || {
+        let address =
+            SocketAddr::new(scenario.fleet.process("west/agent").unwrap().address.ip(), fleet::plan::port::ADMIN);
+        let membership = fleet::http::get_json(address, "/debug/membership", PATIENCE).await;
+        membership.is_ok_and(|it| it["scopesInEffect"].get("acme").is_some())
+    };
+    until("its peer knows the scope", knows_scope).await;
 
-    step("the restore learns the scope from the customer's peer");
-    scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
-    let printed = multicluster_tests::texts(&scenario.hubctl(&["hub", "restore", &backup]).await).1;
-    assert!(printed.contains("acme keeps the narrower scope"), "{printed}");
+    for is_peer_away in [true, false] {
+        step(&format!("the hub is restored; the customer's peer is away: {is_peer_away}"));
+        scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
+        if is_peer_away {
+            scenario.fleet.signal("west/agent", Signal::KILL).await.unwrap();
+        }
+        let printed = multicluster_tests::texts(&scenario.hubctl(&["hub", "restore", &backup]).await).1;
+        assert_eq!(printed.contains("acme keeps the narrower scope"), !is_peer_away, "{printed}");
+        if is_peer_away {
+            scenario.fleet.start("west/agent", PATIENCE).await.unwrap();
+        }
 
-    step("it joins with a token that has no scope");
-    let line = scenario.ok(&["token", "create", "--cluster", "acme", "--machine"]).await;
-    machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
-    let scope = scenario.ok(&["cluster", "scope", "acme"]).await;
-    assert!(scope.contains("may-import (none)") && scope.contains("peers east"), "{scope}");
+        step("it joins with a token for which nobody has named a scope");
+        let line = scenario.ok(&["token", "create", "--cluster", "acme", "--machine"]).await;
+        machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
+        let scope = scenario.ok(&["cluster", "scope", "acme"]).await;
+        assert!(scope.contains("may-export acme") && scope.contains("peers west"), "{scope}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
