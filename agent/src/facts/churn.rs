@@ -123,6 +123,19 @@ fn deleted_exports_take_no_space_and_cannot_be_replayed() {
 }
 
 #[test]
+fn a_restored_hub_brings_back_no_forgotten_export_and_raises_no_alarm() {
+    let mut pair = Pair::new(true);
+    pair.change(vec![publish("deleted", "1")]);
+    let backup = HubMirror { history_id: vec![2; 16], ..pair.hub.clone() };
+    pair.change(vec![ExportChange::Withdraw(service("deleted"))]);
+    pair.churn(500);
+
+    let facts = import(&pair.facts, &policy(), &backup, 0);
+    assert_eq!(facts.refused, []);
+    assert_eq!(facts.accepted.members[pair.signed.cluster()].offered_to(&policy().own).count(), 0);
+}
+
+#[test]
 fn an_instance_that_replaces_another_keeps_its_floor() {
     let mut pair = Pair::new(true);
     pair.change(vec![publish("deleted", "1")]);

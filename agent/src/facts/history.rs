@@ -8,7 +8,7 @@ use api::hub::{Key, Kind, Lease, Resource};
 use api::trust::{Bundle, Export, GatewaySet, Signed};
 use hub_client::WatchPosition;
 use mesh::CollectTree as _;
-use mesh::model::ClusterName;
+use mesh::model::{ClusterName, is_marker};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
@@ -190,6 +190,12 @@ fn lags(cluster: &ClusterName, member: &AcceptedMember, mirror: &HubMirror) -> B
             |it: Export| it.serial < fact.value.serial || (it.serial == fact.value.serial && !fact.present);
         add(Kind::Export, &name.to_string(), &|found| lag(fact, found, is_outdated));
     }
+
+    // These were deleted so long ago that only the floor is left of them.
+    let is_below_floor =
+        |resource: &Resource| payload::<Export>(resource).is_some_and(|it| it.serial < member.export_floor());
+    let forgotten = mirror.exports_of(cluster).filter(|(name, resource)| !is_marker(name) && is_below_floor(resource));
+    lags.extend(forgotten.map(|(name, _)| (name.to_owned(), Lag::Outdated)));
     lags
 }
 
@@ -200,8 +206,11 @@ fn lag<T: Message + Default>(
     is_outdated: impl Fn(T) -> bool,
 ) -> Option<Lag> {
     let Some(found) = found else { return fact.present.then_some(Lag::Missing) };
-    let signed = Signed::decode(found.value.as_slice()).ok()?;
-    is_outdated(T::decode(signed.payload.as_slice()).ok()?).then_some(Lag::Outdated)
+    is_outdated(payload(found)?).then_some(Lag::Outdated)
+}
+
+fn payload<T: Message + Default>(resource: &Resource) -> Option<T> {
+    T::decode(Signed::decode(resource.value.as_slice()).ok()?.payload.as_slice()).ok()
 }
 
 #[cfg(test)]

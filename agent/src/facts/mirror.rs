@@ -49,6 +49,15 @@ impl HubMirror {
         Cluster::decode(self.get(Kind::Cluster, cluster, "")?.value.as_slice()).ok()
     }
 
+    /// The exports of one cluster, by name.
+    pub(crate) fn exports_of(&self, cluster: &ClusterName) -> impl Iterator<Item = (&str, &Resource)> {
+        let first = (i32::from(Kind::Export), cluster.to_string(), String::new());
+        let is_own = move |(kind, owner, _): &(i32, String, String)| {
+            *kind == i32::from(Kind::Export) && owner == cluster.as_str()
+        };
+        self.resources.range(first..).take_while(move |(key, _)| is_own(key)).map(|(key, it)| (key.2.as_str(), it))
+    }
+
     /// The resources of one kind.
     pub(crate) fn of_kind(&self, kind: Kind) -> impl Iterator<Item = (&Key, &Resource)> {
         let first = (i32::from(kind), String::new(), String::new());

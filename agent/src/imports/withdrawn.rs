@@ -22,7 +22,7 @@ impl AcceptedFact<Export> {
 
 impl AcceptedMember {
     /// The serial below which the member has no export, as it has signed.
-    pub(super) fn export_floor(&self) -> u64 {
+    pub(crate) fn export_floor(&self) -> u64 {
         self.gateways.as_ref().map_or(0, |it| it.value.export_floor)
     }
 
