@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use api::hub::{Key, Kind, Lease, Resource};
+use hub_client::LastScope;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
@@ -49,6 +50,7 @@ pub(crate) struct RemoteFacts {
     pub(crate) hub_facts: HubFacts,
     pub(crate) history: History,
     pub(crate) unused_addresses: UnusedAddresses,
+    pub(crate) own_scope: LastScope,
     /// Facts in the hub that were rejected.
     pub(crate) refused: Vec<RefusedFact>,
     /// Revision of the hub that this reflects.
@@ -96,6 +98,10 @@ pub(crate) fn import(
         if !mirror.resources.contains_key(&index(&key)) && !facts.history.awaits(&key) {
             withdraw(&mut facts.accepted, &key);
         }
+    }
+
+    if let Some(own) = mirror.member(&policy.own) {
+        facts.own_scope = LastScope { scope: own.restriction() };
     }
 
     facts.history.memberships.follow(&mut facts.accepted, now_ms);
@@ -168,8 +174,8 @@ fn unused_addresses_path(data_dir: &Path) -> PathBuf {
 }
 
 /// The files that [`load`] reads.
-fn paths(data_dir: &Path) -> [PathBuf; 4] {
-    [imports_path, hub_facts_path, history_path, unused_addresses_path].map(|path| path(data_dir))
+fn paths(data_dir: &Path) -> [PathBuf; 5] {
+    [imports_path, hub_facts_path, history_path, unused_addresses_path, LastScope::path].map(|path| path(data_dir))
 }
 
 /// Writes what changed, or everything if it is not known what the files have. Blocking.
@@ -186,6 +192,12 @@ pub(crate) fn save(data_dir: &Path, before: Option<&RemoteFacts>, facts: &Remote
     if before.is_none_or(|before| facts.unused_addresses != before.unused_addresses) {
         state::write(&unused_addresses_path(data_dir), &facts.unused_addresses)?;
     }
+
+    let scope_path = LastScope::path(data_dir);
+    let needs_file = facts.own_scope.scope.is_some() || scope_path.exists();
+    if needs_file && before.is_none_or(|before| facts.own_scope != before.own_scope) {
+        state::write(&scope_path, &facts.own_scope)?;
+    }
     Ok(())
 }
 
@@ -195,7 +207,8 @@ pub(crate) fn load(data_dir: &Path) -> Result<RemoteFacts, StateError> {
     let hub_facts = state::read(&hub_facts_path(data_dir))?.unwrap_or_default();
     let history = state::read(&history_path(data_dir))?.unwrap_or_default();
     let unused_addresses = state::read(&unused_addresses_path(data_dir))?.unwrap_or_default();
-    Ok(RemoteFacts { accepted, hub_facts, history, unused_addresses, ..RemoteFacts::default() })
+    let own_scope = state::read(&LastScope::path(data_dir))?.unwrap_or_default();
+    Ok(RemoteFacts { accepted, hub_facts, history, unused_addresses, own_scope, ..RemoteFacts::default() })
 }
 
 #[cfg(test)]

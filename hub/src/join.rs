@@ -11,7 +11,7 @@ use api::hub::join_server::Join;
 use api::hub::{JoinRequest, JoinResponse};
 use hub_state::{Action, Lineage, PresentedToken, Refusal, SignedFact};
 use identity::{NOT_BEFORE_ALLOWANCE, TrustBundle, sha256, verify_proof, verify_signed};
-use mesh::model::{ClusterName, TrustDomain};
+use mesh::model::{ClusterName, Scope, TrustDomain};
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
@@ -39,9 +39,16 @@ impl Join for JoinService {
         let version = negotiate(request.min_version, request.max_version)?;
         let claim = Claim::of(&request)?;
         self.check_token(&claim).await?;
+        let last_scope = request.last_scope.as_ref().map(Scope::try_from).transpose().map_err(invalid)?;
         let join = verify_join_request(claim, request)?;
-        // The cluster's last bundle decides whether this is the same cluster.
+
         self.node.barrier().await?;
+        if let Some(last_scope) = &last_scope {
+            let checked = self.node.replica().read(|state| state.check_last_scope(&join, last_scope));
+            checked.map_err(|refusal| self.refuse(&join.token_id, &refusal))?;
+        }
+
+        // The cluster's last bundle decides whether this is the same cluster.
         let offered = join.bundle.clone();
         let join = self.node.replica().read(|state| state.recognise(join, |last| lineage(&offered, last)));
         let actor = format!("token:{}", join.token_id);
@@ -82,12 +89,14 @@ impl JoinService {
             }
             (true, refused) => refused,
         };
-        refused.map_err(|refusal| {
-            self.node.inner.metrics.refused.inc();
-            let reason = refusal.code();
-            tracing::warn!(target: "audit", token = claim.token_id, action = "join", reason, "refused");
-            refused_status(&refusal)
-        })
+        refused.map_err(|refusal| self.refuse(&claim.token_id, &refusal))
+    }
+
+    /// Counts and logs a rejection that has not gone through the log.
+    fn refuse(&self, token_id: &str, refusal: &Refusal) -> Status {
+        self.node.inner.metrics.refused.inc();
+        tracing::warn!(target: "audit", token = token_id, action = "join", reason = refusal.code(), "refused");
+        refused_status(refusal)
     }
 }
 

@@ -3,9 +3,13 @@
 use std::path::Path;
 
 use api::hub::{Kind, Resource, operation};
-use api::trust::Export;
+use api::trust::{Export, Signed};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use identity::ClusterCa;
 use mesh::model::ServiceName;
+use prost::Message as _;
+use serde_json::{Value, json};
 
 use super::former::FORMER_MAX;
 use super::tests::mirror;
@@ -96,7 +100,7 @@ fn restart(facts: &RemoteFacts) -> (RemoteFacts, u64) {
     let directory = tempfile::tempdir().unwrap();
     std::fs::create_dir(directory.path().join("state")).unwrap();
     save(directory.path(), None, facts).unwrap();
-    let bytes = paths(directory.path()).iter().map(|path| path.metadata().unwrap().len()).sum();
+    let bytes = paths(directory.path()).iter().flat_map(|path| path.metadata()).map(|file| file.len()).sum();
     (load(directory.path()).unwrap(), bytes)
 }
 
@@ -171,6 +175,38 @@ fn an_exporter_without_a_floor_fills_no_state_either() {
     assert!(pair.remembered() == WITHDRAWN_MAX && bytes < 200_000);
     assert!(!pair.imports(&restarted, &first_version));
     assert!(pair.imports(&restarted, &last_version), "a scope may only have hidden it");
+}
+
+/// 0.5.0 kept each deleted export whole, and stopped importing at the 32 MiB that a file may have on Kubernetes.
+#[test]
+fn a_state_that_0_5_0_has_filled_shrinks_with_the_first_import() {
+    let mut pair = Pair::new(false);
+    let names = Vec::from_iter((0..1500).map(|number| format!("preview-{number}")));
+    let large = "x".repeat(17_000);
+    let exports = names.iter().zip(1..).map(|(name, serial)| {
+        let value =
+            Export { name: name.clone(), serial, labels: [("note".into(), large.clone())].into(), ..Export::default() };
+        let signed = Signed { payload: value.encode_to_vec(), ..Signed::default() };
+        (service(name).to_string(), json!({"signed": STANDARD.encode(signed.encode_to_vec()), "present": false}))
+    });
+
+    let directory = tempfile::tempdir().unwrap();
+    let file = directory.path().join("state/imports.json");
+    std::fs::create_dir(directory.path().join("state")).unwrap();
+    save(directory.path(), None, &import(&pair.facts, &policy(), &pair.hub, 0)).unwrap();
+    let mut full: Value = serde_json::from_slice(&std::fs::read(&file).unwrap()).unwrap();
+    full["members"]["west"]["exports"] = exports.collect();
+    std::fs::write(&file, full.to_string()).unwrap();
+    assert!(file.metadata().unwrap().len() > 32 << 20);
+
+    let upgraded = load(directory.path()).unwrap();
+    pair.facts = upgraded.clone();
+    pair.change(vec![publish("new", "1")]);
+    save(directory.path(), Some(&upgraded), &pair.facts).unwrap();
+
+    assert!(file.metadata().unwrap().len() < 100_000);
+    assert_eq!(pair.remembered(), names.len());
+    assert!(pair.imports(&load(directory.path()).unwrap(), &pair.at_hub("new")));
 }
 
 #[test]

@@ -9,8 +9,8 @@ use crate::listeners::PortAssignments;
 use crate::{facts, source};
 
 /// The files that can gain fields. The other two are a number and a map of file names.
-const EXTENSIBLE: [&str; 7] =
-    ["exports", "history", "hub", "imports", "listeners", "refused-exports", "unused-addresses"];
+const EXTENSIBLE: [&str; 8] =
+    ["exports", "history", "hub", "imports", "listeners", "refused-exports", "scope", "unused-addresses"];
 
 fn all() -> impl Iterator<Item = &'static str> {
     EXTENSIBLE.into_iter().chain(["manifests", "revision"])

@@ -411,6 +411,9 @@ pub struct JoinRequest {
     pub min_version: u32,
     #[prost(uint32, tag = "8")]
     pub max_version: u32,
+    /// The scope of an earlier membership. A hub that does not list the cluster rejects a join that would give it more rights.
+    #[prost(message, optional, tag = "9")]
+    pub last_scope: ::core::option::Option<super::super::trust::v1::Scope>,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct JoinResponse {

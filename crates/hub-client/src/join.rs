@@ -15,6 +15,7 @@ use api::hub::{JoinRequest, JoinResponse};
 use identity::{ClusterCa, files};
 use mesh::model::{MeshId, TrustDomain};
 
+use crate::last_scope::LastScope;
 use crate::member_file::MemberFile;
 use crate::pinned::PinnedHub;
 use crate::signed_bundle::{next_serial, sign_bundle};
@@ -149,6 +150,7 @@ fn request(config: &JoinConfig, trust_domain: &TrustDomain) -> Result<JoinReques
         bundle: Some(bundle),
         min_version: api::PROTOCOL_MIN,
         max_version: api::PROTOCOL_MAX,
+        last_scope: LastScope::load(&config.data_dir)?.scope.as_ref().map(Into::into),
     })
 }
 

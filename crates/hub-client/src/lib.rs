@@ -22,6 +22,7 @@ mod error;
 mod init;
 mod instance;
 mod join;
+mod last_scope;
 mod lifetime;
 mod member;
 mod member_file;
@@ -44,6 +45,7 @@ pub use instance::{
     Fence, INSTANCE_HEADER, Lineage, OwnInstance, Standing, Verdict, instance_in_directory, instance_on_kubernetes,
 };
 pub use join::{FIRST_BUNDLE_SERIAL, JoinConfig, JoinError, JoinOutcome, PreparedJoin, join, join_proof_message};
+pub use last_scope::LastScope;
 pub use lifetime::{Expiry, NODE_TTL, unix_ms};
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};

@@ -33,7 +33,7 @@ pub enum JoinError {
     /// A file could not be read or written.
     #[error("the data directory is not usable")]
     File(#[from] files::FileError),
-    /// `join-request` could not be read or written.
+    /// `join-request` or `state/scope.json` could not be read or written.
     #[error("the data directory is not usable")]
     Request(#[from] identity::versioned::VersionedError),
     /// The cluster's own CA could not be made, loaded or used.

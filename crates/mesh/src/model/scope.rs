@@ -155,6 +155,13 @@ impl Scope {
         }
     }
 
+    /// The options of `hubctl` that give this scope, quoted for a shell. No valid entry contains a quote.
+    pub fn as_options(&self) -> String {
+        self.lists()
+            .map(|(option, list)| format!("--{option} '{}'", Vec::from_iter(list.entries()).join(",")))
+            .join(" ")
+    }
+
     fn lists(&self) -> [(&'static str, &ScopeList); 4] {
         let Self { may_export, may_import, may_call_as, peers } = self;
         [("may-export", may_export), ("may-import", may_import), ("may-call-as", may_call_as), ("peers", peers)]

@@ -146,6 +146,28 @@ impl State {
         }
     }
 
+    /// Rejects a join that would give a cluster more rights than it says that it had, unless the hub lists it as a member.
+    ///
+    /// The cluster's word only ever rejects its own join. The operator decides about the scope, with a new token.
+    pub fn check_last_scope(&self, Join { cluster, token_id, .. }: &Join, last: &Scope) -> Result<(), Refusal> {
+        if self.cluster(cluster).is_some() {
+            return Ok(());
+        }
+
+        let limits = [self.token_scope(token_id), self.scope_of_name(cluster).map(|record| &record.scope)];
+        let given = limits.into_iter().flatten().fold(Scope::unrestricted(), |all, limit| all.intersection(limit));
+        let Some(gained) = given.excess_over(last) else { return Ok(()) };
+
+        Err(Refusal::Invalid {
+            why: format!(
+                "the token would give {cluster} a right that it did not have before: {gained}\n\
+                 hint: create a token with its last scope: hubctl token create --cluster {cluster} {options}; \
+                 `hubctl cluster scope` can widen it afterwards",
+                options = last.as_options()
+            ),
+        })
+    }
+
     /// The scopes that are narrower than this backup's, given those that agents have in effect. A name that it lacks has none.
     pub fn scopes_narrowed_by(&self, in_effect: &[(ClusterName, ScopeRecord)]) -> BTreeMap<ClusterName, Scope> {
         let mut narrowed = BTreeMap::new();

@@ -58,7 +58,14 @@ pub(in crate::commands) async fn lost(
     }
 
     let answers = ask_agents(context, operator.mesh_id.as_str()).await?;
-    Ok(State::default().scopes_narrowed_by(&answers.in_effect).remove(name))
+    let scope = State::default().scopes_narrowed_by(&answers.in_effect).remove(name);
+    if scope.is_none() {
+        note(&format!(
+            "the hub comes from a backup that does not list {name}, and the token gives it all rights\n\
+             hint: if {name} was a member with a scope, create the token with that scope instead"
+        ));
+    }
+    Ok(scope)
 }
 
 /// What the operator's clusters say.

@@ -167,6 +167,37 @@ async fn a_customer_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_customer_whose_scope_no_peer_knows_cannot_join_again_with_all_rights() {
+    let scenario = &Scenario::up(SMALL).await;
+    let backup = scenario.test_file("backup").display().to_string();
+    scenario.ok(&["hub", "backup", &backup]).await;
+    let machine = Machine::join(scenario, "acme", &[]).await;
+    scenario.ok(&["cluster", "scope", "acme", "--may-export=acme", "--peers="]).await;
+    let file = hub_client::LastScope::path(&machine.directory.join("agent"));
+    until("the machine has stored its scope", async || file.exists()).await;
+
+    step("the hub is restored, and no cluster remembers the customer");
+    for process in ["hub-1", "east/agent", "west/agent"] {
+        scenario.fleet.signal(process, Signal::KILL).await.unwrap();
+    }
+    scenario.ok(&["hub", "restore", &backup]).await;
+
+    step("a token without a scope is rejected");
+    let (line, notes) =
+        multicluster_tests::texts(&scenario.hubctl(&["token", "create", "--cluster", "acme", "--machine"]).await);
+    assert!(notes.contains("the token gives it all rights"), "{notes}");
+    let error = machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap_err();
+
+    step("the command in the hint gives the old scope");
+    let hint = error.split_once("hubctl token create").and_then(|(_, rest)| rest.split_once(';'));
+    let options = hint.expect(&error).0.split_whitespace().map(|word| word.trim_matches('\''));
+    let line = scenario.ok(&Vec::from_iter(["token", "create", "--machine"].into_iter().chain(options))).await;
+    machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
+    let scope = scenario.ok(&["cluster", "scope", "acme"]).await;
+    assert!(scope.contains("may-export acme") && scope.contains("peers (none)"), "{scope}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_returns_no_right_even_if_only_an_absent_member_has_seen_the_scope() {
     let scenario = &Scenario::up(FLEET).await;
     until_served_by(scenario, &["acme", "vendor"]).await;

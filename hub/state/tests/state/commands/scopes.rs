@@ -53,6 +53,26 @@ fn joining_again_only_narrows_a_scope() {
 }
 
 #[test]
+fn a_cluster_that_the_hub_has_lost_joins_only_within_its_last_scope() {
+    let mut state = latest();
+    let last = scope(["a", "b/api", "", "*"]);
+    revision(apply(&mut state, token("all", "site", "site.demo")));
+    revision(apply(&mut state, with_scope(token("wider", "site", "site.demo"), scope(["a", "b", "", "*"]))));
+    revision(apply(&mut state, with_scope(token("same", "site", "site.demo"), last.clone())));
+    let check = |state: &State, id| state.check_last_scope(&join(id, "site"), &last).map_err(|it| it.to_string());
+
+    let options = "--may-export 'a' --may-import 'b/api' --may-call-as '' --peers '*'";
+    assert!(check(&state, "all").unwrap_err().contains(options));
+    assert!(check(&state, "wider").unwrap_err().contains("before: may-import b\n"));
+    assert_eq!(check(&state, "same"), Ok(()));
+
+    // The hub knows better than a member that has missed a change.
+    revision(apply(&mut state, Action::Join(join("same", "site"))));
+    revision(set(&mut state, "site", ["*", "*", "*", "*"]));
+    assert_eq!(check(&state, "all"), Ok(()));
+}
+
+#[test]
 fn a_join_neither_narrows_a_running_member_nor_confirms_a_restored_scope() {
     let mut state = latest();
     revision(set(&mut state, "east", ["a,b", "", "", "*"]));
