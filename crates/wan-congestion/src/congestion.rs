@@ -12,23 +12,32 @@
 //! queue; then *cruises* a little above the BDP. Every dozen rounds it probes for bandwidth (*up*) with a quarter more,
 //! and drains the queue (*low*) afterwards to measure the RTT without it.
 //!
+//! Most responses end before a round can measure them. They are measured as packet trains, and the connections of a path share
+//! their estimates: see [`short_transfers`].
+//!
 //! Pure: time is an argument. Start reading at [`WanCongestion::handle_acks_end`].
 
 mod loss;
+mod path_memory;
 mod phase;
 mod rate;
 mod rtt;
+mod short_transfers;
 #[cfg(test)]
 mod simulation;
 #[cfg(test)]
 mod tests;
+mod train;
 
 use std::time::{Duration, Instant};
 
 use loss::LossModel;
+use path_memory::PathSlot;
+pub use path_memory::{PathMemory, WeakPathMemory};
 use phase::{Drain, Phase};
 use rate::{AckAggregation, DeliveryState, MeanRtt, RateFilter, Round};
 use rtt::{RecentMinRtt, RttEstimator};
+use train::Train;
 
 /// The first window. RFC 9002, section 7.2, has ten packets; between gateways that costs a download nearly two round trips.
 const INITIAL_PACKETS: u64 = 32;
@@ -38,10 +47,14 @@ const RESTART_PACKETS: u64 = 10;
 const COMMON_PACKET: u64 = 1_472;
 /// The minimum window.
 const MIN_WINDOW_PACKETS: u64 = 4;
+/// The transport sends this many windows in a round trip at most.
+const PACING_GAIN: f64 = 1.25;
 /// The window over the BDP while cruising: it must be above one, so that the rate can grow where possible.
 const CRUISE_GAIN: f64 = 1.1;
 /// Added to the RTT for short paths, on which timers and processes are a large part of it.
 const RTT_SLACK: Duration = Duration::from_millis(1);
+/// The window lasts at least this long, because a busy peer takes a few milliseconds to answer on any path.
+const WINDOW_TIME_MIN: Duration = Duration::from_millis(4);
 /// Acknowledgements come for every second packet, and a packet is sent only if the window exceeds what is in flight then.
 const SLACK_PACKETS: u64 = 3;
 /// Maximum allowance for ACK aggregation, over the BDP.
@@ -64,6 +77,8 @@ const CRUISE_ROUNDS: u32 = 8;
 const CRUISE_ROUNDS_JITTER: u32 = 5;
 /// Rounds of cruising after startup.
 const FIRST_CRUISE_ROUNDS: u32 = 2;
+/// A rate below this part of the estimate is far lower.
+const SLOWER_FACTOR: f64 = 0.8;
 /// Consecutive rounds with a queue and a far lower rate, until the lower rate is accepted.
 const SLOWER_ROUNDS: u32 = 3;
 /// Consecutive rounds in which a queue overflows while this connection cruises, before it gives way: one or two are the
@@ -75,6 +90,8 @@ const STARTUP_LOSS_PACKETS: u64 = 16;
 const BURST_DIVISOR: u64 = 12;
 /// With so many windows a pacer's bursts of 2 ms are longer than that.
 const BURST_WINDOWS: u64 = 8;
+/// With so many windows a train that is behind catches up with the pacer's next burst.
+const CATCH_UP_WINDOWS: u64 = 3;
 /// Packets that quinn sends before it reports them.
 const UNREPORTED_PACKETS: u64 = 10;
 /// Round trips after a packet has overtaken others in which these are declared lost.
@@ -99,7 +116,7 @@ pub struct WanCongestion {
     batch: Option<(Instant, u64)>,
     rate: RateFilter,
     ack_aggregation: AckAggregation,
-    /// The rate of the last round that counted.
+    /// The rate of the last round; zero if the application paused in it.
     last_rate: f64,
     /// Consecutive rounds with a far lower rate than estimated.
     slower_rounds: u32,
@@ -111,6 +128,13 @@ pub struct WanCongestion {
     losses: LossModel,
     /// Until then packets are declared lost because another has overtaken them, not because of a queue.
     spurious_until: Instant,
+    /// The train that is being sent or measured.
+    train: Option<Train>,
+    path: PathSlot,
+    /// When the application last had nothing to send.
+    app_limited_at: Instant,
+    /// Identifies the connection among those of its path.
+    seed: u64,
     /// The state of a random number generator.
     rng_state: u64,
 }
@@ -151,8 +175,17 @@ impl WanCongestion {
             recent_min_rtt: RecentMinRtt::new(now),
             losses: LossModel::default(),
             spurious_until: now,
+            train: None,
+            path: PathSlot::default(),
+            app_limited_at: now,
+            seed,
             rng_state: seed | 1,
         }
+    }
+
+    /// Shares estimates with the other connections that have this memory. It also applies to all clones of this controller.
+    pub fn join(&self, path: PathMemory) {
+        self.path.set(path);
     }
 
     /// Bytes that may be in flight.
@@ -163,10 +196,20 @@ impl WanCongestion {
     /// The window to show to a transport that also paces by it. While there is room for just a short burst it is a multiple,
     /// so that one batch of acknowledgements is answered at once. quinn's pacer would need a timer every 2 ms, and
     /// what it may send is lost whenever that is late. The room is for all that quinn sends before [`Self::handle_sent`].
+    ///
+    /// A train has no acknowledgements to clock it, so it makes up for late timers in the same way.
     pub fn window_for_pacer(&self) -> u64 {
         let room = self.window.saturating_sub(self.in_flight);
         let is_short_burst = (UNREPORTED_PACKETS * self.packet + 1..=self.window / BURST_DIVISOR).contains(&room);
-        if is_short_burst { self.window * BURST_WINDOWS } else { self.window }
+        let is_behind = room > UNREPORTED_PACKETS * self.packet && self.train.as_ref().is_some_and(Train::is_behind);
+
+        if is_short_burst {
+            self.window * BURST_WINDOWS
+        } else if is_behind {
+            self.window * CATCH_UP_WINDOWS
+        } else {
+            self.window
+        }
     }
 
     /// The first window of a connection, in bytes.
@@ -197,6 +240,7 @@ impl WanCongestion {
             self.delivered = DeliveryState { at: now, newest_sent: now, ..self.delivered };
             self.round = Round::begin(now, self.delivered, 0);
         }
+        self.send_in_train(now, bytes);
         self.in_flight += bytes;
         self.round.in_flight_max = self.round.in_flight_max.max(self.in_flight);
     }
@@ -207,6 +251,9 @@ impl WanCongestion {
         self.delivered.at = now;
         self.round.acked += bytes;
         self.losses.acked(sent, bytes);
+        if let Some(train) = &mut self.train {
+            train.handle_ack(now, sent, bytes);
+        }
         let (newest, sum) = self.batch.unwrap_or((sent, 0));
         self.batch = Some((newest.max(sent), sum + bytes));
     }
@@ -255,10 +302,18 @@ impl WanCongestion {
                 low.acked += bytes;
             }
         }
+        if app_limited {
+            self.app_limited_at = now;
+        }
         self.round.app_limited |= app_limited;
-        if matches!(self.phase, Phase::Startup { .. }) && !app_limited {
+        let is_half_used = self.round.in_flight_max.max(self.in_flight_before) * 2 > self.window;
+        if matches!(self.phase, Phase::Startup { .. }) && (!app_limited || is_half_used) {
             self.window += bytes;
         }
+        if now < self.spurious_until {
+            self.train = None;
+        }
+        self.judge_train(now, app_limited);
         let waits = match self.phase {
             Phase::Startup { .. } => self.recent_min_rtt.get().is_some_and(|rtt| self.rtt.indicates_queue(rtt, true)),
             _ => self.round.rtt.get(MIN_RTT_SAMPLES).is_some_and(|mean| self.rtt.indicates_queue(mean, false)),
@@ -321,15 +376,19 @@ impl WanCongestion {
         let excess = self.losses.excess(&round, self.packet);
         // A connection that fills a queue has enough to send.
         let app_limited = round.app_limited && !(waits && self.uses_window(&round));
+        // The round in which a transfer begins only waits for its first acknowledgement.
+        let has_pause = round.measures_from() <= self.app_limited_at;
+        let app_limited = app_limited || (has_pause && !round.app_limited);
         if let Some(mean) = mean {
             self.rtt.record_round(now, mean, round.rtt.count, app_limited);
         }
         let before = self.last_rate;
-        if !app_limited {
-            self.last_rate = rate;
-        }
+        self.last_rate = if has_pause { 0.0 } else { rate };
         if !app_limited || rate > self.rate.get() {
             self.rate.take(rate);
+        }
+        if !app_limited {
+            self.publish_estimate(now);
         }
         let in_flight = self.in_flight_before.max(MIN_WINDOW_PACKETS * self.packet);
         self.in_flight_before = round.in_flight_max;
@@ -349,7 +408,8 @@ impl WanCongestion {
             Phase::Drain(_) | Phase::Cruise { .. } | Phase::ProbeUp { .. } => {}
         }
         self.overflow_rounds = if excess.is_some() { self.overflow_rounds + 1 } else { 0 };
-        let own = !matches!(self.phase, Phase::Cruise { .. }) || self.overflow_rounds >= OVERFLOW_ROUNDS;
+        // A short transfer is paced faster than the link, and ends before its overflow could last several rounds.
+        let own = !matches!(self.phase, Phase::Cruise { .. }) || self.overflow_rounds >= OVERFLOW_ROUNDS || app_limited;
         if let Some(excess) = excess
             && own
         {
@@ -366,7 +426,7 @@ impl WanCongestion {
     /// Ends a round that had enough to send.
     fn end_full_round(&mut self, now: Instant, (before, rate): (f64, f64), congested: bool, overflowed: bool) {
         let known = self.rate.get();
-        self.slower_rounds = if congested && rate < 0.8 * known { self.slower_rounds + 1 } else { 0 };
+        self.slower_rounds = if congested && rate < SLOWER_FACTOR * known { self.slower_rounds + 1 } else { 0 };
         let target = self.target();
         match &mut self.phase {
             Phase::Cruise { .. } | Phase::ProbeUp { .. } if self.slower_rounds >= SLOWER_ROUNDS => {
@@ -377,7 +437,7 @@ impl WanCongestion {
             Phase::Cruise { left, from } => {
                 *left = left.saturating_sub(1);
                 let grows = known > *from * 1.2;
-                if self.rtt.is_stale(now) {
+                if self.rtt.is_stale(now, self.app_limited_at) {
                     self.enter_drain(now, PROBE_RTT_GAIN);
                 } else if *left == 0 || grows {
                     self.rate.next_cycle();
@@ -446,6 +506,8 @@ impl WanCongestion {
         (self.last_rate, self.slower_rounds) = (0.0, 0);
         self.window = RESTART_PACKETS * self.packet.min(COMMON_PACKET);
         self.phase = Phase::Startup { best: 0.0, flat: 0 };
+        self.train = None;
+        self.publish_estimate(now);
     }
 
     /// The BDP, and a little more.
@@ -456,7 +518,9 @@ impl WanCongestion {
         let aggregated = (self.ack_aggregation.most() - (2 * self.packet) as f64).min(MAX_ACK_AGGREGATION * self.bdp());
         // Either keeps the path busy and lets the rate grow; their sum would only wait in the queue.
         let room = aggregated.max((CRUISE_GAIN - 1.0) * path);
-        path + room + in_flight(RTT_SLACK) + (SLACK_PACKETS * self.packet) as f64
+        let slack = WINDOW_TIME_MIN.saturating_sub(self.rtt.base_rtt()).max(RTT_SLACK);
+
+        path + room + in_flight(slack) + (SLACK_PACKETS * self.packet) as f64
     }
 
     /// The estimated BDP without a queue.

@@ -7,7 +7,7 @@ use std::time::Instant;
 use quinn_proto::RttEstimator;
 use quinn_proto::congestion::{Controller, ControllerFactory, ControllerMetrics};
 
-use crate::{CongestionSnapshot, WanCongestion};
+use crate::{CongestionSnapshot, PathMemory, WanCongestion};
 
 /// Makes a controller for each connection, with a seed of its own: for `quinn::TransportConfig::congestion_controller_factory`.
 #[derive(Debug, Clone, Copy, Default)]
@@ -16,6 +16,13 @@ pub struct WanCongestionConfig;
 impl ControllerFactory for WanCongestionConfig {
     fn build(self: Arc<Self>, now: Instant, current_mtu: u16) -> Box<dyn Controller> {
         Box::new(WanController(WanCongestion::new(now, current_mtu, rand::random())))
+    }
+}
+
+/// Lets a connection share its estimates with others, given its `congestion_state()`. Other kinds of controller are ignored.
+pub fn join_path(controller: Box<dyn Controller>, path: PathMemory) {
+    if let Ok(controller) = controller.into_any().downcast::<WanController>() {
+        controller.0.join(path);
     }
 }
 

@@ -20,7 +20,7 @@ mod controller;
 mod loss_probe;
 mod overtaking;
 
-pub use congestion::{CongestionSnapshot, WanCongestion};
-pub use controller::WanCongestionConfig;
+pub use congestion::{CongestionSnapshot, PathMemory, WanCongestion, WeakPathMemory};
+pub use controller::{WanCongestionConfig, join_path};
 pub use loss_probe::{LOSS_PROBE_INTERVAL, LossProbe};
 pub use overtaking::{OvertakingFilter, PACKET_THRESHOLD};

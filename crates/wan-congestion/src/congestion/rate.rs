@@ -108,6 +108,11 @@ impl Round {
         (now.bytes - self.before.bytes) as f64 / interval.as_secs_f64()
     }
 
+    /// When the first packet that it measures was sent.
+    pub(super) fn measures_from(&self) -> Instant {
+        self.before.newest_sent
+    }
+
     /// How long it has lasted.
     pub(super) fn age(&self, now: Instant) -> Duration {
         now.saturating_duration_since(self.before.at)

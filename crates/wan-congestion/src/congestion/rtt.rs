@@ -15,7 +15,7 @@ const MIN_SAMPLES: u32 = 8;
 /// Samples that confirm a round trip. Fewer may be of packets that have overtaken others.
 const CONFIRMING_SAMPLES: u32 = 4;
 /// A queue this short is ignored: timers and processes that wait for a CPU cause it on short paths.
-const QUEUE_TOLERANCE: Duration = Duration::from_millis(2);
+pub(super) const QUEUE_TOLERANCE: Duration = Duration::from_millis(2);
 
 /// RTTs as means of rounds, since the BDP is the rate times the mean: jitter and ACK aggregation are part of the path.
 #[derive(Debug, Clone)]
@@ -94,10 +94,10 @@ impl RttEstimator {
         self.clamp();
     }
 
-    /// Whether to probe the minimum RTT; true once in a while.
-    pub(super) fn is_stale(&mut self, now: Instant) -> bool {
+    /// Whether to probe the minimum RTT; true once in a while. A pause of the application has emptied the queue as a probe would.
+    pub(super) fn is_stale(&mut self, now: Instant, paused_at: Instant) -> bool {
         let seen_at = self.min_rtt.map_or(now, |(_, at)| at);
-        let stale = now.saturating_duration_since(seen_at.max(self.searched_at)) >= MIN_RTT_MAX_AGE;
+        let stale = now.saturating_duration_since(seen_at.max(self.searched_at).max(paused_at)) >= MIN_RTT_MAX_AGE;
         if stale {
             self.searched_at = now;
         }

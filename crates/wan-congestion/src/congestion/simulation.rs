@@ -89,6 +89,10 @@ pub(super) struct Path {
     pub(super) receive_pause: Duration,
     /// Nothing is processed for so long in each tenth of a second: a process waits for a CPU.
     pub(super) stalls: Duration,
+    /// On a busy machine the sender waits for a CPU at random: for up to this long, and half of the time at worst.
+    pub(super) scheduling_delay: Duration,
+    /// The pacer's timer fires this late. Tokio rounds up to whole milliseconds.
+    pub(super) late_timers: Duration,
 }
 
 impl Path {
@@ -105,6 +109,8 @@ impl Path {
             ack_aggregation: Duration::ZERO,
             receive_pause: Duration::ZERO,
             stalls: Duration::ZERO,
+            scheduling_delay: Duration::ZERO,
+            late_timers: Duration::ZERO,
         }
     }
 }
@@ -238,6 +244,11 @@ impl Simulation {
                     return;
                 }
                 self.tally(flow, |tally| tally.arrived += PACKET);
+                if let Some(due) = self.flows[flow].arrive(self.now, self.path.round_trip) {
+                    // The request acknowledges what has arrived.
+                    self.push(self.now, Event::AckTimer { flow, number });
+                    self.wake_at(flow, due);
+                }
                 let receiver = &mut self.flows[flow];
                 let in_order = receiver.expected == number;
                 receiver.expected = receiver.expected.max(number + 1);
@@ -370,6 +381,7 @@ impl Simulation {
         }
         flow.in_flight -= lost;
         if let Some(newest) = newest {
+            flow.responses.unsent += lost / PACKET;
             flow.loss_probe.on_loss(lost);
             flow.controller.loss(now, newest, lost, persistent);
         }
@@ -403,7 +415,7 @@ impl Simulation {
                 blocked = true;
             } else if let Some(at) = flow.pace(now) {
                 flow.app_limited = false;
-                self.wake_at(index, at);
+                self.wake_at(index, at + self.path.late_timers);
                 break;
             }
             if blocked {
@@ -412,6 +424,7 @@ impl Simulation {
             }
             flow.tokens = (flow.tokens - PACKET as f64).max(0.0);
             flow.credit = (flow.credit - PACKET as f64).max(0.0);
+            flow.responses.unsent = flow.responses.unsent.saturating_sub(1);
             let number = flow.next;
             flow.next += 1;
             flow.outstanding.push_back(Outstanding { number, at: now, done: false });
@@ -442,7 +455,7 @@ impl Simulation {
             let at = now + Duration::from_secs_f64((PACKET as f64 - flow.credit).max(1.0) / rate);
             wake = Some(wake.map_or(at, |before| before.min(at)));
         }
-        if let Some(at) = wake {
+        if let Some(at) = wake.into_iter().chain(flow.responses.due).min() {
             self.wake_at(index, at.max(now + Duration::from_micros(1)));
         }
     }
@@ -475,7 +488,19 @@ impl Simulation {
         }
     }
 
+    /// When the sender next has a CPU.
+    fn scheduled(&self, at: Instant) -> Instant {
+        let slice = (self.path.scheduling_delay * 2).as_nanos();
+        let elapsed = (at - self.start).as_nanos();
+        let Some(number) = elapsed.checked_div(slice) else { return at };
+
+        let chance = ((number * 0x9e37_79b9_7f4a_7c15_u128 * (number | 1)) >> 40) % 1000;
+        let waits = (slice / 2 * chance / 1000).saturating_sub(elapsed % slice);
+        at + Duration::from_nanos(u64::try_from(waits).expect("a short delay"))
+    }
+
     fn push(&mut self, at: Instant, event: Event) {
+        let at = if matches!(event, Event::Acked { .. } | Event::Wake { .. }) { self.scheduled(at) } else { at };
         self.order += 1;
         self.events.push(Reverse((at, self.order, event)));
     }
@@ -499,6 +524,11 @@ impl Simulation {
             tallies.resize(at + 1, Tally::default());
         }
         change(&mut tallies[at]);
+    }
+
+    /// How many round trips each response of a flow has taken.
+    pub(super) fn responses(&self, flow: usize) -> &[f64] {
+        &self.flows[flow].responses.round_trips
     }
 
     /// What a flow did between two moments, in milliseconds.

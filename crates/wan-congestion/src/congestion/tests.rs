@@ -3,6 +3,7 @@ use super::*;
 
 mod competition;
 mod path_changes;
+mod responses;
 mod single;
 
 /// The random seed; other seeds give other runs, and the thresholds hold for them too.

@@ -15,6 +15,23 @@ pub(in super::super) enum Application {
     Steady(f64),
     /// All it can, but for some time: from and until when, in milliseconds, and bytes per second.
     Pausing(u64, u64, f64),
+    /// One response after the other, each requested when the last has arrived and the pause is over.
+    Responses { bytes: u64, pause_ms: u64 },
+}
+
+/// The progress of [`Application::Responses`].
+#[derive(Default)]
+pub(super) struct Responses {
+    /// When the next response begins, if none is under way.
+    pub(super) due: Option<Instant>,
+    /// When the current one began.
+    began: Option<Instant>,
+    /// Packets that wait to be sent, or to be sent again.
+    pub(super) unsent: u64,
+    /// Packets that have not arrived.
+    missing: u64,
+    /// How long each has taken from its request, in round trips.
+    pub(super) round_trips: Vec<f64>,
 }
 
 pub(super) struct Outstanding {
@@ -27,6 +44,7 @@ pub(super) struct Flow {
     pub(super) controller: Box<dyn Controller>,
     pub(super) loss_probe: LossProbe,
     pub(super) application: Application,
+    pub(super) responses: Responses,
     pub(super) ends: Duration,
     pub(super) outstanding: VecDeque<Outstanding>,
     pub(super) in_flight: u64,
@@ -59,6 +77,7 @@ impl Flow {
             controller,
             loss_probe: LossProbe::new(start, PACKET as u16),
             application,
+            responses: Responses::default(),
             ends: Duration::from_millis(until),
             outstanding: VecDeque::new(),
             in_flight: 0,
@@ -86,7 +105,7 @@ impl Flow {
     /// Bytes per second that the application has to send now; none: all it can.
     pub(super) fn steady(&self, elapsed: Duration) -> Option<f64> {
         match self.application {
-            Application::Bulk => None,
+            Application::Bulk | Application::Responses { .. } => None,
             Application::Steady(rate) => Some(rate),
             Application::Pausing(from, until, rate) => {
                 (u128::from(from)..u128::from(until)).contains(&elapsed.as_millis()).then_some(rate)
@@ -95,10 +114,35 @@ impl Flow {
     }
 
     pub(super) fn has_something(&mut self, now: Instant, elapsed: Duration) -> bool {
+        if let Application::Responses { bytes, .. } = self.application {
+            // The first packet stands for the handshake, which has measured the round trip.
+            let packets = if self.next == 0 { 1 } else { bytes.div_ceil(PACKET) };
+            if self.next == 0 || self.responses.due.take_if(|due| *due <= now).is_some() {
+                (self.responses.unsent, self.responses.missing) = (packets, packets);
+                self.responses.began = (self.next > 0).then_some(now);
+            }
+            return self.responses.unsent > 0;
+        }
+
         let Some(rate) = self.steady(elapsed) else { return true };
         let since = self.credited_at.replace(now).map_or(Duration::ZERO, |at| now - at);
         self.credit = (self.credit + since.as_secs_f64() * rate).min(1e6);
         self.credit >= PACKET as f64
+    }
+
+    /// A packet has arrived. Returns when the next response begins, if it was the last packet of one.
+    pub(super) fn arrive(&mut self, now: Instant, round_trip: Duration) -> Option<Instant> {
+        let Application::Responses { pause_ms, .. } = self.application else { return None };
+        let responses = &mut self.responses;
+        responses.missing = responses.missing.checked_sub(1)?;
+        if responses.missing > 0 {
+            return None;
+        }
+
+        let took = responses.began.map(|began| now - began + round_trip / 2);
+        responses.round_trips.extend(took.map(|took| took.div_duration_f64(round_trip)));
+        responses.due = Some(now + round_trip / 2 + Duration::from_millis(pause_ms));
+        responses.due
     }
 
     /// quinn's pacer: when the next packet may leave, if not now.

@@ -1,0 +1,96 @@
+//! What the connections of one path have learnt, so that none of them starts cold while another is warm.
+
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::time::{Duration, Instant};
+
+/// An estimate holds for a connection whose round trip differs by less than this factor. Otherwise it is of another route.
+const SAME_ROUTE_FACTOR: u32 = 2;
+/// A connection that was busy counts as busy for this many round trips. It reports once in each.
+const BUSY_ROUNDS: u32 = 2;
+
+/// The newest estimate of the connections that send to one site; clones share it.
+///
+/// A connection that begins a transfer starts with that estimate, whether it is higher or lower than its own.
+#[derive(Debug, Clone, Default)]
+pub struct PathMemory(Arc<Mutex<Option<PathEstimate>>>);
+
+/// Refers to a [`PathMemory`] without keeping it, so that a table of paths does not outlive their connections.
+#[derive(Debug, Clone, Default)]
+pub struct WeakPathMemory(Weak<Mutex<Option<PathEstimate>>>);
+
+/// What one connection has measured.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct PathEstimate {
+    pub(super) capacity: Capacity,
+    pub(super) round_trip: Duration,
+    pub(super) measured_at: Instant,
+    /// The connection was still using its window.
+    pub(super) is_busy: bool,
+    /// The seed of that connection.
+    pub(super) author: u64,
+}
+
+/// How much a link carries.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) enum Capacity {
+    /// No transfer has filled it. This window, in bytes, is the next to try.
+    Unknown { window: u64 },
+    /// A transfer has filled it at this many bytes per second.
+    Known { rate: f64 },
+}
+
+/// A connection's link to its [`PathMemory`]. It is set after the handshake has identified the peer, and clones share it.
+#[derive(Debug, Clone, Default)]
+pub(super) struct PathSlot(Arc<OnceLock<PathMemory>>);
+
+impl PathMemory {
+    /// A reference that does not keep the memory.
+    pub fn downgrade(&self) -> WeakPathMemory {
+        WeakPathMemory(Arc::downgrade(&self.0))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Option<PathEstimate>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl WeakPathMemory {
+    /// The memory, if a connection still has it.
+    pub fn upgrade(&self) -> Option<PathMemory> {
+        self.0.upgrade().map(PathMemory)
+    }
+}
+
+impl PathSlot {
+    /// Only the first memory counts.
+    pub(super) fn set(&self, memory: PathMemory) {
+        self.0.get_or_init(|| memory);
+    }
+
+    pub(super) fn publish(&self, estimate: PathEstimate) {
+        if let Some(memory) = self.0.get() {
+            *memory.lock() = Some(estimate);
+        }
+    }
+
+    pub(super) fn newest(&self) -> Option<PathEstimate> {
+        *self.0.get()?.lock()
+    }
+}
+
+impl PathEstimate {
+    /// What another connection may assume. It leaves half of the link to one that is sending.
+    pub(super) fn capacity_for(&self, connection: u64, round_trip: Duration, now: Instant) -> Option<Capacity> {
+        let is_same_route = round_trip.max(self.round_trip) < round_trip.min(self.round_trip) * SAME_ROUTE_FACTOR;
+        if self.author == connection || !is_same_route {
+            return None;
+        }
+
+        let is_shared = self.is_busy && now < self.measured_at + self.round_trip * BUSY_ROUNDS;
+        Some(match self.capacity {
+            Capacity::Unknown { window } if is_shared => Capacity::Unknown { window: window / 2 },
+            Capacity::Known { rate } if is_shared => Capacity::Known { rate: rate / 2.0 },
+            whole => whole,
+        })
+    }
+}

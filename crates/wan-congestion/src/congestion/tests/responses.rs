@@ -1,0 +1,161 @@
+//! Transfers that end before they have filled the link for long.
+
+use super::*;
+
+const MEGABYTE: u64 = 1_000_000;
+/// The responses of a new connection that may still be slow.
+const WARM_UP: usize = 3;
+
+/// Runs responses of one size for about 40 of them.
+fn repeat(path: &Path, bytes: u64, pause_ms: u64) -> (Vec<f64>, Tally) {
+    let end = (least_round_trips(path, bytes) * path.round_trip.as_millis() as f64) as u64 * 40 + pause_ms * 40;
+    let mut simulation = alone(path.clone(), Application::Responses { bytes, pause_ms }, end);
+    simulation.run(end);
+
+    let (taken, tally) = (simulation.responses(0).to_vec(), simulation.between(0, end / 4, end));
+    let Path { rate, round_trip, queue, loss, .. } = path;
+    println!(
+        "{bytes} bytes, {} Mbit/s, {round_trip:?}, queue {queue}, loss {loss}: at least {:.2}, {:.2} % dropped, {taken:.2?}",
+        rate / 1e6,
+        least_round_trips(path, bytes),
+        tally.overflow_percent()
+    );
+    (taken, tally)
+}
+
+/// The time of a response that is sent at the rate of the link.
+fn least_round_trips(path: &Path, bytes: u64) -> f64 {
+    1.0 + bytes as f64 * 8.0 / path.rate / path.round_trip.as_secs_f64()
+}
+
+fn slowest(taken: &[f64]) -> f64 {
+    assert!(!taken.is_empty());
+    taken.iter().copied().fold(0.0, f64::max)
+}
+
+fn median(taken: &[f64]) -> f64 {
+    let mut sorted = taken.to_vec();
+    sorted.sort_by(f64::total_cmp);
+    sorted[sorted.len() / 2]
+}
+
+#[test]
+fn a_repeated_response_is_sent_at_nearly_the_rate_of_the_link() {
+    for mbit in [20.0, 100.0, 1_000.0] {
+        for rtt in [20, 80, 240] {
+            for bytes in [100 << 10, MEGABYTE, 4 * MEGABYTE] {
+                let path = Path { receive_pause: Duration::from_millis(1), ..Path::new(mbit, rtt, 1.0, 0.0) };
+                let (taken, tally) = repeat(&path, bytes, 0);
+
+                let least = least_round_trips(&path, bytes);
+                assert!(slowest(&taken[WARM_UP..]) < least * 1.1 + 0.4, "{path:?}");
+                assert!(median(&taken) < least * 1.1 + 0.1, "{path:?}");
+                assert!(tally.overflow_percent() < 0.5, "{path:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn responses_do_not_overflow_a_short_queue() {
+    for (mbit, rtt) in [(20.0, 80), (100.0, 80), (100.0, 240)] {
+        for bytes in [100 << 10, MEGABYTE, 4 * MEGABYTE] {
+            let path = Path::new(mbit, rtt, 0.25, 0.0);
+            let (taken, tally) = repeat(&path, bytes, 0);
+
+            assert!(median(&taken) < least_round_trips(&path, bytes) * 1.1 + 0.4, "{path:?}");
+            assert!(tally.overflow_percent() < 2.5, "{path:?}");
+        }
+    }
+}
+
+#[test]
+fn random_loss_costs_a_response_only_its_retransmissions() {
+    for (loss, most) in [(0.1, 2.3), (1.0, 2.4), (3.0, 3.4)] {
+        let (taken, _) = repeat(&Path::new(1_000.0, 80, 1.0, loss), MEGABYTE, 0);
+        assert!(median(&taken) < most, "loss {loss} %");
+    }
+}
+
+#[test]
+fn scheduling_delay_costs_a_response_little_more_than_that_delay() {
+    for (rtt, delay) in [(240, 20), (240, 60), (80, 10), (80, 30), (20, 5)] {
+        let path = Path { scheduling_delay: Duration::from_millis(delay), ..Path::new(1_000.0, rtt, 1.0, 0.0) };
+        let (taken, _) = repeat(&path, MEGABYTE, 0);
+
+        let most = least_round_trips(&path, MEGABYTE).max(1.5) + 2.0 * delay as f64 / rtt as f64;
+        assert!(slowest(&taken[WARM_UP..]) < most, "{delay} ms at {rtt} ms");
+    }
+}
+
+#[test]
+fn a_pause_of_ten_minutes_forgets_nothing() {
+    let (taken, _) = repeat(&Path::new(1_000.0, 80, 1.0, 0.0), MEGABYTE, 600_000);
+    assert!(slowest(&taken[WARM_UP..]) < 1.5);
+}
+
+#[test]
+fn a_rate_that_no_longer_holds_is_dropped_with_the_first_response() {
+    let fast = Path::new(100.0, 80, 1.0, 0.0);
+    let slow = Path::new(10.0, 80, 1.0, 0.0);
+    let simulation = Simulation::new(fast.clone(), SEED).changes(vec![(20_000, slow), (40_000, fast)]);
+    let controller = ours(&simulation, SEED);
+    let mut simulation =
+        simulation.flow(controller, Application::Responses { bytes: MEGABYTE, pause_ms: 1_500 }, 0, 60_000);
+    simulation.run(60_000);
+
+    let (first, later) = (simulation.between(0, 20_000, 23_000), simulation.between(0, 23_000, 40_000));
+    let taken = simulation.responses(0);
+    println!("{:.1} % dropped, then {:.1} %; {taken:.2?}", first.overflow_percent(), later.overflow_percent());
+    assert!(later.overflow_percent() < 0.5 && later.wait_ms() < 32.0);
+    assert!(slowest(&taken[taken.len() - 5..]) < 2.3, "the rate returns");
+}
+
+/// A simulation in which `first` warms a path, and a second connection begins to send responses at 10 s.
+fn join_later(path: Path, first: Application, first_ends: u64, shares: bool) -> Simulation {
+    let simulation = Simulation::new(path, SEED);
+    let (memory, controllers) = (PathMemory::default(), [1, 2].map(|seed| ours(&simulation, seed)));
+    controllers.iter().filter(|_| shares).for_each(|controller| controller.join(memory.clone()));
+
+    let [warm, cold] = controllers;
+    let responses = Application::Responses { bytes: MEGABYTE, pause_ms: 500 };
+    let mut simulation = simulation.flow(warm, first, 0, first_ends).flow(cold, responses, 10_000, 20_000);
+    simulation.run(20_000);
+    println!("{first:?}, shared: {shares}: {:.2?}", simulation.responses(1));
+    simulation
+}
+
+#[test]
+fn no_response_meets_a_cold_connection_on_a_warm_path() {
+    let responses = Application::Responses { bytes: MEGABYTE, pause_ms: 0 };
+    for (mbit, first) in [(100.0, responses), (100.0, Application::Bulk), (1_000.0, responses)] {
+        let path = Path::new(mbit, 240, 1.0, 0.0);
+        let [alone, shared] = [false, true].map(|shares| join_later(path.clone(), first, 8_000, shares));
+
+        assert!(alone.responses(1)[0] > 5.0);
+        assert!(slowest(shared.responses(1)) < 1.5, "{mbit} Mbit/s after {first:?}");
+    }
+}
+
+#[test]
+fn responses_beside_a_download_of_another_connection_start_at_half_of_its_rate() {
+    let simulation = join_later(Path::new(100.0, 80, 1.0, 0.0), Application::Bulk, 20_000, true);
+    let [download, responses] = [0, 1].map(|flow| simulation.between(flow, 10_000, 20_000));
+    let rates = [download, responses].map(|tally| tally.mbit(10_000));
+
+    println!("{rates:.1?} Mbit/s, wait {:.1} ms, dropped {:.2} %", download.wait_ms(), responses.overflow_percent());
+    assert!((3.0..5.0).contains(&simulation.responses(1)[0]));
+    assert!(download.overflow_percent() < 0.5 && download.wait_ms() < 36.0);
+    assert!(rates[0] + rates[1] > 93.0);
+}
+
+#[test]
+fn late_timers_and_a_receiver_that_takes_batches_do_not_keep_the_window_small() {
+    for (rtt, bytes) in [(20, 100 << 10), (80, 100 << 10), (80, MEGABYTE), (240, 100 << 10)] {
+        let (late_timers, receive_pause) = (Duration::from_millis(1), Duration::from_millis((rtt / 20).min(4)));
+        let path = Path { late_timers, receive_pause, ..Path::new(300.0, rtt, 1.0, 0.0) };
+        let (taken, _) = repeat(&path, bytes, 0);
+
+        assert!(median(&taken[WARM_UP..WARM_UP + 5]) < least_round_trips(&path, bytes) * 1.15, "{path:?}");
+    }
+}
