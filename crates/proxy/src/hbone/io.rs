@@ -73,8 +73,13 @@ impl ChunkStream for H2Io {
     fn poll_read_chunk(&mut self, cx: &mut Context<'_>, buffer: &mut ChunkBuffer) -> Poll<io::Result<Bytes>> {
         let reader = &mut self.reader;
         if reader.chunk.is_empty() {
-            reader.chunk = ready!(reader.poll_chunk(cx))?.unwrap_or_default();
+            let Poll::Ready(chunk) = reader.poll_chunk(cx) else {
+                buffer.release_if_unshared();
+                return Poll::Pending;
+            };
+            reader.chunk = chunk?.unwrap_or_default();
         }
+
         if reader.chunk.len() < LARGE_FRAME {
             return buffer.poll_read(cx, reader);
         }

@@ -124,6 +124,14 @@ impl ChunkBuffer {
         Poll::Ready(Ok(room.split().freeze()))
     }
 
+    /// Gives up its memory while the flow waits for bytes, unless queued chunks still point into it.
+    pub(crate) fn release_if_unshared(&mut self) {
+        let size = self.size;
+        if let Some(room) = self.room.take_if(|room| room.try_reclaim(size)) {
+            keep_spare(room, size);
+        }
+    }
+
     /// Gives up its memory, while the flow does not need it.
     pub(super) fn release(&mut self) {
         if let Some(mut room) = self.room.take()
