@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the binaries as they are published, into target/published (docs/development/release.md).
+# Builds the binaries as they are published, into target/published, and prints that directory (docs/development/release.md).
 # The sidecar and the gateway get link-time and profile-guided optimisation. Arguments select packages, as for `cargo build`.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -21,7 +21,7 @@ as_root=()
 
 # With --target, the flag does not apply to build scripts and macros. RUSTFLAGS would replace it.
 build_proxies() { # FLAG
-  env -u RUSTFLAGS -u CARGO_ENCODED_RUSTFLAGS cargo build --locked --profile lto --target "$host" \
+  env -u RUSTFLAGS -u CARGO_ENCODED_RUSTFLAGS ISTHMUS_OPTIMISED_BUILD=1 cargo build --locked --profile lto --target "$host" \
     --config "build.rustflags=['$1']" "${selection[@]}" "${proxies[@]/#/--bin=}"
 }
 
@@ -51,3 +51,4 @@ llvm-profdata merge --output "$target/proxies.profdata" "$work/counts"
 build_proxies "-Cprofile-use=$target/proxies.profdata"
 cargo build --locked --profile bench --bins "${selection[@]}"
 collect release "$target/published"
+echo "$target/published"

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Builds the image with all binaries: deploy/image.sh TAG [DIRECTORY]
+# Builds the image with all binaries: deploy/image.sh TAG [DIRECTORY | --optimised]
 #
+# --optimised first builds the binaries with deploy/build.sh, as they are published.
 # DIRECTORY contains the binaries that cargo built, target/release by default. Debug information stays out of the image.
 # BASE overrides the Dockerfile's base image, for example on a machine that cannot pull images.
 # ARCHITECTURE, amd64 or arm64, is that of the binaries if it is not this machine's. Docker then needs QEMU to install
 # packages into the base, unless BASE_IS_COMPLETE says that the base has them.
 set -euo pipefail
-tag=${1:?"usage: deploy/image.sh TAG [DIRECTORY]"}
+tag=${1:?"usage: deploy/image.sh TAG [DIRECTORY | --optimised]"}
 here=$(cd "$(dirname "$0")" && pwd)
 built=${2:-${CARGO_TARGET_DIR:-$here/../target}/release}
 
@@ -16,6 +17,16 @@ case ${ARCHITECTURE:-} in
   arm64) strip=aarch64-linux-gnu-strip ;;
   *) printf 'error: unknown ARCHITECTURE %s\nhint: use amd64 or arm64\n' "$ARCHITECTURE" >&2 && exit 1 ;;
 esac
+
+if [[ $tag == -* || ($built == -* && $built != --optimised) ]]; then
+  printf 'error: invalid arguments: %s\nhint: deploy/image.sh TAG [DIRECTORY | --optimised]\n' "$*" >&2
+  exit 2
+fi
+if [ "$built" = --optimised ]; then
+  # The build is long, so Docker must not turn out to be missing after it.
+  docker version >/dev/null
+  built=$("$here/build.sh")
+fi
 
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT

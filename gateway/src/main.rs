@@ -9,7 +9,7 @@ use clap::Parser;
 
 /// Run an east-west, ingress or egress gateway.
 #[derive(Debug, Parser)]
-#[command(name = "isthmus-gateway", version, about)]
+#[command(name = "isthmus-gateway", version = telemetry::PROXY_VERSION, about)]
 struct Arguments {
     /// Path of the configuration file (YAML).
     #[arg(long)]
@@ -38,7 +38,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
         config = config.with_name(name)?;
     }
     let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(telemetry::worker_threads(telemetry::cpu_limit()))
+        .worker_threads(telemetry::worker_threads(Some(telemetry::gateway_cpus())))
         .enable_all()
         .build()
         .context("cannot start the runtime")?;

@@ -14,7 +14,7 @@ use clap::Parser;
 #[derive(Debug, Parser)]
 #[command(
     name = "isthmus-sidecar",
-    version,
+    version = telemetry::PROXY_VERSION,
     about = "Run the sidecar proxy of one workload",
     args_conflicts_with_subcommands = true,
     subcommand_negates_reqs = true

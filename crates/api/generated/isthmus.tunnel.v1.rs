@@ -205,6 +205,9 @@ pub struct PathEvent {
     /// If set, the event replaces the gateway's previous list of lost clusters, and is not about a path.
     #[prost(message, optional, tag = "10")]
     pub lost: ::core::option::Option<LostClusters>,
+    /// The path loses so few packets that requests may share inner connections on it, however long it is.
+    #[prost(bool, tag = "11")]
+    pub clean: bool,
 }
 /// The clusters to which a gateway has had no path for some time. It denies flows to them at once.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -103,7 +103,7 @@ pub const AVOIDED_FOR_UDP: Duration = Duration::from_secs(30);
 pub const AVOIDED_BY_GATEWAY: Duration = Duration::from_secs(5);
 /// How long a client believes that a remote group has no further pods.
 pub const POD_SEARCH_INTERVAL: Duration = Duration::from_secs(2);
-/// How long a client remembers an unused remote pod. A connection gets requests for a shorter time.
+/// How long a client remembers the health of an unused remote pod.
 pub const POD_MEMORY: Duration = Duration::from_secs(35);
 /// The pause between two checks of a remote gateway that cannot reach some pods.
 pub const GATEWAY_CHECK_INTERVAL: Duration = Duration::from_secs(3);

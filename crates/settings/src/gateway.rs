@@ -93,7 +93,7 @@ pub struct Tunnel {
     /// the lower value of the two gateways applies.
     #[schemars(range(min = IDLE_TIMEOUT_MIN_SECONDS, max = IDLE_TIMEOUT_MAX_SECONDS))]
     pub idle_timeout_seconds: u64,
-    /// Whether the sidecars of this cluster may share inner connections to near clusters.
+    /// Whether the sidecars of this cluster may carry several requests or TCP connections on one inner connection.
     pub sharing: bool,
     /// The largest UDP payload that the gateway tries to send, in bytes. It probes for the largest size that the network
     /// carries.

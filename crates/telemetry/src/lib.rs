@@ -35,6 +35,7 @@ mod scrape;
 mod shed;
 mod shutdown;
 mod task;
+mod version;
 mod workers;
 
 pub use accept_errors::warn_accept_failed;
@@ -54,4 +55,5 @@ pub use scrape::MetricsText;
 pub use shed::record_shed_connection;
 pub use shutdown::Shutdown;
 pub use task::spawn;
-pub use workers::{WORKERS_VARIABLE, cpu_limit, worker_threads};
+pub use version::{IS_OPTIMISED_BUILD, PROXY_VERSION};
+pub use workers::{WORKERS_VARIABLE, gateway_cpus, worker_threads};

@@ -9,6 +9,8 @@ pub const WORKERS_VARIABLE: &str = "ISTHMUS_WORKER_THREADS";
 
 const DEFAULT: usize = 2;
 const MAX_WORKERS: usize = 64;
+/// The most threads that a gateway takes without a CPU limit. One task receives for all its peers, so more would wait for that.
+const GATEWAY_DEFAULT_MAX: usize = 8;
 
 /// The number of worker threads: the value of [`WORKERS_VARIABLE`], or else one for each of `cpus`, or else 2. An invalid
 /// value is reported and ignored.
@@ -25,9 +27,15 @@ pub fn worker_threads(cpus: Option<usize>) -> usize {
     })
 }
 
-/// The CPUs that the cgroup of the process may use, rounded up; `None` if it has no limit.
-pub fn cpu_limit() -> Option<usize> {
-    cpu_limit_in(Path::new("/"))
+/// The CPUs that a gateway should use: its cgroup's limit, rounded up, or else a share of the machine.
+pub fn gateway_cpus() -> usize {
+    let cores = || std::thread::available_parallelism().map_or(DEFAULT, usize::from);
+    cpu_limit_in(Path::new("/")).unwrap_or_else(|| share_of(cores()))
+}
+
+/// Half of the cores, because the node also runs the kernel's network stack and other pods.
+fn share_of(cores: usize) -> usize {
+    (cores / 2).clamp(DEFAULT, GATEWAY_DEFAULT_MAX)
 }
 
 fn cpu_limit_in(root: &Path) -> Option<usize> {
@@ -60,6 +68,11 @@ mod tests {
         assert_eq!(limit(v2, &[("pod/proxy/cpu.max", "800000 100000"), ("pod/cpu.max", "350000 100000")]), Some(4));
         assert_eq!(limit(v1, &[("cpu/cpu.cfs_quota_us", "-1"), period]), None);
         assert_eq!(limit(v1, &[("cpu/cpu.cfs_quota_us", "50000"), period]), Some(1));
+    }
+
+    #[test]
+    fn a_gateway_without_a_limit_follows_the_cores() {
+        assert_eq!([1, 2, 4, 8, 16, 192].map(super::share_of), [2, 2, 2, 4, 8, 8]);
     }
 
     #[test]

@@ -273,6 +273,7 @@ async fn admit(
         cluster: cluster.name.clone(),
         service: parsed.request.service.clone(),
         name: candidate.endpoint.clone(),
+        group: parsed.request.group.clone(),
     };
     let of_peer = cluster.name.clone();
     let request = parsed.request.clone();

@@ -159,7 +159,7 @@ async fn tunnel_flow(
                 }
                 let cluster = parsed.request.cluster.clone();
                 let name = opened.accepted.endpoint.clone();
-                let _in_use = pods.try_acquire(&PodInUse { cluster, service: key.0.clone(), name });
+                let _in_use = pods.try_acquire(&PodInUse { cluster, service: key.0.clone(), name, group: None });
                 forward(context, (parsed, share), attempt, opened, &connection, record).await;
                 return context.learn(&key, record.total_bytes());
             }
@@ -220,7 +220,7 @@ async fn forward(
         path: connection.id().to_owned(),
         tunnel: connection.number,
         source_gateway: context.name.clone(),
-        usable_for_ms: connection.usable_for_ms(Instant::now()),
+        usable_for_ms: connection.usable_for_ms(Instant::now(), context.paths.context().tunnel.outbound_only),
         link_rate: context.paths.link_rate(&request.cluster),
         round_trip_us: connection.rtt().as_micros().try_into().unwrap_or(u32::MAX),
         ..accepted

@@ -1,13 +1,15 @@
-//! Tells clients in other clusters about pods that are no longer ready. A gateway picks a pod for a connection, and the
+//! Tells clients in other clusters about pods that are no longer ready, or have left their group. A gateway picks a pod for a connection, and the
 //! requests on it are encrypted, so only the client's sidecar can stop them.
 //!
 //! The destination gateway reports such pods for as long as they have flows, so a report that is lost or overtakes its flow
 //! does no harm. The source gateway passes a report on to the sidecars that have a flow to the pod.
+//!
+//! A pod that has left its group is reported only once, because a report also ends the connections of its new group.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use mesh::model::{ClusterName, View};
+use mesh::model::{ClusterName, Endpoint, View};
 use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -21,13 +23,36 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 /// Counts the flows of pods.
 pub(crate) type PodsInUse = Quota<PodInUse>;
 
-/// Those of the pods, which are in order, that are not ready endpoints of their service.
-fn unready<'a>(view: &'a View, pods: &'a [PodInUse]) -> impl Iterator<Item = &'a PodInUse> {
-    pods.chunk_by(|a, b| a.service == b.service).flat_map(|pods| {
-        let endpoints = view.services.get(&pods[0].service).into_iter().flat_map(|service| &service.endpoints);
-        let ready: BTreeSet<&String> = endpoints.filter(|it| it.ready).map(|it| &it.name).collect();
-        pods.iter().filter(move |pod| !ready.contains(&pod.name))
-    })
+/// The pods in use that should get no new requests on their flows.
+#[derive(Default)]
+struct Withdrawn {
+    /// They are not ready endpoints of their service.
+    unready: Vec<PodInUse>,
+    /// They are ready, but their labels no longer fit the group of a flow.
+    regrouped: BTreeSet<PodInUse>,
+}
+
+impl Withdrawn {
+    /// `pods` are in order.
+    fn among(pods: &[PodInUse], view: &View) -> Self {
+        let mut withdrawn = Self::default();
+        for pods in pods.chunk_by(|a, b| a.service == b.service) {
+            let endpoints = view.services.get(&pods[0].service).into_iter().flat_map(|service| &service.endpoints);
+            let ready: BTreeMap<&String, &Endpoint> =
+                endpoints.filter(|it| it.ready).map(|it| (&it.name, it)).collect();
+
+            for pod in pods {
+                match (ready.get(&pod.name), &pod.group) {
+                    (None, _) => withdrawn.unready.push(pod.clone()),
+                    (Some(endpoint), Some(group)) if !group.selects(&endpoint.labels) => {
+                        withdrawn.regrouped.insert(pod.clone());
+                    }
+                    (Some(_), _) => {}
+                }
+            }
+        }
+        withdrawn
+    }
 }
 
 /// Reports to a gateway of the cluster `peer`, until the stream ends.
@@ -37,18 +62,23 @@ pub(crate) async fn report(
     in_use: &PodsInUse,
     view: impl Fn() -> std::sync::Arc<View>,
 ) {
+    let mut reported = BTreeSet::new();
     loop {
         tokio::select! {
             // The peer sends nothing more: whatever a read returns is the end.
             _ = io.read_u8() => return,
             () = next_tick(REPORT_INTERVAL) => {}
         }
+
         let view = view();
         let pods = in_use.holders(|pod| pod.cluster == *peer);
         let own = view.cluster().map_or("", ClusterName::as_str);
-        let frames: Vec<_> =
-            unready(&view, &pods).filter_map(|pod| tunnel::to_frame(&pod.to_message(own)).ok()).collect();
+        let Withdrawn { unready, regrouped } = Withdrawn::among(&pods, &view);
+        let due = unready.iter().chain(regrouped.difference(&reported));
+        let frames: Vec<_> = due.filter_map(|pod| tunnel::to_frame(&pod.to_message(own)).ok()).collect();
+        reported = regrouped;
         drop(view);
+
         if io.write_all(&frames.concat()).await.is_err() {
             return;
         }

@@ -6,7 +6,10 @@ use std::time::{Duration, Instant};
 
 use identity::PeerIdentity;
 use mesh::timers::SUSPECT_MIN;
-use mesh::transport::{Nearness, Observation, PacketCounts, PathAction, PathHealth, Transport, open_timeout};
+use mesh::transport::{
+    Cleanness, Nearness, Observation, PacketCounts, PathAction, PathHealth, Transport, inner_lifetime_limit,
+    open_timeout,
+};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -87,6 +90,7 @@ pub(crate) struct Connection {
     /// The received bytes that count as signs of health.
     received: AtomicU64,
     nearness: Mutex<Nearness>,
+    cleanness: Mutex<Cleanness>,
     report: Mutex<PeerReport>,
     state: watch::Sender<ConnectionState>,
     streams: AtomicUsize,
@@ -124,6 +128,7 @@ impl Connection {
             received: AtomicU64::new(0),
             health: Mutex::new(PathHealth::new(Instant::now())),
             nearness: Mutex::new(Nearness::new(Instant::now())),
+            cleanness: Mutex::new(Cleanness::new(Instant::now())),
             report: Mutex::new(report),
             state: watch::Sender::new(ConnectionState::Usable),
             streams: AtomicUsize::new(0),
@@ -186,9 +191,14 @@ impl Connection {
         self.renew_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// For how many milliseconds it takes new flows, 1 at least.
-    pub(crate) fn usable_for_ms(&self, now: Instant) -> u64 {
-        u64::try_from(self.renew_at().saturating_duration_since(now).as_millis()).unwrap_or(u64::MAX).max(1)
+    /// For how many milliseconds a new inner connection on it should get requests, 1 at least. `is_site`: this gateway is
+    /// outbound-only.
+    pub(crate) fn usable_for_ms(&self, now: Instant, is_site: bool) -> u64 {
+        let involves_site = is_site || !matches!(self.origin, Origin::Dialled);
+        let limit = inner_lifetime_limit(self.streams(), involves_site).unwrap_or(Duration::MAX);
+
+        let usable_for = self.renew_at().saturating_duration_since(now).min(limit);
+        u64::try_from(usable_for.as_millis()).unwrap_or(u64::MAX).max(1)
     }
 
     pub(crate) fn state(&self) -> ConnectionState {
@@ -233,6 +243,11 @@ impl Connection {
         self.nearness().is_near(now)
     }
 
+    /// Whether requests may share inner connections on it, however long it is.
+    pub(crate) fn is_clean(&self) -> bool {
+        self.cleanness().is_clean()
+    }
+
     /// The round trip by which proxies order clusters.
     pub(super) fn steady_rtt(&self) -> Option<Duration> {
         self.nearness().round_trip()
@@ -247,6 +262,9 @@ impl Connection {
         }
         let counts = self.flows.packet_counts();
         self.nearness().observe(now, (min_rtt, rtt), counts);
+
+        let both_directions = counts + self.report().packets;
+        self.cleanness().observe(now, rtt, both_directions);
     }
 
     pub(super) fn record_report(&self, report: PeerReport) {
@@ -345,6 +363,10 @@ impl Connection {
 
     fn nearness(&self) -> MutexGuard<'_, Nearness> {
         self.nearness.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn cleanness(&self) -> MutexGuard<'_, Cleanness> {
+        self.cleanness.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn health(&self) -> MutexGuard<'_, PathHealth> {

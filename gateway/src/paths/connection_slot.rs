@@ -75,6 +75,7 @@ impl ConnectionSlot {
             transport: self.transport.into(),
             usable: current.is_some_and(|it| it.is_usable()),
             near: current.is_some_and(|it| it.is_near(now)),
+            clean: current.is_some_and(|it| it.is_clean()),
             splicing: current.is_some_and(|it| it.is_splicing()),
             lanes: current.map_or(0, |it| it.lanes().open.load(Ordering::Relaxed)),
             rtt_ms: current.map(|it| it.rtt().as_secs_f64() * 1000.0),

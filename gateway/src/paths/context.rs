@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use http_proxy::ProxyRoute;
-use identity::Credentials;
+use identity::{Credentials, PeerIdentity};
 use mesh::model::{ClusterName, Reach, RemoteCluster, RemoteGateway, TrustDomain, View};
 use quinn::Endpoint;
 use tokio::sync::watch;
@@ -14,7 +14,7 @@ use super::holders::Holders;
 use super::reports::Reports;
 use crate::records::metrics::Metrics;
 use crate::tunnel::opener::Opener;
-use crate::tunnel::quic::{Exiting, SharedMinRtt, Windows};
+use crate::tunnel::quic::{Exiting, PathMemories, SharedMinRtt, Windows};
 use crate::tunnel::settings::{LaneSettings, TunnelSettings};
 use crate::tunnel::stream::ConnectionFlows;
 
@@ -71,6 +71,7 @@ pub(crate) struct PathsContext {
     pub(crate) reports: Reports,
     pub(crate) arrivals: Arrivals,
     pub(crate) holders: Holders,
+    pub(crate) memories: PathMemories,
 }
 
 impl PathsContext {
@@ -93,12 +94,15 @@ impl PathsContext {
     }
 
     /// Begins to track the streams of a new connection.
-    pub(super) fn flows_of(&self, wire: &Opener) -> ConnectionFlows {
-        wire.quic().map_or_else(ConnectionFlows::new, |quic| ConnectionFlows::over_quic(quic, self.windows()))
+    pub(super) fn flows_of(&self, wire: &Opener, peer: &PeerIdentity) -> ConnectionFlows {
+        wire.quic().map_or_else(ConnectionFlows::new, |quic| self.flows_over_quic(quic, peer))
     }
 
-    /// The windows of a new QUIC connection, in either direction.
-    pub(crate) fn windows(&self) -> Windows {
-        Windows::over_quic(self.tunnel.stream_window, self.endpoints.iter().map(Endpoint::open_connections).sum())
+    /// Prepares a new QUIC connection in either direction: gives it windows, and what is known of its path.
+    pub(crate) fn flows_over_quic(&self, connection: &quinn::Connection, peer: &PeerIdentity) -> ConnectionFlows {
+        self.memories.join(connection, peer.id.trust_domain());
+
+        let connections = self.endpoints.iter().map(Endpoint::open_connections).sum();
+        ConnectionFlows::over_quic(connection, Windows::over_quic(self.tunnel.stream_window, connections))
     }
 }

@@ -36,7 +36,7 @@ pub(super) async fn establish(
     if slot.transport == Transport::Quic {
         let (connection, peer, renewals) = quic(context, target, slot.index, api::TUNNEL_ALPN).await?;
         let wire = Opener::Quic(connection);
-        let flows = context.flows_of(&wire);
+        let flows = context.flows_of(&wire, &peer);
         return Ok(EstablishedConnection { wire, flows, origin: Origin::Dialled, peer, renewals: Some(renewals) });
     }
     let connector = tcp(context, target, api::TUNNEL_TCP_ALPN);
@@ -50,7 +50,7 @@ pub(super) async fn establish(
         _ => (connector.connect().await?, Origin::Dialled),
     };
     let wire = Opener::over_tcp(stream, remote, bytes, &context.tunnel).await?;
-    Ok(EstablishedConnection { flows: context.flows_of(&wire), wire, origin, peer, renewals: None })
+    Ok(EstablishedConnection { flows: context.flows_of(&wire, &peer), wire, origin, peer, renewals: None })
 }
 
 /// How to dial a gateway over TCP.

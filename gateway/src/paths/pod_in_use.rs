@@ -1,7 +1,7 @@
 //! The pods that gateways report to each other.
 
 use api::tunnel::Pod;
-use mesh::model::{ClusterName, Namespace, ServiceName};
+use mesh::model::{ClusterName, GroupKey, Namespace, ServiceName};
 
 /// A pod at one end of flows between this cluster and another.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -10,13 +10,15 @@ pub(crate) struct PodInUse {
     pub(crate) cluster: ClusterName,
     pub(crate) service: ServiceName,
     pub(crate) name: String,
+    /// The group for which the pod was picked. Only its own cluster's gateway tracks that.
+    pub(crate) group: Option<GroupKey>,
 }
 
 impl PodInUse {
     /// The pod that a gateway of `cluster` has reported. It can report only its own.
     pub(crate) fn reported_by(cluster: &ClusterName, pod: Pod) -> Option<Self> {
         let service = ServiceName::new(Namespace::new(pod.namespace).ok()?, pod.service).ok()?;
-        Some(Self { cluster: cluster.clone(), service, name: pod.name })
+        Some(Self { cluster: cluster.clone(), service, name: pod.name, group: None })
     }
 
     pub(crate) fn to_message(&self, cluster: &str) -> Pod {

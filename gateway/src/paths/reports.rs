@@ -22,6 +22,7 @@ pub(crate) struct PathState {
     pub(crate) path: String,
     pub(crate) usable: bool,
     pub(crate) near: bool,
+    pub(crate) clean: bool,
     /// It runs over TCP, and new flows take QUIC.
     pub(crate) superseded: bool,
     pub(crate) lossy: bool,

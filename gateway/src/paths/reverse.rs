@@ -71,7 +71,7 @@ impl Paths {
     ///
     /// If there is no such path, the connection waits. The two clusters learn of an export or a gateway at different times.
     pub(crate) async fn serve_reverse(&self, wire: Opener, peer: PeerIdentity) -> String {
-        let flows = self.context.flows_of(&wire);
+        let flows = self.context.flows_of(&wire, &peer);
         let greeting = async {
             let mut io = wire.open(&flows).await?;
             heartbeat::read_hello(&mut io).await.map(|hello| (io, hello)).map_err(|error| error.to_string())

@@ -299,12 +299,14 @@ impl Supervisor {
             context.reports.publish_departure(&leaving, None);
         }
         let near = context.tunnel.sharing && slot.current().is_some_and(|it| it.is_near(Instant::now()));
+        let clean = context.tunnel.sharing && slot.current().is_some_and(|it| it.is_clean());
         let superseded = usable && slot.transport == Transport::Tcp && peer.uses_quic();
         let state = PathState {
             cluster: peer.target.cluster.clone(),
             path: peer.id.clone(),
             usable,
             near,
+            clean,
             superseded,
             lossy: peer.is_lossy(),
             round_trip: slot.current().and_then(|it| it.steady_rtt()),

@@ -193,6 +193,11 @@ impl Metrics {
     /// Makes the metrics and registers them.
     pub(crate) fn register(registry: &Registry) -> Self {
         let buffers = "1 if the kernel granted less than the gateway requested for each UDP buffer: raise net.core.rmem_max and net.core.wmem_max";
+
+        let build: Gauge =
+            registry.make("isthmus_gateway_optimised_build", "1 if the build has profile-guided optimisation");
+        build.set(telemetry::IS_OPTIMISED_BUILD.into());
+
         Self {
             streams: FlowSeries::new(registry.make("isthmus_gateway_streams", "Completed flows")),
             bytes: FlowSeries::new(

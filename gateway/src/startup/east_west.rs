@@ -108,6 +108,7 @@ pub fn start(parts: GatewayComponents) -> Result<RunningGateway, RunError> {
 /// As [`start`], with another dialer of endpoints and other quotas.
 pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuotas) -> Result<RunningGateway, RunError> {
     let metrics = Metrics::register(&parts.registry);
+    quic::FAST_ARRIVALS.register(&parts.registry);
     let min_rtt = SharedMinRtt::default();
     let options = TransportOptions {
         listen: parts.quic,
@@ -139,6 +140,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         reports: Reports::default(),
         arrivals: Default::default(),
         holders: Default::default(),
+        memories: Default::default(),
     });
     let ended = parts.shutdown.ended();
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());

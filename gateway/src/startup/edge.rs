@@ -53,7 +53,8 @@ pub(super) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let tracer = Tracer::new(ProxyRole::EdgeGateway, listen_config.bind, &registry);
     let spans = tracer.exporter.clone();
     let shares = shares_of_process(&registry).map_err(RunError::MemoryGuard)?;
-    let workers = Workers::start(telemetry::worker_threads(telemetry::cpu_limit())).map_err(RunError::Workers)?;
+    let workers =
+        Workers::start(telemetry::worker_threads(Some(telemetry::gateway_cpus()))).map_err(RunError::Workers)?;
     let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers).with_shares(shares);
     let edge = Edge::start(EdgeComponents {
         directory: Arc::new(DiscoveryDirectory(client.clone())),

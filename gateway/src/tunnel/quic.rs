@@ -5,6 +5,7 @@ mod joined_sends;
 mod loss_probing;
 mod min_rtt;
 mod overtaking;
+mod path_memories;
 pub(crate) mod renewal;
 pub(crate) mod send_reserve;
 pub(crate) mod side_channel;
@@ -26,6 +27,7 @@ use loss_probing::LossProbing;
 use mesh::model::TrustDomain;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
+pub(crate) use path_memories::PathMemories;
 use quinn::congestion::{BbrConfig, ControllerFactory, CubicConfig, NewRenoConfig};
 use quinn::crypto::rustls::HandshakeData;
 use quinn::{
@@ -34,6 +36,7 @@ use quinn::{
 };
 use settings::gateway::{Congestion, PACKET_BYTES_MAX, PACKET_BYTES_MIN, SOCKET_BUFFER};
 use socket::BatchingRuntime;
+pub(crate) use socket::FAST_ARRIVALS;
 use socket2::{Domain, Protocol, Socket, Type};
 use spill::SpillingSocket;
 use wan_congestion::WanCongestionConfig;

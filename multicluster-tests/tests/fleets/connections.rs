@@ -4,6 +4,7 @@ mod balancing;
 mod bulk;
 mod byte_streams;
 mod endings;
+mod groups;
 mod lanes;
 mod rollouts;
 mod silence;

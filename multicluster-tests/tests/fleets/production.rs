@@ -50,6 +50,8 @@ async fn each_row_follows_its_setting() {
         ("gateway policies of east", "ok"),
         ("gateway policies of west", "warn"),
         ("socket buffers of east", "ok"),
+        ("packet merging of east", "warn"),
+        ("build of east", "warn"),
     ])
     .await;
 }

@@ -89,7 +89,12 @@ impl Batching {
         Self { since: now, now: PacketObservation::default(), bulk: None }
     }
 
-    /// The socket is drained: `packets` packets of `bytes` bytes altogether, on connections with this minimum RTT.
+    /// Whether bulk arrives so fast that a network card can merge its packets.
+    pub fn is_fast(&self) -> bool {
+        self.bulk.is_some_and(|bytes| bytes >= BYPASS_WINDOW_BYTES)
+    }
+
+    /// The socket has received `packets` packets of `bytes` bytes altogether, on connections with this minimum RTT.
     /// Returns how long to pause before receiving more, in whole milliseconds.
     ///
     /// A pause is as long as a batch takes to arrive at the recent rate, a millisecond at least, and short compared

@@ -41,6 +41,11 @@ impl DecayingByteCount {
         self.at = now;
     }
 
+    /// When bytes were last added.
+    pub fn added_at(&self) -> Instant {
+        self.at
+    }
+
     /// The current class.
     pub fn class(&self, now: Instant) -> FlowClass {
         // 2^20 is exact in f64.

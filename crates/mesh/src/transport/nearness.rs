@@ -1,6 +1,6 @@
-//! `Nearness`: whether a connection between gateways is short and clean, so that requests may share inner connections (ADR 27).
+//! `Nearness`: whether a connection between gateways is short and clean, so that even TCP flows may share inner connections (ADR 27).
 //!
-//! Requests on one inner connection wait for each other's lost packets, for about a round trip each time.
+//! Flows on one inner connection wait for each other's lost packets and queued bytes, for a few round trips at most.
 
 use std::time::{Duration, Instant};
 

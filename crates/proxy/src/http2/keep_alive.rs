@@ -161,6 +161,10 @@ impl Liveness {
         self.silent.cancel();
     }
 
+    pub(crate) fn pings(&self) -> Option<Pings> {
+        *self.pings.borrow()
+    }
+
     pub(crate) fn set_pings(&self, pings: Pings) {
         self.pings.send_if_modified(|known| known.replace(pings) != Some(pings));
     }

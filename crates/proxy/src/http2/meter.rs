@@ -51,6 +51,11 @@ impl ConnectionMeter {
         self.bulk().as_ref().is_none_or(|bulk| bulk.class(Instant::now()) == FlowClass::Small)
     }
 
+    /// When a stream last added to the bulk, however little.
+    pub(crate) fn carried_bulk_at(&self) -> Option<Instant> {
+        self.bulk().as_ref().map(DecayingByteCount::added_at)
+    }
+
     /// No response will show that the last bytes of a stream have arrived.
     pub(crate) fn note_unconfirmed_upload(&self) {
         self.0.has_unconfirmed_upload.store(true, Ordering::Relaxed);

@@ -4,6 +4,7 @@
 //! if there is none, and shares the least busy one when no more may be dialled. To other clusters it dials before a
 //! connection is needed, and spreads requests over pods: see [`preconnect`].
 
+mod aging;
 pub mod connection;
 mod departures;
 pub mod dial;
@@ -22,6 +23,7 @@ pub mod plain;
 mod policy;
 pub(crate) mod preconnect;
 mod reported_paths;
+pub(crate) mod reuse;
 mod servers;
 mod spread;
 pub mod tunnel_lease;
@@ -39,12 +41,15 @@ use tokio::sync::Notify;
 
 use crate::error::UpstreamError;
 use crate::io::workers;
+use aging::{Life, Usage};
 
 pub use policy::{Policy, Preconnect, Sharing};
+pub use reported_paths::LinkQuality;
 pub(crate) use spread::{PickPod, PodChoice};
 
-/// The part of a connection's life after which it should be replaced.
-const YOUNG: f64 = 0.75;
+/// For how long a destination that has sent or received bulk is expected to do so again. Rarer transfers delay the requests of one
+/// round trip in that time, which is too few for the 99th percentile.
+const BULK_MEMORY: Duration = Duration::from_secs(60);
 
 /// A connection for several requests or flows at once.
 pub trait Pooled: Send + Sync + 'static {
@@ -64,6 +69,16 @@ pub trait Pooled: Send + Sync + 'static {
     /// Whether it is lightly loaded, so that a short request does not wait behind a long one.
     fn is_light(&self) -> bool {
         true
+    }
+
+    /// When one of its streams last carried more than a message.
+    fn carried_bulk_at(&self) -> Option<Instant> {
+        None
+    }
+
+    /// Until when the gateway lets it take new requests.
+    fn usable_until(&self) -> Option<Instant> {
+        None
     }
 }
 
@@ -91,6 +106,29 @@ struct SlotState<C> {
     found_no_new_pod: Option<Instant>,
     /// When the dials that are under way began, or one last succeeded.
     progressed_at: Instant,
+    /// When a stream last carried more than a message, also on connections that have ended.
+    carried_bulk_at: Option<Instant>,
+    /// How many pods the last caller knew of.
+    pod_count: usize,
+}
+
+impl<C: Pooled> SlotState<C> {
+    fn close_unused(&mut self, now: Instant) {
+        let usages = Vec::from_iter(self.connections.iter().map(|member| member.usage(now)));
+        let mut stays = aging::stay_open(&usages).into_iter();
+        self.connections.retain(|_| stays.next() == Some(true));
+    }
+
+    /// Whether the destination has lately sent or received more than messages.
+    fn expects_bulk(&self, now: Instant) -> bool {
+        self.carried_bulk_at.is_some_and(|at| now.saturating_duration_since(at) < BULK_MEMORY)
+    }
+
+    /// Remembers the bulk of the connections, before they can be removed.
+    fn note_bulk(&mut self) {
+        let of_connections = self.connections.iter().filter_map(|member| member.connection.carried_bulk_at());
+        self.carried_bulk_at = of_connections.chain(self.carried_bulk_at).max();
+    }
 }
 
 struct PooledConnection<C> {
@@ -98,18 +136,30 @@ struct PooledConnection<C> {
     active: AtomicUsize,
     /// Requests so far, those in flight included.
     total_requests: AtomicUsize,
-    /// Accepts nothing new from then on.
-    retires_at: Option<Instant>,
-    /// Should be replaced from then on.
-    replace_from: Option<Instant>,
+    life: Life,
     last_used: Mutex<Instant>,
     /// Closed when it is unused for this long.
     idle: Duration,
+    /// The same if it is the last one to its pod.
+    idle_last: Duration,
 }
 
 impl<C: Pooled> PooledConnection<C> {
+    fn new(policy: &Policy, connection: C) -> Arc<Self> {
+        let now = Instant::now();
+        Arc::new(Self {
+            life: Life::new(now, policy, connection.usable_until(), rand::random()),
+            connection,
+            active: AtomicUsize::new(0),
+            total_requests: AtomicUsize::new(0),
+            last_used: Mutex::new(now),
+            idle: policy.idle,
+            idle_last: policy.idle_last,
+        })
+    }
+
     fn is_usable(&self, now: Instant) -> bool {
-        self.connection.is_usable() && self.retires_at.is_none_or(|until| now < until)
+        self.connection.is_usable() && self.life.is_usable(now, self.total_requests.load(Ordering::Relaxed))
     }
 
     fn has_requests_left(&self, policy: &Policy) -> bool {
@@ -120,12 +170,21 @@ impl<C: Pooled> PooledConnection<C> {
         self.active.load(Ordering::Relaxed)
     }
 
+    fn usage(&self, now: Instant) -> Usage<'_> {
+        Usage {
+            pod: self.connection.pod(),
+            unused_for: (self.active() == 0).then(|| now.saturating_duration_since(*lock(&self.last_used))),
+            idle: self.idle,
+            idle_last: self.is_young(now).then_some(self.idle_last),
+        }
+    }
+
     fn leads_to(&self, pods: &[String]) -> bool {
         pods.iter().any(|pod| pod == self.connection.pod())
     }
 
     fn is_young(&self, now: Instant) -> bool {
-        self.replace_from.is_none_or(|ages| now < ages)
+        self.life.is_young(now, self.total_requests.load(Ordering::Relaxed))
     }
 }
 
@@ -236,8 +295,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         // Boxed: a handshake is large and rare, and every request would carry room for it.
         match Box::pin(dial()).await {
             Ok(connection) => {
-                let member = slot.admit(&policy, connection);
-                let lease = slot.lease(&member);
+                let lease = slot.admit_leased(&policy, connection);
                 drop(guard);
                 Ok(lease)
             }
@@ -262,12 +320,13 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         let mut slots = lock(&self.slots);
         slots.retain(|_, slot| {
             let mut state = lock(&slot.state);
-            state.connections.retain(|member| {
-                let idle = member.active() == 0 && now.duration_since(*lock(&member.last_used)) >= member.idle;
-                member.is_usable(now) && !idle
-            });
+            state.note_bulk();
+            state.connections.retain(|member| member.is_usable(now));
+            state.close_unused(now);
+
             // A caller that waits or dials holds the slot.
-            !state.connections.is_empty() || state.dialling > 0 || Arc::strong_count(slot) > 1
+            let is_in_use = !state.connections.is_empty() || state.dialling > 0 || Arc::strong_count(slot) > 1;
+            is_in_use || state.expects_bulk(now)
         });
     }
 
@@ -320,6 +379,8 @@ impl<C: Pooled> Slot<C> {
             failed: None,
             found_no_new_pod: None,
             progressed_at: Instant::now(),
+            carried_bulk_at: None,
+            pod_count: 0,
         };
         Arc::new(Self { state: Mutex::new(state), changed: Notify::new() })
     }
@@ -332,21 +393,23 @@ impl<C: Pooled> Slot<C> {
 
     /// Adds a new connection.
     fn admit(&self, policy: &Policy, connection: C) -> Arc<PooledConnection<C>> {
-        let now = Instant::now();
-        let lifetime = policy.lifetime.map(|lifetime| lifetime.mul_f64(1.0 - rand::random::<f64>() / 3.0));
-        let mut state = lock(&self.state);
-        let member = Arc::new(PooledConnection {
-            connection,
-            active: AtomicUsize::new(0),
-            total_requests: AtomicUsize::new(0),
-            retires_at: lifetime.map(|lifetime| now + lifetime),
-            replace_from: lifetime.map(|lifetime| now + lifetime.mul_f64(YOUNG)),
-            last_used: Mutex::new(now),
-            idle: policy.idle,
-        });
-        (state.failed, state.progressed_at) = (None, now);
-        state.connections.push(member.clone());
+        let member = PooledConnection::new(policy, connection);
+        self.add(&member);
         member
+    }
+
+    /// Adds a new connection with its first lease, so that no other caller finds it unused.
+    fn admit_leased(self: &Arc<Self>, policy: &Policy, connection: C) -> Lease<C> {
+        let member = PooledConnection::new(policy, connection);
+        let lease = self.lease(&member);
+        self.add(&member);
+        lease
+    }
+
+    fn add(&self, member: &Arc<PooledConnection<C>>) {
+        let mut state = lock(&self.state);
+        (state.failed, state.progressed_at) = (None, Instant::now());
+        state.connections.push(member.clone());
     }
 
     /// Reports a failed dial to the callers that wait.

@@ -17,7 +17,6 @@ use crate::tunnel::acceptor;
 use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::is_reverse;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::stream::ConnectionFlows;
 
 /// Accepts connections until the process ends.
 pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
@@ -90,7 +89,7 @@ pub(super) async fn serve(
     };
     let peer = &admission.peer;
     tracing::info!(peer = %peer.id, address = %connection.remote_address(), "QUIC connection accepted");
-    let flows = ConnectionFlows::over_quic(&connection, context.paths.context().windows());
+    let flows = context.paths.context().flows_over_quic(&connection, peer);
     let accept = acceptor::over_quic(&connection, &flows, on_stream(&context, peer, first));
     tokio::select! {
         error = accept => tracing::info!(peer = %peer.id, %error, "QUIC connection ended"),

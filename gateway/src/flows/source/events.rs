@@ -102,6 +102,7 @@ fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
         cluster: state.cluster.to_string(),
         usable,
         near: usable && state.near,
+        clean: usable && state.clean,
         superseded: usable && state.superseded,
         lossy: usable && state.lossy,
         round_trip_ms: state.round_trip.filter(|_| usable).and_then(|it| it.as_millis().try_into().ok()),

@@ -27,6 +27,11 @@ impl ControllerFactory for LossProbing {
     }
 }
 
+/// A copy of the controller that a connection has below its loss probes.
+pub(super) fn inner_controller(connection: &quinn::Connection) -> Option<Box<dyn Controller>> {
+    Some(connection.congestion_state().into_any().downcast::<LossProbingController>().ok()?.inner)
+}
+
 struct LossProbingController {
     inner: Box<dyn Controller>,
     loss_probe: LossProbe,

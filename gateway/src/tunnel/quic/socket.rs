@@ -9,17 +9,39 @@ use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use mesh::transport::Batching;
+use prometheus_client::metrics::counter::Counter;
 use quinn::udp::{RecvMeta, Transmit, UdpSocketState};
 use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime, UdpPoller};
 use tokio::io::Interest;
 use tokio::time::{Sleep, sleep};
 
 use super::min_rtt::SharedMinRtt;
+
+/// What all sockets of the process have received during fast transfers.
+pub(crate) static FAST_ARRIVALS: LazyLock<FastArrivals> = LazyLock::new(FastArrivals::default);
+
+/// Shows whether the node merges packets before it forwards them. At lower rates they arrive too far apart for that.
+#[derive(Debug, Default)]
+pub(crate) struct FastArrivals {
+    packets: Counter,
+    /// The buffers in which the kernel has handed them over.
+    buffers: Counter,
+}
+
+impl FastArrivals {
+    pub(crate) fn register(&self, registry: &telemetry::Registry) {
+        let help = "UDP packets that were received during transfers above 320 Mbit/s";
+        registry.register("isthmus_gateway_udp_fast_packets", help, self.packets.clone());
+
+        let help = "Buffers in which the kernel handed over those packets; as many as packets if the node merges none";
+        registry.register("isthmus_gateway_udp_fast_buffers", help, self.buffers.clone());
+    }
+}
 
 /// Tokio, with such sockets, which read the RTT to the peers.
 #[derive(Debug)]
@@ -123,12 +145,18 @@ impl ReceiveHalf {
         }
     }
 
-    /// All available packets were received.
-    fn received(&mut self, meta: &[RecvMeta]) {
+    /// Packets were received. `is_drained`: no more are available.
+    fn received(&mut self, meta: &[RecvMeta], is_drained: bool) {
         let packets = meta.iter().map(|it| it.len.div_ceil(it.stride.max(1))).sum();
         let bytes = meta.iter().map(|it| it.len).sum();
         let now = TokioRuntime.now();
-        if let Some(pause) = self.batching.received(now, packets, bytes, self.min_rtt.get(now)) {
+        let pause = self.batching.received(now, packets, bytes, self.min_rtt.get(now));
+        if self.batching.is_fast() {
+            FAST_ARRIVALS.packets.inc_by(packets as u64);
+            FAST_ARRIVALS.buffers.inc_by(meta.len() as u64);
+        }
+
+        if let Some(pause) = pause.filter(|_| is_drained) {
             if let Some(watch) = self.registered.take() {
                 self.unregistered = watch.into_std().ok();
             }
@@ -194,10 +222,7 @@ impl AsyncUdpSocket for Socket {
         let mut incoming = self.receive_half.lock().unwrap_or_else(PoisonError::into_inner);
         let receive = || self.state.recv((&self.socket).into(), buffers, meta);
         let count = ready!(incoming.poll(cx, &self.socket, receive))?;
-        // If all buffers are used, there may be more.
-        if count < buffers.len() {
-            incoming.received(&meta[..count]);
-        }
+        incoming.received(&meta[..count], count < buffers.len());
         Poll::Ready(Ok(count))
     }
 

@@ -1,7 +1,10 @@
 //! `hubctl check --production`: the items of docs/install/production.md that can be seen from here.
 
+mod gateway_pages;
+mod judged;
+
 use admin_api::agent::GetSource;
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, anyhow};
 use config::mesh_config::MeshConfig;
 use federation_crds::Manifest;
 use federation_crds::istio::peer_authentication::MutualTlsMode;
@@ -17,8 +20,8 @@ use crate::context::Context;
 use crate::installation::{Cluster, Installation};
 use crate::kubernetes::manifests::NAME_LABEL;
 use crate::kubernetes::pod_admin;
-
-type Judged = (Verdict, String);
+use gateway_pages::GatewayPages;
+use judged::{Judged, require};
 
 pub(super) async fn findings(context: &Context, installation: &Installation) -> Vec<Finding> {
     let hub = || context.hub().map(|hub| hub.with_deadline(PROBE_TIMEOUT));
@@ -28,12 +31,19 @@ pub(super) async fn findings(context: &Context, installation: &Installation) -> 
     of_hub.into_iter().chain(of_clusters.into_iter().flatten()).collect()
 }
 
-async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding; 5] {
+async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding; 7] {
     let count = cluster.gateways.len();
+    let pages = GatewayPages::fetch(cluster).await;
+    let of_pages = |judge: fn(&GatewayPages) -> Result<Judged>| {
+        pages.as_ref().map_err(|error| anyhow!("{error:#}")).and_then(judge)
+    };
+
     let items = [
         ("gateways", Ok(require(count >= 2, count.to_string(), "run at least two"))),
         ("memory limits", memory_limits(installation, cluster).await),
-        ("socket buffers", socket_buffers(cluster).await),
+        ("socket buffers", of_pages(GatewayPages::socket_buffers)),
+        ("packet merging", of_pages(GatewayPages::packet_merging)),
+        ("build", of_pages(GatewayPages::build)),
         ("mutual TLS", installation.manifests_of(cluster).await.map(|it| mutual_tls(&it.manifests))),
         ("gateway policies", gateway_policies(installation, cluster).await),
     ];
@@ -44,10 +54,6 @@ fn row(item: &str, judged: Result<Judged>) -> Finding {
     let untested = |error| (Verdict::Warn, format!("not tested: {}", crate::failure::of(&error).error));
     let (verdict, detail) = judged.unwrap_or_else(untested);
     Finding { hop: format!("production: {item}"), verdict, detail }
-}
-
-fn require(is_met: bool, seen: String, hint: &str) -> Judged {
-    if is_met { (Verdict::Ok, seen) } else { (Verdict::Fail, format!("{seen}; hint: {hint}")) }
 }
 
 async fn hub_nodes(hub: Result<HubClient>) -> Result<Judged> {
@@ -92,19 +98,6 @@ async fn memory_limits(installation: &Installation, cluster: &Cluster) -> Result
 fn has_limit(container: &Container) -> bool {
     container.resources.iter().flat_map(|it| &it.limits).any(|limits| limits.contains_key("memory"))
         || container.env.iter().flatten().any(|it| it.name == "ISTHMUS_MEMORY_LIMIT")
-}
-
-async fn socket_buffers(cluster: &Cluster) -> Result<Judged> {
-    let mut granted = 0;
-    for gateway in &cluster.gateways {
-        let (_, page) = gateway.admin.get("/metrics", PROBE_TIMEOUT).await?;
-        let page = String::from_utf8_lossy(&page);
-        let refused = page.lines().find_map(|line| line.strip_prefix("isthmus_gateway_udp_socket_buffer_refused "));
-        granted += usize::from(refused.with_context(|| format!("{} does not report them", gateway.name))? == "0");
-    }
-    let seen = format!("granted to {granted} of {} gateways", cluster.gateways.len());
-    let hint = "raise net.core.rmem_max and net.core.wmem_max on their nodes, and restart them";
-    Ok(require(granted == cluster.gateways.len(), seen, hint))
 }
 
 /// An upgraded cluster may rely on the wider reading, so this is a warning at most.

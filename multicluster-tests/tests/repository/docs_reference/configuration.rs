@@ -159,7 +159,8 @@ pub(crate) fn page() -> String {
          | variable | read by | meaning |\n|---|---|---|\n\
          | `{}` | all | Log filter for standard error, such as `info,gateway=debug`. The default is `info` |\n\
          | `{}` | sidecar, gateway | Number of worker threads, like Envoy's `concurrency`: 1 to 64. \
-         The default is a gateway's CPU limit, rounded up, and otherwise 2 |\n\
+         A sidecar has 2 by default. A gateway follows its CPU limit, rounded up, or else takes half of the node's cores, \
+         from 2 to 8 |\n\
          | `{}` | sidecar, gateway | The [memory that the proxy stays below](../concepts/overload.md#the-memory-limit), \
          such as `512Mi`. The default is the limit of its cgroup |\n\
          | `ISTHMUS_POD_MEMORY_SHARE` | sidecar | The default of `ISTHMUS_MEMORY_LIMIT` in a pod with pod-level \

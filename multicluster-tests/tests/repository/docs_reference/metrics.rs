@@ -74,7 +74,11 @@ const SECTIONS: [Section; 10] = [
                        congestion window\ntherefore refer to the direction of requests; packets lost in the \
                        direction of responses are not counted.\nThe series of a path are removed when its remote \
                        gateway leaves the mesh.",
-        files: &["gateway/src/records/metrics.rs", "gateway/src/paths/cluster_states.rs"],
+        files: &[
+            "gateway/src/records/metrics.rs",
+            "gateway/src/tunnel/quic/socket.rs",
+            "gateway/src/paths/cluster_states.rs",
+        ],
     },
     Section {
         title: "Ingress and egress gateways",

@@ -299,9 +299,9 @@ impl Engine {
         let servers = RemoteServers { key, group, expected, pods, timeout: decision.connect_timeout };
         let lease = self.remote_flows.lease(&self.remote_dialer, &servers, pings, &self.config.life.ended).await?;
         chosen.bind(&lease.endpoint);
-        // Early data saves little on a near path, and would forbid a retry if the pooled connection turns out to be dead.
-        let mut none = EarlyData::default();
-        let early = if lease.is_near() { &mut none } else { early };
+        // Early data would forbid a retry if the pooled connection turns out to be dead.
+        let (may_be_dead, mut none) = (lease.may_be_dead(), EarlyData::default());
+        let early = if may_be_dead { &mut none } else { early };
         let host = key.service.clusterset_host();
         let authority = format!("{host}:{}", key.port);
         let opening = async {
@@ -318,7 +318,7 @@ impl Engine {
             () = lease.path_down.cancelled() => Err(dial::path_lost(&authority)),
             opened = opening => opened,
             // With early data, no other connection could take the flow.
-            () = lease.client.silent(), if lease.is_near() => Err(dial::path_lost(&authority)),
+            () = lease.client.silent(), if may_be_dead => Err(dial::path_lost(&authority)),
         };
         let server = connected_server(view, decision, target, &lease, authority);
         let (io, channel) = opened.inspect_err(|error| {
@@ -330,6 +330,8 @@ impl Engine {
                 }
             }
         })?;
+        lease.note_accepted_flow();
+
         let datagrams = key.udp.then(|| {
             let pod_unready = self.remote_dialer.paths.unready_token(key, &lease.endpoint);
             Box::new(RemoteDatagrams { channel, pod_unready, path_down: Arc::clone(&lease.path_down) })

@@ -1,8 +1,8 @@
 //! The inner connections of TCP flows, UDP flows and WebSockets to other clusters.
 //!
-//! On a near path, TCP flows share one connection to each pod (ADR 27). Otherwise a flow has a connection of its own, and so
-//! its own QUIC stream, while few are open to its servers. Further flows share connections, because each connection takes a
-//! stream of the link and ten times the memory of a flow (ADR 26).
+//! On a near path, TCP flows share one connection to each pod (ADR 27). Otherwise a flow has a connection to itself, and so
+//! its own QUIC stream, while few are open to its servers. A later flow takes that connection again. Further flows share
+//! connections, because each connection takes a stream of the link and ten times the memory of a flow (ADR 26).
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -19,7 +19,8 @@ use crate::transport::health::{HealthTable, LoadGuard};
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::peer::PeerConnection;
 use crate::transport::pool::preconnect::PoolRequest;
-use crate::transport::pool::{Lease, Policy, Pool};
+use crate::transport::pool::reuse::Exclusive;
+use crate::transport::pool::{Lease, LinkQuality, Policy, Pool};
 
 /// How many flows are opened to one group of servers at once: 2,000 a second over a round trip of 100 ms, and a quarter of
 /// what a server's sidecar accepts from one gateway. The others queue.
@@ -33,17 +34,24 @@ pub(crate) struct FlowLease {
 
 enum Held {
     Dedicated(Box<PeerConnection>),
+    Exclusive(Exclusive<PeerConnection>),
     Shared(Lease<PeerConnection>),
     Near(Lease<PeerConnection>),
 }
 
 impl FlowLease {
     pub(crate) fn is_dedicated(&self) -> bool {
-        matches!(self.connection, Held::Dedicated(_))
+        matches!(self.connection, Held::Dedicated(_) | Held::Exclusive(_))
     }
 
-    pub(crate) fn is_near(&self) -> bool {
-        matches!(self.connection, Held::Near(_))
+    /// Whether the connection may have waited unused, and died meanwhile. The flow must then stay able to take another one.
+    pub(crate) fn may_be_dead(&self) -> bool {
+        match &self.connection {
+            // A round trip costs little there.
+            Held::Near(_) => true,
+            Held::Exclusive(Exclusive::Reused(connection)) => !connection.has_just_answered(),
+            Held::Dedicated(_) | Held::Exclusive(Exclusive::Dialled(_)) | Held::Shared(_) => false,
+        }
     }
 }
 
@@ -53,6 +61,7 @@ impl Deref for FlowLease {
     fn deref(&self) -> &PeerConnection {
         match &self.connection {
             Held::Dedicated(connection) => connection,
+            Held::Exclusive(Exclusive::Dialled(lease) | Exclusive::Reused(lease)) => lease,
             Held::Shared(lease) | Held::Near(lease) => lease,
         }
     }
@@ -80,28 +89,59 @@ impl RemoteFlows {
         pings: Option<Pings>,
         ended: &CancellationToken,
     ) -> Result<FlowLease, UpstreamError> {
-        let RemoteServers { key, group, pods, timeout, .. } = *servers;
+        let RemoteServers { key, pods, timeout, .. } = *servers;
         let shunned = pods.shunned;
         let _counted = self.open.entry(key).start();
         let turn = tokio::time::timeout(timeout, self.opening.for_key(key.clone()).acquire_owned()).await;
         let Ok(Ok(_turn)) = turn else {
             return Err(UpstreamError::overflow("too many flows to the same servers are being opened"));
         };
+
         // If all pods have refused, one may be back.
         let excluded = if key.udp { &shunned.avoided } else { &shunned.excluded };
         if !excluded.is_empty() {
             self.avoid(key, excluded);
         }
-        let settings = Settings { pings: pings.or(Some(Pings::ACROSS_CLUSTERS)), ..Settings::default() };
+
+        let pings = pings.unwrap_or(Pings::ACROSS_CLUSTERS);
+        let has_other_pings = |connection: &PeerConnection| connection.client.state.liveness.pings() != Some(pings);
+        let mut lease = FlowLease { connection: self.connection(dialer, servers, pings, ended).await?, _counted };
+        if has_other_pings(&lease) {
+            // The connection is older than the policy. Its open flows keep their pings.
+            self.shared.evict(|known| known == key, has_other_pings);
+            lease.connection = Box::pin(self.connection(dialer, servers, pings, ended)).await?;
+            // A dial for the earlier policy may have ended meanwhile.
+            lease.client.state.liveness.set_pings(pings);
+        }
+        Ok(lease)
+    }
+
+    /// A connection that suits the path and the number of open flows.
+    async fn connection(
+        &self,
+        dialer: &RemoteDialer,
+        servers: &RemoteServers<'_>,
+        pings: Pings,
+        ended: &CancellationToken,
+    ) -> Result<Held, UpstreamError> {
+        let RemoteServers { key, group, pods, timeout, .. } = *servers;
+        let shunned = pods.shunned;
+        let settings = Settings { pings: Some(pings), ..Settings::default() };
         let dial_avoiding = |avoided| dialer.open(servers, avoided, settings.clone());
         let late = |_| UpstreamError::connect_timeout(&format!("{} in {}", key.service, key.cluster));
+
         // UDP flows need connections of their own for QUIC datagrams. With more pods, a pool would not reach them all.
-        let is_near = !key.udp && pods.count <= PODS_MAX && dialer.gateways.is_near(&key.cluster);
-        let connection = match flows_per_connection(self.open.get(key).active as usize) {
+        let may_pool = !key.udp && pods.count <= PODS_MAX;
+        let is_near = may_pool && dialer.gateways.link_quality(&key.cluster) == LinkQuality::Near;
+
+        Ok(match flows_per_connection(self.open.get(key).active as usize) {
             _ if is_near => {
                 let request = PoolRequest { policy: Policy::NEAR_FLOWS, short_request: false, pods, ended };
                 let leasing = self.shared.get_preconnected(key, &request, dial_avoiding);
                 Held::Near(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
+            }
+            ..=1 if may_pool && pods.pick.is_none() => {
+                Held::Exclusive(self.shared.get_exclusive(key, &pods, dial_avoiding).await?)
             }
             ..=1 => Held::Dedicated(Box::new(dial_avoiding(group.steer(&pods)).await?)),
             flows => {
@@ -111,11 +151,7 @@ impl RemoteFlows {
                 let leasing = self.shared.get_sparing(key, policy, spared, dial);
                 Held::Shared(tokio::time::timeout(timeout, leasing).await.map_err(late)??)
             }
-        };
-        let lease = FlowLease { connection, _counted };
-        // A shared connection may be older than the policy.
-        pings.inspect(|pings| lease.client.state.liveness.set_pings(*pings));
-        Ok(lease)
+        })
     }
 
     /// Gives no more flows to the connections to these pods. The other gateway picks a pod only for a new connection.

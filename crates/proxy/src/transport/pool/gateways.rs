@@ -20,7 +20,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::departures::Departures;
 use super::gateway_failures::GatewayFailures;
 use super::local::{self, LocalKey};
-use super::reported_paths::{NearClusters, UsablePaths};
+use super::reported_paths::{LinkQuality, NearClusters, UsablePaths};
 use super::tunnel_lease::{GatewayConnection, TunnelLease};
 use super::{Policy, Pool};
 use crate::error::UpstreamError;
@@ -126,9 +126,9 @@ impl Gateways {
         })
     }
 
-    /// Whether the paths to a cluster are short and lose few packets. None is before a gateway has reported on them.
-    pub fn is_near(&self, cluster: &ClusterName) -> bool {
-        self.near.contains(cluster.as_str())
+    /// What may share inner connections to a cluster.
+    pub fn link_quality(&self, cluster: &ClusterName) -> LinkQuality {
+        self.near.quality(cluster.as_str())
     }
 
     /// The shortest round trip that the connected gateways report for a cluster.

@@ -1,14 +1,14 @@
 //! A pooled HTTP/2 connection: to a sidecar in any cluster, a local gateway, or a server without a sidecar.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Waker};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use http::{Request, Response};
 use identity::{Credentials, PeerIdentity};
-use mesh::timers::HANDSHAKE_TIMEOUT;
+use mesh::timers::{EJECT_MIN, HANDSHAKE_TIMEOUT};
 use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
@@ -42,6 +42,8 @@ pub struct PeerConnection {
     pub(crate) server: PerView<Option<mesh::model::ServiceName>, Arc<Server>>,
     /// Whether the peer has answered a request that introduced this proxy's workload.
     introduced: AtomicBool,
+    /// When the peer last accepted a flow.
+    accepted_flow_at: Mutex<Option<Instant>>,
     /// The underlying flow, through a local gateway.
     pub(super) hold: Option<Arc<TunnelHold>>,
     /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
@@ -69,6 +71,14 @@ impl Pooled for PeerConnection {
     fn is_light(&self) -> bool {
         self.client.state.meter.is_light()
     }
+
+    fn carried_bulk_at(&self) -> Option<Instant> {
+        self.client.state.meter.carried_bulk_at()
+    }
+
+    fn usable_until(&self) -> Option<Instant> {
+        self.hold.as_ref()?.usable_until()
+    }
 }
 
 impl PeerConnection {
@@ -87,6 +97,7 @@ impl PeerConnection {
             endpoint: String::new(),
             server: PerView::default(),
             introduced: AtomicBool::new(false),
+            accepted_flow_at: Mutex::default(),
             hold: None,
             path_down: Arc::default(),
             lost: CancellationToken::new(),
@@ -156,6 +167,15 @@ impl PeerConnection {
 
     pub(crate) fn set_introduced(&self) {
         self.introduced.store(true, Ordering::Relaxed);
+    }
+
+    pub(crate) fn note_accepted_flow(&self) {
+        *super::lock(&self.accepted_flow_at) = Some(Instant::now());
+    }
+
+    /// Whether the peer has accepted a flow so recently that it could not count as silent yet.
+    pub(crate) fn has_just_answered(&self) -> bool {
+        super::lock(&self.accepted_flow_at).is_some_and(|at| at.elapsed() < EJECT_MIN)
     }
 
     /// Whether a peer in another cluster has been silent.

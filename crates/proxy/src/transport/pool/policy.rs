@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use mesh::model::ConnectionPool;
+use mesh::transport::INNER_LIFETIME;
 
 use crate::http2::{CONNECTION_WINDOW, WAN_STREAM_WINDOW};
 
@@ -19,8 +20,12 @@ pub struct Policy {
     pub max_dials: usize,
     /// A connection accepts nothing new after this age, shortened by up to a third at random.
     pub lifetime: Option<Duration>,
+    /// Whether a busy connection is replaced regularly, so that its load follows gateways and pods.
+    pub rotates: bool,
     /// An unused connection is closed after this time.
     pub idle: Duration,
+    /// The same for the last connection to a pod.
+    pub idle_last: Duration,
     /// A connection accepts nothing new after this many requests; `None` = no limit.
     pub max_requests: Option<u32>,
     /// Maximum of requests in flight on a connection; `None` = a full one is shared when no other may be dialled.
@@ -45,6 +50,8 @@ pub struct Preconnect {
 pub enum Sharing {
     /// Short requests, while no other connection is ready.
     ShortRequests,
+    /// All requests, unless the destination has lately sent or received more than messages. Then like `ShortRequests`.
+    RequestsWithoutBulk,
     /// All requests.
     Requests,
     /// All flows, once each pod has a connection.
@@ -64,23 +71,26 @@ impl Policy {
         soft_max_streams: 100,
         max_dials: 1,
         lifetime: None,
+        rotates: false,
         idle: Duration::from_secs(300),
+        idle_last: Duration::from_secs(300),
         max_requests: None,
         max_streams: None,
         preconnect: None,
     };
-    /// To another cluster over a long or lossy path: a connection serves one request at a time, so that each has its own QUIC stream, and is
-    /// short-lived, because the remote gateway picks a pod only once per connection and load must follow the endpoints
-    /// (docs/concepts/connections.md#balancing-across-clusters). A new connection costs two round trips, so an unused
-    /// connection is kept ready, and short requests share a connection rather than wait for another.
+    /// To another cluster over a lossy path: a connection serves one request at a time, so that each has its own QUIC stream.
+    /// A new connection costs a round trip, so an unused connection is kept ready, and short requests share a connection rather
+    /// than wait for another.
     pub const REMOTE: Self = Self {
         per_worker: false,
         max_connections: 64,
         soft_max_streams: 1,
         // A backlog must not turn into handshakes, which would make an overloaded sidecar slower still.
         max_dials: 4,
-        lifetime: Some(Duration::from_secs(30)),
+        lifetime: None,
+        rotates: true,
         idle: Duration::from_secs(30),
+        idle_last: Duration::from_secs(15 * 60),
         max_requests: None,
         // Their windows fit into half of the connection's.
         max_streams: Some((CONNECTION_WINDOW / 2 / WAN_STREAM_WINDOW) as usize),
@@ -92,23 +102,31 @@ impl Policy {
         preconnect: Some(Preconnect::of(Sharing::Requests)),
         ..Self::REMOTE
     };
+    /// Like [`Policy::NEAR`], but over a long path that loses no packets. A request there would wait long behind a download.
+    pub const CLEAN: Self = Self { preconnect: Some(Preconnect::of(Sharing::RequestsWithoutBulk)), ..Self::NEAR };
+    /// For TCP flows over a path that is not near: each has a connection to itself, which a later flow can take again.
+    pub(crate) const EXCLUSIVE_FLOWS: Self =
+        Self { lifetime: None, idle_last: FLOWS_IDLE_LAST, ..Self::for_remote_flows(1) };
     /// Like [`Policy::NEAR`], but for TCP flows. They may stay for long, so their connections have no limit.
     pub(crate) const NEAR_FLOWS: Self = Self {
         max_connections: usize::MAX,
         idle: FLOWS_IDLE,
+        idle_last: FLOWS_IDLE_LAST,
         preconnect: Some(Preconnect::of(Sharing::Flows)),
         ..Self::NEAR
     };
 
-    /// For flows to another cluster, of which this many share a connection. As with [`Policy::REMOTE`], a connection gets new
-    /// flows only for a short time, so that they reach new pods.
-    pub(crate) fn for_remote_flows(flows: usize) -> Self {
+    /// For flows to another cluster, of which this many share a connection. A connection gets new flows only for a short
+    /// time, so that they reach new pods.
+    pub(crate) const fn for_remote_flows(flows: usize) -> Self {
         Self {
             max_connections: usize::MAX,
             soft_max_streams: flows,
             max_streams: Some(flows),
             max_dials: 16,
+            lifetime: Some(INNER_LIFETIME),
             idle: FLOWS_IDLE,
+            idle_last: FLOWS_IDLE,
             preconnect: None,
             ..Self::REMOTE
         }
@@ -117,6 +135,8 @@ impl Policy {
 
 /// How long a connection for flows is kept without any.
 const FLOWS_IDLE: Duration = Duration::from_secs(5);
+/// The same for the last one to a pod. After a pause it saves a flow only CPU, and no round trip.
+const FLOWS_IDLE_LAST: Duration = Duration::from_secs(30);
 
 impl Preconnect {
     const fn of(sharing: Sharing) -> Self {
@@ -126,11 +146,18 @@ impl Preconnect {
 }
 
 impl Policy {
+    /// The same with a connection for each request, as far as there are enough.
+    pub(super) fn unshared(self) -> Self {
+        let preconnect = self.preconnect.map(|it| Preconnect { sharing: Sharing::ShortRequests, ..it });
+        Self { soft_max_streams: Self::REMOTE.soft_max_streams, preconnect, ..self }
+    }
+
     /// The same within a destination's `connectionPool`: the idle timeout and maximum age of connections, and their requests,
     /// at once (`maxConcurrentStreams`) and in total (`maxRequestsPerConnection`).
     pub fn within(self, pool: &ConnectionPool) -> Self {
         let mut policy = self;
         policy.idle = idle_of(pool, policy.idle);
+        policy.idle_last = idle_of(pool, policy.idle_last);
         if let Some(most) = pool.max_connection_duration {
             policy.lifetime = Some(policy.lifetime.map_or(most, |lifetime| lifetime.min(most)));
         }
@@ -177,6 +204,6 @@ mod tests {
         let lifetime = |policy: Policy, millis| policy.within(&limits(millis)).lifetime.map(|it| it.as_millis());
         assert_eq!(lifetime(Policy::SHARED, 5), Some(5));
         assert_eq!(lifetime(Policy::REMOTE, 5), Some(5));
-        assert_eq!(lifetime(Policy::REMOTE, 60_000), Some(30_000));
+        assert_eq!(lifetime(Policy::for_remote_flows(2), 60_000), Some(30_000));
     }
 }

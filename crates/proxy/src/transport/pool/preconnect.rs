@@ -22,6 +22,7 @@ use crate::error::UpstreamError;
 const DIAL_WAIT: Duration = Duration::from_millis(250);
 
 /// A request for a connection.
+#[derive(Clone, Copy)]
 pub struct PoolRequest<'a> {
     /// How the connections of this destination are used.
     pub policy: Policy,
@@ -31,6 +32,22 @@ pub struct PoolRequest<'a> {
     pub pods: PodChoice<'a>,
     /// Cancels dials that nobody waits for.
     pub ended: &'a CancellationToken,
+}
+
+impl PoolRequest<'_> {
+    /// The same request, with a connection of its own if it might otherwise wait behind bulk.
+    fn for_traffic_of<C: Pooled>(&self, slot: &Slot<C>, now: Instant) -> Self {
+        if self.policy.preconnect.is_none_or(|it| it.sharing != Sharing::RequestsWithoutBulk) {
+            return *self;
+        }
+
+        let mut state = lock(&slot.state);
+        state.note_bulk();
+        match state.expects_bulk(now) {
+            true => Self { policy: self.policy.unshared(), ..*self },
+            false => *self,
+        }
+    }
 }
 
 enum PreconnectStep<C: Pooled> {
@@ -54,13 +71,14 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         D: Fn(Vec<String>) -> F,
         F: Future<Output = Result<C, UpstreamError>> + Send + 'static,
     {
+        let (slot, began) = (self.slot(key), Instant::now());
+        let request = &request.for_traffic_of(&slot, began);
         let policy = request.policy;
         let Some(preconnect) = policy.preconnect else {
-            let avoided = request.pods.evict_shunned(&mut lock(&self.slot(key).state));
+            let avoided = request.pods.evict_shunned(&mut lock(&slot.state));
             return self.get_with_policy(key, policy, || dial(avoided)).await;
         };
-        let slot = self.slot(key);
-        let began = Instant::now();
+
         let mut caller = RequestTraits { short: request.short_request, has_own_dial: false, waited_too_long: false };
         let mut own_dial = None;
         let mut has_dialled_again = false;
@@ -135,10 +153,15 @@ fn record_dial<C: Pooled>(
         tracing::debug!(%error, "a connection could not be dialled");
         slot.fail(error);
     })?;
+    note_pick(slot, avoided, &connection);
+    Ok(slot.admit(policy, connection))
+}
+
+/// A gateway picks a pod that the dial has avoided only if it has no other.
+pub(super) fn note_pick<C: Pooled>(slot: &Slot<C>, avoided: &[String], connection: &C) {
     if avoided.iter().any(|pod| pod == connection.pod()) {
         lock(&slot.state).found_no_new_pod = Some(Instant::now());
     }
-    Ok(slot.admit(policy, connection))
 }
 
 /// Never resolves for a caller without a dial of its own.
@@ -164,6 +187,7 @@ fn try_acquire<C: Pooled>(
     let mut state = lock(&slot.state);
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
+    pods.follow_count(&mut state);
     let usable = pods.arrange(&mut state, now);
     let mut snapshot = PoolSnapshot::of(policy, preconnect, &state, now);
     snapshot.candidates.truncate(usable);
@@ -180,7 +204,7 @@ fn try_acquire<C: Pooled>(
     };
     let (mut chosen, searches_max) = match preconnect.sharing {
         Sharing::ShortRequests => (select_connection(candidates, dialling, *backing_off, caller, bounds), 1),
-        Sharing::Requests => (shared(0, caller), 1),
+        Sharing::Requests | Sharing::RequestsWithoutBulk => (shared(0, caller), 1),
         Sharing::Flows => {
             // A pod that does not answer must not make each flow wait for it, nor keep the others from being dialled.
             let is_stuck = state.failed.is_some() || now.duration_since(state.progressed_at) >= DIAL_WAIT;

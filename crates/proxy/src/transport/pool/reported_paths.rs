@@ -1,4 +1,4 @@
-//! What the local gateways report about their usable paths: to which clusters all are near, and the state of each.
+//! What the local gateways report about their usable paths: to which clusters all are near or clean, and the state of each.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -17,13 +17,29 @@ pub(super) struct NearClusters(Arc<Mutex<HashMap<String, PathCounts, RandomState
 struct PathCounts {
     usable: usize,
     near: usize,
+    clean: usize,
     round_trips_ms: Vec<u32>,
 }
 
+/// What the paths to a cluster allow to share.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LinkQuality {
+    /// They are short and lose few packets: requests and TCP flows.
+    Near,
+    /// They lose next to no packets: requests.
+    Clean,
+    /// Nothing. This also holds before a gateway has reported on them, and if it allows no sharing.
+    Lossy,
+}
+
 impl NearClusters {
-    /// A gateway may put a flow on any of its paths, so one that is long or lossy decides for all.
-    pub(super) fn contains(&self, cluster: &str) -> bool {
-        self.counts().get(cluster).is_some_and(|paths| paths.near == paths.usable)
+    /// A gateway may put a flow on any of its paths, so the worst one decides for all.
+    pub(super) fn quality(&self, cluster: &str) -> LinkQuality {
+        match self.counts().get(cluster) {
+            Some(paths) if paths.near == paths.usable => LinkQuality::Near,
+            Some(paths) if paths.clean == paths.usable => LinkQuality::Clean,
+            Some(_) | None => LinkQuality::Lossy,
+        }
     }
 
     pub(super) fn round_trip(&self, cluster: &str) -> Option<Duration> {
@@ -39,6 +55,7 @@ impl NearClusters {
         paths.usable += 1;
         paths.round_trips_ms.extend(path.round_trip_ms);
         paths.near += usize::from(path.near);
+        paths.clean += usize::from(path.near || path.clean);
     }
 
     fn remove(&self, path: &PathEvent) {
@@ -46,6 +63,7 @@ impl NearClusters {
         let Some(paths) = clusters.get_mut(&path.cluster).filter(|_| !path.superseded) else { return };
         paths.usable -= 1;
         paths.near -= usize::from(path.near);
+        paths.clean -= usize::from(path.near || path.clean);
         if let Some(index) = paths.round_trips_ms.iter().position(|it| Some(*it) == path.round_trip_ms) {
             paths.round_trips_ms.swap_remove(index);
         }
@@ -174,6 +192,28 @@ mod tests {
             assert_eq!(paths.reported.best("west"), best);
         }
         assert_eq!([false, true].map(|was_lossy| paths.reported.is_spoilt("a", was_lossy)), [true, false]);
+    }
+
+    impl NearClusters {
+        fn contains(&self, cluster: &str) -> bool {
+            self.quality(cluster) == LinkQuality::Near
+        }
+    }
+
+    #[test]
+    fn a_cluster_is_clean_while_all_its_paths_are_clean_or_near() {
+        let clusters = NearClusters::default();
+        let mut paths = UsablePaths::new(clusters.clone());
+        for (path, near, clean, expected) in [
+            ("a", true, false, LinkQuality::Near),
+            ("b", false, true, LinkQuality::Clean),
+            ("b", false, false, LinkQuality::Lossy),
+            ("b", false, true, LinkQuality::Clean),
+        ] {
+            let cluster = "west".into();
+            paths.update(PathEvent { path: path.into(), cluster, usable: true, near, clean, ..PathEvent::default() });
+            assert_eq!(clusters.quality("west"), expected);
+        }
     }
 
     #[test]

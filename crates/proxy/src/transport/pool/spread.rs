@@ -42,11 +42,28 @@ impl PodChoice<'_> {
         state.connections.partition_point(|member| !rank(member).0)
     }
 
+    /// Replaces the connections if the group has gained pods that the pool has no room for. They then get their share too.
+    pub(super) fn follow_count<C: Pooled>(&self, state: &mut SlotState<C>) {
+        let before = std::mem::replace(&mut state.pod_count, self.count);
+        if self.count > before.max(PODS_MAX) {
+            state.connections.iter().for_each(|member| member.life.outdate());
+        }
+    }
+
+    /// The unused connection whose pod has the fewest flows, and of those the one that has waited longest.
+    pub(super) fn least_busy_unused<'s, C: Pooled>(
+        &self,
+        state: &'s SlotState<C>,
+    ) -> Option<&'s Arc<PooledConnection<C>>> {
+        let leases = leases_by_pod(state.connections.iter());
+        let unused = state.connections.iter().filter(|it| it.active() == 0 && !it.leads_to(&self.shunned.avoided));
+        unused.min_by_key(|member| (leases[member.connection.pod()], *lock(&member.last_used)))
+    }
+
     /// A connection to the chosen pod.
     fn choose<'c, C: Pooled>(&self, all: &'c [Arc<PooledConnection<C>>]) -> Option<&'c Arc<PooledConnection<C>>> {
         let allowed = || all.iter().filter(|member| !member.leads_to(&self.shunned.excluded));
-        let mut leases: BTreeMap<&str, usize> = BTreeMap::new();
-        allowed().for_each(|member| *leases.entry(member.connection.pod()).or_default() += member.active());
+        let leases = leases_by_pod(allowed());
         let Some(pick) = self.pick else {
             return allowed().min_by_key(|member| (leases[member.connection.pod()], *lock(&member.last_used)));
         };
@@ -76,6 +93,14 @@ impl PodChoice<'_> {
         state.connections.retain(|member| !member.leads_to(excluded) && !member.leads_to(failing));
         [avoided, failing].concat()
     }
+}
+
+fn leases_by_pod<'c, C: Pooled>(
+    members: impl Iterator<Item = &'c Arc<PooledConnection<C>>>,
+) -> BTreeMap<&'c str, usize> {
+    let mut leases = BTreeMap::new();
+    members.for_each(|member| *leases.entry(member.connection.pod()).or_default() += member.active());
+    leases
 }
 
 /// Whether a gateway has just picked a pod that the dial avoided.

@@ -67,6 +67,14 @@ impl TunnelHold {
             Self::Movable(lease) => lease.upgrade().is_some_and(|lease| lease.is_usable()),
         }
     }
+
+    /// The time from which the gateway wants no new requests on the connection.
+    pub(super) fn usable_until(&self) -> Option<Instant> {
+        match self {
+            Self::Fixed(lease) => lease.until,
+            Self::Movable(lease) => lease.upgrade()?.until,
+        }
+    }
 }
 
 impl TunnelLease {

@@ -270,3 +270,68 @@ async fn the_idle_connections_of_a_shunned_pod_attract_no_requests() {
         }
     }
 }
+
+/// A connection on which a stream can have carried bulk.
+#[derive(Default)]
+struct Metered(std::sync::OnceLock<Instant>);
+
+impl Pooled for Metered {
+    fn is_usable(&self) -> bool {
+        true
+    }
+
+    fn carried_bulk_at(&self) -> Option<Instant> {
+        self.0.get().copied()
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn requests_on_a_clean_path_share_until_their_destination_has_carried_bulk() {
+    let (pool, ended) = (Pool::new(Policy::REMOTE), CancellationToken::new());
+    let request = PoolRequest { policy: Policy::CLEAN, short_request: false, pods: any_of(1), ended: &ended };
+    let ten_at_once = async || {
+        let mut leases = Vec::new();
+        for _ in 0..10 {
+            leases.push(pool.get_preconnected(&1, &request, |_| async { Ok(Metered::default()) }).await.unwrap());
+        }
+        let mut most = 0;
+        pool.for_each(|_, _, active| most = most.max(active));
+        (leases, most)
+    };
+
+    let (leases, most) = ten_at_once().await;
+    assert_eq!(most, 10);
+
+    leases[0].0.set(Instant::now()).unwrap();
+    drop(leases);
+    pool.sweep();
+    pool.evict(|_| true, |_| true);
+    pool.sweep();
+    assert_eq!(ten_at_once().await.1, 1, "the destination is remembered without its connections");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_new_pods_of_a_large_group_get_requests_of_a_quiet_caller_at_once() {
+    let (pool, ended) = (Pool::new(Policy::REMOTE), CancellationToken::new());
+    let (dials, turn) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let in_turns = |pods: &[&str]| turn.load(Ordering::Relaxed).checked_rem(pods.len());
+    // The gateway picks the pod with the fewest connections.
+    let dial = |_| std::future::ready(Ok(ToPod(dials.fetch_add(1, Ordering::Relaxed).to_string())));
+    let call = async |count: usize, requests: usize| {
+        let pods = PodChoice { pick: Some(&in_turns), ..any_of(count) };
+        let request = PoolRequest { policy: Policy::CLEAN, short_request: true, pods, ended: &ended };
+        let mut served_by = Vec::new();
+        for _ in 0..requests {
+            turn.fetch_add(1, Ordering::Relaxed);
+            served_by.push(pool.get_preconnected(&1, &request, dial).await.unwrap().0.parse::<usize>().unwrap());
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+        served_by
+    };
+
+    call(20, 200).await;
+    assert_eq!(dials.load(Ordering::Relaxed), 16);
+
+    call(40, 20).await;
+    assert_eq!(call(40, 32).await.iter().filter(|pod| **pod >= 16).count(), 16);
+}

@@ -1,0 +1,133 @@
+//! When requests to another cluster may share an inner connection, and for how long a connection gets requests (ADR 27).
+
+use std::time::{Duration, Instant};
+
+use super::PacketCounts;
+
+/// A lost packet stalls a shared connection for a round trip. A path is clean while that is less than this part of the time,
+/// which leaves the 99th percentile of its requests as it is.
+const STALLED_DIVISOR: u32 = 200;
+/// Isolated losses that do not count, however long the round trip is.
+const TOLERATED_LOSSES: u32 = 2;
+/// A path is clean again after this time and this many packets without loss. A quiet path would otherwise forget its loss.
+const RECOVERY_TIME: Duration = Duration::from_secs(15);
+const RECOVERY_PACKETS: u64 = 2000;
+
+/// A connection between gateways with more streams than this is crowded, so idle inner connections must not stay on it.
+const CROWDED_STREAMS: usize = 512;
+/// For how long an inner connection gets new requests if it is busy, or its path has no room for idle ones.
+pub const INNER_LIFETIME: Duration = Duration::from_secs(30);
+
+/// Whether a connection between gateways loses so few packets, in either direction, that requests may share inner connections.
+#[derive(Debug, Clone)]
+pub struct Cleanness {
+    state: State,
+    /// The packets of both directions so far.
+    counts: PacketCounts,
+}
+
+#[derive(Debug, Clone, Copy)]
+enum State {
+    /// The stalls so far are as much as a clean path may have until this time.
+    Clean { paid_at: Instant },
+    /// The last loss was at this time, after so many packets.
+    Lossy { lost_at: Instant, sent: u64 },
+}
+
+impl Cleanness {
+    /// A new connection, which is clean until it loses packets.
+    pub fn new(now: Instant) -> Self {
+        Self { state: State::Clean { paid_at: now }, counts: PacketCounts::default() }
+    }
+
+    /// Takes the round trip, and the sum of both directions' packets since the connection began.
+    pub fn observe(&mut self, now: Instant, round_trip: Duration, counts: PacketCounts) {
+        let lost = u32::try_from(counts.lost.saturating_sub(self.counts.lost)).unwrap_or(u32::MAX);
+        self.counts = counts;
+
+        let lossy = State::Lossy { lost_at: now, sent: counts.sent };
+        self.state = match self.state {
+            State::Clean { paid_at } if lost > 0 => {
+                let per_loss = round_trip.saturating_mul(STALLED_DIVISOR);
+                let debt = paid_at.saturating_duration_since(now).saturating_add(per_loss.saturating_mul(lost));
+                let is_tolerated = debt <= per_loss.saturating_mul(TOLERATED_LOSSES);
+                now.checked_add(debt).filter(|_| is_tolerated).map_or(lossy, |paid_at| State::Clean { paid_at })
+            }
+            State::Lossy { .. } if lost > 0 => lossy,
+            State::Lossy { lost_at, sent }
+                if now >= lost_at + RECOVERY_TIME && counts.sent >= sent + RECOVERY_PACKETS =>
+            {
+                State::Clean { paid_at: now }
+            }
+            unchanged => unchanged,
+        };
+    }
+
+    /// Whether requests may share inner connections.
+    pub fn is_clean(&self) -> bool {
+        matches!(self.state, State::Clean { .. })
+    }
+}
+
+/// The limit for how long a new inner connection gets requests, if its connection between gateways has this many `streams`.
+///
+/// An idle inner connection saves its next request a round trip. It also takes a stream, and makes the gateways probe their
+/// connection ten times as often, which a site that pays for its traffic would notice.
+pub fn inner_lifetime_limit(streams: usize, involves_site: bool) -> Option<Duration> {
+    (involves_site || streams > CROWDED_STREAMS).then_some(INNER_LIFETIME)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each phase has seconds, packets in a second, and the packets from one loss to the next. Returns the percentage of each
+    /// phase's seconds in which the path is clean.
+    fn clean_percent<const N: usize>(round_trip_ms: u64, phases: [(u64, u64, u64); N]) -> [u64; N] {
+        let mut now = Instant::now();
+        let (mut cleanness, mut counts) = (Cleanness::new(now), PacketCounts::default());
+
+        phases.map(|(seconds, packets, loss_interval)| {
+            let observe = |_: &u64| {
+                now += Duration::from_secs(1);
+                counts.lost += (counts.sent + packets) / loss_interval - counts.sent / loss_interval;
+                counts.sent += packets;
+                cleanness.observe(now, Duration::from_millis(round_trip_ms), counts);
+                cleanness.is_clean()
+            };
+            (0..seconds).filter(observe).count() as u64 * 100 / seconds
+        })
+    }
+
+    #[test]
+    fn distance_alone_keeps_no_path_from_being_clean() {
+        for round_trip_ms in [2, 80, 600] {
+            assert_eq!(clean_percent(round_trip_ms, [(600, 5000, u64::MAX)]), [100]);
+            assert_eq!(clean_percent(round_trip_ms, [(6000, 5000, 1_000_000)]), [100], "a loss in 200 s");
+        }
+    }
+
+    #[test]
+    fn loss_that_would_delay_one_request_in_a_hundred_ends_sharing() {
+        for (round_trip_ms, packets, loss_interval) in
+            [(10, 5000, 1000), (80, 100, 100), (80, 200, 1000), (240, 50, 1000)]
+        {
+            let [percent] = clean_percent(round_trip_ms, [(6000, packets, loss_interval)]);
+            assert!(percent <= 1, "{round_trip_ms} ms, {packets} packets: {percent} %");
+        }
+    }
+
+    #[test]
+    fn a_path_is_clean_again_when_traffic_has_shown_it_and_not_when_it_has_been_quiet() {
+        let [lossy, quiet, busy] = [(10, 1000, 100), (300, 4, u64::MAX), (20, 1000, u64::MAX)];
+        assert_eq!(clean_percent(80, [lossy, quiet, busy]), [0, 0, 100]);
+        assert_eq!(clean_percent(80, [lossy, busy]), [0, 30]);
+    }
+
+    #[test]
+    fn idle_connections_stay_only_where_they_cost_little() {
+        let limits = [(0, false), (512, false), (513, false), (0, true)];
+        let is_limited = limits.map(|(streams, involves_site)| inner_lifetime_limit(streams, involves_site).is_some());
+        assert_eq!(is_limited, [false, false, true, true]);
+    }
+}

@@ -1,0 +1,94 @@
+//! Connections that carry one flow at a time, and then another. That saves the handshake, and no flow waits behind another's bytes.
+
+use std::hash::Hash;
+use std::time::Instant;
+
+use super::{DialGuard, Lease, PodChoice, Policy, Pool, Pooled, lock, preconnect, spread};
+use crate::error::UpstreamError;
+
+/// A connection that a flow has to itself.
+pub(crate) enum Exclusive<C: Pooled> {
+    /// It has just answered the handshake.
+    Dialled(Lease<C>),
+    /// It has carried other flows, and may have died since.
+    Reused(Lease<C>),
+}
+
+impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
+    /// An unused connection to the least busy pod that has one, or else a new connection. `dial` gets the pods that it should
+    /// avoid.
+    ///
+    /// While the group has pods without a connection, one flow at a time dials for them instead.
+    pub(crate) async fn get_exclusive<F>(
+        &self,
+        key: &K,
+        pods: &PodChoice<'_>,
+        dial: impl FnOnce(Vec<String>) -> F,
+    ) -> Result<Exclusive<C>, UpstreamError>
+    where
+        F: Future<Output = Result<C, UpstreamError>>,
+    {
+        let (slot, now) = (self.slot(key), Instant::now());
+        let avoided = {
+            let mut state = lock(&slot.state);
+            state.connections.retain(|member| member.is_usable(now));
+
+            let searches = state.dialling == 0 && spread::missing_pods(&state, pods, now) > 0;
+            if let Some(unused) = pods.least_busy_unused(&state).filter(|_| !searches) {
+                return Ok(Exclusive::Reused(slot.lease(unused)));
+            }
+
+            state.dialling += 1;
+            if searches { pods.avoided(&state, now) } else { pods.shunned.avoided.clone() }
+        };
+
+        let _guard = DialGuard { slot: slot.clone() };
+        let connection = dial(avoided.clone()).await?;
+        preconnect::note_pick(&slot, &avoided, &connection);
+        Ok(Exclusive::Dialled(slot.admit_leased(&Policy::EXCLUSIVE_FLOWS, connection)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use mesh::request::ShunnedPods;
+
+    use super::*;
+
+    struct ToPod(String);
+
+    impl Pooled for ToPod {
+        fn is_usable(&self) -> bool {
+            true
+        }
+
+        fn pod(&self) -> &str {
+            &self.0
+        }
+    }
+
+    #[tokio::test]
+    async fn flows_in_a_row_take_turns_on_one_connection_to_each_pod_and_open_flows_never_share() {
+        let (pool, dials) = (Pool::new(Policy::EXCLUSIVE_FLOWS), AtomicUsize::new(0));
+        let pods = PodChoice { count: 3, shunned: &ShunnedPods::default(), pick: None };
+        let dial = |_| std::future::ready(Ok(ToPod((dials.fetch_add(1, Ordering::Relaxed) % 3).to_string())));
+        let get = async || match pool.get_exclusive(&1, &pods, dial).await.unwrap() {
+            Exclusive::Dialled(lease) | Exclusive::Reused(lease) => lease,
+        };
+
+        let mut order = String::new();
+        for _ in 0..9 {
+            order += get().await.pod();
+        }
+        assert_eq!((order.as_str(), dials.load(Ordering::Relaxed)), ("012012012", 3));
+
+        let mut open = Vec::new();
+        for _ in 0..9 {
+            open.push(get().await);
+        }
+        pool.for_each(|_, _, flows| assert_eq!(flows, 1));
+        assert_eq!(dials.load(Ordering::Relaxed), open.len());
+    }
+}

@@ -1,0 +1,50 @@
+//! What the congestion controllers know of the path to each cluster, so that a new or quiet connection starts warm (ADR 8).
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use mesh::model::TrustDomain;
+use wan_congestion::{PathMemory, WeakPathMemory};
+
+use super::loss_probing::inner_controller;
+
+/// The memories by the peer's authenticated trust domain. Its address would not do, because a load balancer can give several
+/// clusters the same one.
+#[derive(Debug, Default)]
+pub(crate) struct PathMemories(Mutex<BTreeMap<TrustDomain, WeakPathMemory>>);
+
+impl PathMemories {
+    /// Lets a connection share its estimates with the others to that cluster, whichever end has dialled them.
+    pub(crate) fn join(&self, connection: &quinn::Connection, peer: &TrustDomain) {
+        if let Some(controller) = inner_controller(connection) {
+            wan_congestion::join_path(controller, self.memory_of(peer));
+        }
+    }
+
+    fn memory_of(&self, peer: &TrustDomain) -> PathMemory {
+        let mut memories = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(memory) = memories.get(peer).and_then(WeakPathMemory::upgrade) {
+            return memory;
+        }
+
+        let memory = PathMemory::default();
+        memories.retain(|_, known| known.upgrade().is_some());
+        memories.insert(peer.clone(), memory.downgrade());
+        memory
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clusters_without_a_connection_are_forgotten() {
+        let memories = PathMemories::default();
+        let _in_use = memories.memory_of(&"west.demo".parse().unwrap());
+        for number in 0..100 {
+            memories.memory_of(&format!("site-{number}.demo").parse().unwrap());
+        }
+        assert_eq!(memories.0.lock().unwrap().len(), 2);
+    }
+}
