@@ -20,19 +20,18 @@ impl HubService {
         let recorded = self.node.replica().read(State::highest_node_id);
         let highest_node_id = members.iter().map(|member| member.id).chain(witnessed).fold(recorded, u64::max);
         let metrics = self.node.raft().metrics().borrow().clone();
-        let replica = self.node.replica().clone();
-        let digest = tokio::task::spawn_blocking(move || replica.digest()).await;
-        let (index, revision, state_digest) =
-            digest.map_err(|_| Status::internal("the digest could not be computed"))?;
+        let digest = self.node.replica().digest().await;
+        let digest = digest.map_err(|_| Status::internal("the digest could not be computed"))?;
+
         Ok(pb::StatusResponse {
             node_id: self.node.id(),
             leader_id: metrics.current_leader.unwrap_or_default(),
             term: metrics.current_term,
             last_log_index: metrics.last_log_index.unwrap_or_default(),
-            applied_index: index,
-            revision,
+            applied_index: digest.index,
+            revision: digest.revision,
             members,
-            state_digest: state_digest.to_vec(),
+            state_digest: digest.sha256.to_vec(),
             feature_level: self.node.replica().read(State::feature_level).get(),
             history_id: self.node.replica().read(State::history_id).map(|id| id.0.to_vec()).unwrap_or_default(),
             heartbeat_interval_ms: millis(self.node.consensus().timing().heartbeat_interval),

@@ -29,6 +29,17 @@ pub(crate) struct Position {
 pub(crate) struct Replica {
     inner: Arc<RwLock<Inner>>,
     position: watch::Sender<Position>,
+    /// Locked while a digest is computed.
+    last_digest: Arc<tokio::sync::Mutex<Option<Digest>>>,
+}
+
+/// SHA-256 over all rows, and the position of that moment.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Digest {
+    /// The index of the last applied log entry.
+    pub index: u64,
+    pub revision: u64,
+    pub sha256: [u8; 32],
 }
 
 struct Inner {
@@ -45,7 +56,11 @@ impl Replica {
         let history = History::new(HISTORY_CHANGES, state.revision());
         let position = Position { revision: state.revision(), index: applied.map_or(0, |id| id.index), bundles: 0 };
         let inner = Inner { state, history, bundles: 0, applied, membership };
-        Self { inner: Arc::new(RwLock::new(inner)), position: watch::Sender::new(position) }
+        Self {
+            inner: Arc::new(RwLock::new(inner)),
+            position: watch::Sender::new(position),
+            last_digest: Arc::default(),
+        }
     }
 
     /// Reads the state.
@@ -64,12 +79,18 @@ impl Replica {
         f(&inner.state, &inner.history)
     }
 
-    /// The applied index, the revision, and SHA-256 over all rows, all of one moment.
-    pub(crate) fn digest(&self) -> (u64, u64, [u8; 32]) {
-        let inner = self.lock();
-        let (state, index) = (inner.state.clone(), inner.applied.map_or(0, |id| id.index));
-        drop(inner);
-        (index, state.revision(), digest_of(state.rows().iter()))
+    /// The digest of the present state. Computing it takes a copy of all rows, so callers take turns and share the result.
+    pub(crate) async fn digest(&self) -> Result<Digest, tokio::task::JoinError> {
+        let mut last = Arc::clone(&self.last_digest).lock_owned().await;
+        let (state, applied, _) = self.snapshot();
+        let (index, revision) = (applied.map_or(0, |id| id.index), state.revision());
+        if let Some(digest) = last.filter(|it| (it.index, it.revision) == (index, revision)) {
+            return Ok(digest);
+        }
+
+        // The task keeps the turn if its caller goes away.
+        let compute = move || *last.insert(Digest { index, revision, sha256: digest_of(state.rows().iter()) });
+        tokio::task::spawn_blocking(compute).await
     }
 
     /// The members as of the last applied entry.

@@ -13,6 +13,7 @@ mod failover;
 mod fairness;
 mod floods;
 mod hang;
+mod history;
 mod isolation;
 mod routine;
 mod scopes;
