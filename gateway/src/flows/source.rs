@@ -220,7 +220,11 @@ async fn forward(
         path: connection.id().to_owned(),
         tunnel: connection.number,
         source_gateway: context.name.clone(),
-        usable_for_ms: connection.usable_for_ms(Instant::now(), context.paths.context().tunnel.outbound_only),
+        usable_for_ms: connection.usable_for_ms(
+            Instant::now(),
+            context.paths.context().tunnel.outbound_only,
+            request.mode,
+        ),
         link_rate: context.paths.link_rate(&request.cluster),
         round_trip_us: connection.rtt().as_micros().try_into().unwrap_or(u32::MAX),
         ..accepted

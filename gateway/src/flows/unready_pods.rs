@@ -4,7 +4,7 @@
 //! The destination gateway reports such pods for as long as they have flows, so a report that is lost or overtakes its flow
 //! does no harm. The source gateway passes a report on to the sidecars that have a flow to the pod.
 //!
-//! A pod that has left its group is reported only once, because a report also ends the connections of its new group.
+//! A pod that has left its group is reported only for a moment, because a report also ends the connections of its new group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,6 +19,8 @@ use crate::tunnel::stream::TunnelIo;
 use crate::tunnel::ticks::next_tick;
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
+/// How often a pod that has left its group is reported. One report could overtake the handshake of a flow.
+const REGROUPED_REPORTS: u32 = 4;
 
 /// Counts the flows of pods.
 pub(crate) type PodsInUse = Quota<PodInUse>;
@@ -62,7 +64,7 @@ pub(crate) async fn report(
     in_use: &PodsInUse,
     view: impl Fn() -> std::sync::Arc<View>,
 ) {
-    let mut reported = BTreeSet::new();
+    let mut reports: BTreeMap<PodInUse, u32> = BTreeMap::new();
     loop {
         tokio::select! {
             // The peer sends nothing more: whatever a read returns is the end.
@@ -74,9 +76,15 @@ pub(crate) async fn report(
         let pods = in_use.holders(|pod| pod.cluster == *peer);
         let own = view.cluster().map_or("", ClusterName::as_str);
         let Withdrawn { unready, regrouped } = Withdrawn::among(&pods, &view);
-        let due = unready.iter().chain(regrouped.difference(&reported));
+        reports.retain(|pod, _| regrouped.contains(pod));
+        for pod in regrouped {
+            let count = reports.entry(pod).or_default();
+            *count = count.saturating_add(1);
+        }
+
+        let due =
+            unready.iter().chain(reports.iter().filter(|(_, count)| **count <= REGROUPED_REPORTS).map(|(pod, _)| pod));
         let frames: Vec<_> = due.filter_map(|pod| tunnel::to_frame(&pod.to_message(own)).ok()).collect();
-        reported = regrouped;
         drop(view);
 
         if io.write_all(&frames.concat()).await.is_err() {

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use identity::PeerIdentity;
 use mesh::timers::SUSPECT_MIN;
 use mesh::transport::{
-    Cleanness, Nearness, Observation, PacketCounts, PathAction, PathHealth, Transport, inner_lifetime_limit,
-    open_timeout,
+    Cleanness, Nearness, NewInnerConnection, Observation, PacketCounts, PathAction, PathHealth, Transport, TunnelMode,
+    inner_lifetime_limit, open_timeout,
 };
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -193,9 +193,13 @@ impl Connection {
 
     /// For how many milliseconds a new inner connection on it should get requests, 1 at least. `is_site`: this gateway is
     /// outbound-only.
-    pub(crate) fn usable_for_ms(&self, now: Instant, is_site: bool) -> u64 {
-        let involves_site = is_site || !matches!(self.origin, Origin::Dialled);
-        let limit = inner_lifetime_limit(self.streams(), involves_site).unwrap_or(Duration::MAX);
+    pub(crate) fn usable_for_ms(&self, now: Instant, is_site: bool, mode: TunnelMode) -> u64 {
+        let inner = NewInnerConnection {
+            streams: self.streams(),
+            involves_site: is_site || !matches!(self.origin, Origin::Dialled),
+            is_unmeshed: mode == TunnelMode::Unmeshed,
+        };
+        let limit = inner_lifetime_limit(inner).unwrap_or(Duration::MAX);
 
         let usable_for = self.renew_at().saturating_duration_since(now).min(limit);
         u64::try_from(usable_for.as_millis()).unwrap_or(u64::MAX).max(1)

@@ -69,12 +69,24 @@ impl Cleanness {
     }
 }
 
-/// The limit for how long a new inner connection gets requests, if its connection between gateways has this many `streams`.
+/// What the source gateway knows about a new inner connection.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct NewInnerConnection {
+    /// The streams of its connection between the gateways.
+    pub streams: usize,
+    /// One of the two clusters is outbound-only.
+    pub involves_site: bool,
+    /// It ends at the other gateway, which looks up the port of an unmeshed pod only once.
+    pub is_unmeshed: bool,
+}
+
+/// The limit for how long a new inner connection gets requests.
 ///
 /// An idle inner connection saves its next request a round trip. It also takes a stream, and makes the gateways probe their
 /// connection ten times as often, which a site that pays for its traffic would notice.
-pub fn inner_lifetime_limit(streams: usize, involves_site: bool) -> Option<Duration> {
-    (involves_site || streams > CROWDED_STREAMS).then_some(INNER_LIFETIME)
+pub fn inner_lifetime_limit(connection: NewInnerConnection) -> Option<Duration> {
+    let NewInnerConnection { streams, involves_site, is_unmeshed } = connection;
+    (involves_site || is_unmeshed || streams > CROWDED_STREAMS).then_some(INNER_LIFETIME)
 }
 
 #[cfg(test)]
@@ -126,8 +138,15 @@ mod tests {
 
     #[test]
     fn idle_connections_stay_only_where_they_cost_little() {
-        let limits = [(0, false), (512, false), (513, false), (0, true)];
-        let is_limited = limits.map(|(streams, involves_site)| inner_lifetime_limit(streams, involves_site).is_some());
-        assert_eq!(is_limited, [false, false, true, true]);
+        let plain = NewInnerConnection { streams: CROWDED_STREAMS, ..NewInnerConnection::default() };
+        assert_eq!(inner_lifetime_limit(plain), None);
+
+        for limited in [
+            NewInnerConnection { streams: CROWDED_STREAMS + 1, ..plain },
+            NewInnerConnection { involves_site: true, ..plain },
+            NewInnerConnection { is_unmeshed: true, ..plain },
+        ] {
+            assert_eq!(inner_lifetime_limit(limited), Some(INNER_LIFETIME));
+        }
     }
 }

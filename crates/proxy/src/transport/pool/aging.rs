@@ -129,9 +129,9 @@ mod tests {
 
     #[test]
     fn one_connection_to_each_pod_outlasts_ten_idle_minutes() {
-        let left = [20, 40, 600, 1000].map(|seconds| {
+        let left = [20_u64, 40, 600, 1000].map(|seconds| {
             let Policy { idle, idle_last, .. } = Policy::REMOTE;
-            let unused = |pod, more| Usage {
+            let unused = |pod, more: u64| Usage {
                 pod,
                 unused_for: Some(Duration::from_secs(seconds + more)),
                 idle,

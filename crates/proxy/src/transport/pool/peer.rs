@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use http::{Request, Response};
 use identity::{Credentials, PeerIdentity};
-use mesh::timers::{EJECT_MIN, HANDSHAKE_TIMEOUT};
+use mesh::timers::HANDSHAKE_TIMEOUT;
 use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
@@ -44,6 +44,8 @@ pub struct PeerConnection {
     introduced: AtomicBool,
     /// When the peer last accepted a flow.
     accepted_flow_at: Mutex<Option<Instant>>,
+    /// How long the handshake took.
+    round_trip: Duration,
     /// The underlying flow, through a local gateway.
     pub(super) hold: Option<Arc<TunnelHold>>,
     /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
@@ -98,6 +100,7 @@ impl PeerConnection {
             server: PerView::default(),
             introduced: AtomicBool::new(false),
             accepted_flow_at: Mutex::default(),
+            round_trip: settings.round_trip,
             hold: None,
             path_down: Arc::default(),
             lost: CancellationToken::new(),
@@ -173,9 +176,9 @@ impl PeerConnection {
         *super::lock(&self.accepted_flow_at) = Some(Instant::now());
     }
 
-    /// Whether the peer has accepted a flow so recently that it could not count as silent yet.
+    /// Whether the peer has accepted a flow within the last round trip, which says as much as a new handshake would.
     pub(crate) fn has_just_answered(&self) -> bool {
-        super::lock(&self.accepted_flow_at).is_some_and(|at| at.elapsed() < EJECT_MIN)
+        super::lock(&self.accepted_flow_at).is_some_and(|at| at.elapsed() < self.round_trip)
     }
 
     /// Whether a peer in another cluster has been silent.

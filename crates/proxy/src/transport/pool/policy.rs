@@ -156,7 +156,8 @@ impl Policy {
     /// at once (`maxConcurrentStreams`) and in total (`maxRequestsPerConnection`).
     pub fn within(self, pool: &ConnectionPool) -> Self {
         let mut policy = self;
-        policy.idle = idle_of(pool, policy.idle);
+        // Connections to other clusters take streams of the gateways, so only the last one to a pod may stay longer.
+        policy.idle = idle_of(pool, self.idle).min(if self.rotates { self.idle } else { IDLE_LONGEST });
         policy.idle_last = idle_of(pool, policy.idle_last);
         if let Some(most) = pool.max_connection_duration {
             policy.lifetime = Some(policy.lifetime.map_or(most, |lifetime| lifetime.min(most)));
@@ -194,6 +195,14 @@ pub(super) fn idle_of(pool: &ConnectionPool, default: Duration) -> Duration {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_long_idle_timeout_keeps_only_one_connection_to_each_remote_pod() {
+        let pool = ConnectionPool { http_idle_timeout: Some(IDLE_LONGEST), ..ConnectionPool::default() };
+        let seconds = |policy: Policy| [policy.idle, policy.idle_last].map(|it| it.as_secs());
+        assert_eq!(seconds(Policy::REMOTE.within(&pool)), [30, 3600]);
+        assert_eq!(seconds(Policy::SHARED.within(&pool)), [3600, 3600]);
+    }
 
     #[test]
     fn lifetimes_are_the_shorter_of_both() {

@@ -15,7 +15,7 @@ pub(crate) enum Exclusive<C: Pooled> {
 }
 
 impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
-    /// An unused connection to the least busy pod that has one, or else a new connection. `dial` gets the pods that it should
+    /// An unused connection to one of the least busy pods, or else a new connection. `dial` gets the pods that it should
     /// avoid.
     ///
     /// While the group has pods without a connection, one flow at a time dials for them instead.
@@ -90,5 +90,26 @@ mod tests {
         }
         pool.for_each(|_, _, flows| assert_eq!(flows, 1));
         assert_eq!(dials.load(Ordering::Relaxed), open.len());
+    }
+
+    #[tokio::test]
+    async fn a_new_pod_gets_its_share_although_the_old_one_has_unused_connections() {
+        let (pool, newest_pod) = (Pool::new(Policy::EXCLUSIVE_FLOWS), AtomicUsize::new(0));
+        // The gateway picks the pod with the fewest connections.
+        let dial = |_| std::future::ready(Ok(ToPod(newest_pod.load(Ordering::Relaxed).to_string())));
+        let mut open = std::collections::VecDeque::new();
+
+        for count in [1, 2] {
+            newest_pod.store(count, Ordering::Relaxed);
+            let pods = PodChoice { count, shunned: &ShunnedPods::default(), pick: None };
+            for _ in 0..40 {
+                let (Exclusive::Dialled(lease) | Exclusive::Reused(lease)) =
+                    pool.get_exclusive(&1, &pods, dial).await.unwrap();
+                open.push_back(lease);
+                open.drain(..open.len().saturating_sub(40));
+            }
+        }
+        let of_new_pod = open.iter().filter(|lease| lease.pod() == "2").count();
+        assert!(of_new_pod >= 19, "{of_new_pod} of 40");
     }
 }

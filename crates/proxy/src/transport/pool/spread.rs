@@ -50,14 +50,22 @@ impl PodChoice<'_> {
         }
     }
 
-    /// The unused connection whose pod has the fewest flows, and of those the one that has waited longest.
+    /// The unused connection whose pod has the fewest flows, and of those the one that has waited longest. None if
+    /// another pod has far fewer flows, because a new pod would then never catch up.
     pub(super) fn least_busy_unused<'s, C: Pooled>(
         &self,
         state: &'s SlotState<C>,
     ) -> Option<&'s Arc<PooledConnection<C>>> {
         let leases = leases_by_pod(state.connections.iter());
         let unused = state.connections.iter().filter(|it| it.active() == 0 && !it.leads_to(&self.shunned.avoided));
-        unused.min_by_key(|member| (leases[member.connection.pod()], *lock(&member.last_used)))
+        let best = unused.min_by_key(|member| (leases[member.connection.pod()], *lock(&member.last_used)))?;
+
+        let fewest = leases
+            .iter()
+            .filter(|(pod, _)| !self.shunned.avoided.iter().any(|it| it == *pod))
+            .map(|(_, flows)| *flows)
+            .min()?;
+        (leases[best.connection.pod()] <= fewest + 1).then_some(best)
     }
 
     /// A connection to the chosen pod.
