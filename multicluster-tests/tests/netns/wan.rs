@@ -4,6 +4,7 @@
 //! `cargo netns wan:: --nocapture`, as root. The emulator's seed is printed; the same seed makes the same decisions
 //! for the same packets.
 
+mod far;
 mod fault_test;
 mod gateways;
 mod holes;

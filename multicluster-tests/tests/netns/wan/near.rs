@@ -91,15 +91,17 @@ fn quick_flows_share_a_connection_to_each_pod_until_packets_are_lost() {
                 wan(scenario, conditions);
                 until_near(scenario, is_near).await;
                 // The gateway's report takes a moment to reach the sidecar.
-                let (flows, pods) = eventually("the sidecar follows the gateway", secs(5), async || {
+                let pods = eventually("the sidecar follows the gateway", secs(5), async || {
                     let before = streams(scenario).await;
-                    let opened = open_flows(scenario, address);
+                    let (flows, pods) = open_flows(scenario, address);
+                    // Later flows would reuse the connections of closed ones, and add no streams.
+                    open.push(flows);
+
                     let added = streams(scenario).await.saturating_sub(before);
-                    if (added < FLOWS / 2) == is_near { Ok(opened) } else { Err(format!("{added} new streams")) }
+                    if (added < FLOWS / 2) == is_near { Ok(pods) } else { Err(format!("{added} new streams")) }
                 })
                 .await;
                 assert!(pods.len() == 3 && pods.iter().all(|flows| *flows >= FLOWS / 6), "{pods:?}");
-                open.push(flows);
             }
             assert_eq!(fleet::load::summarize(&traffic.finish().await).failed, 0);
         });
