@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Parser, ValueEnum};
 
+use crate::distance::{DEFAULT_LINKS, Link};
+
 /// Measures Isthmus beside Envoy in network namespaces of this machine; needs root. Prints tables, and writes them as
 /// Markdown, JSON and SVG.
 ///
@@ -35,6 +37,12 @@ pub(crate) struct Arguments {
     /// Further conditions of the WAN, such as `reorder=1%` or `jitter=2ms`.
     #[arg(long, value_name = "KEY=VALUE", conflicts_with = "write_docs")]
     pub(crate) condition: Vec<String>,
+    /// For `distance`: a round trip, and optionally a loss and a rate, such as `80ms,1%,100mbit`; each is a case.
+    #[arg(long, default_values = DEFAULT_LINKS)]
+    pub(crate) link: Vec<Link>,
+    /// For `distance`: how long the callers are idle before their last request.
+    #[arg(long, value_name = "SECONDS", default_value_t = 45)]
+    pub(crate) idle: u64,
     /// A section `tunnel` with which the gateways are restarted, such as `{congestion: cubic}`; each is a case.
     #[arg(long, value_name = "YAML")]
     pub(crate) tunnel: Vec<String>,
@@ -45,7 +53,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(crate) profile: bool,
     /// Build only the sidecar and the gateway, optimised and incrementally, and take the other programs from the dev
-    /// build. For `pair`, `wan`, `zones`, `long`, `ingress`, `incidents` and `instructions`; the figures are not for
+    /// build. For `pair`, `wan`, `distance`, `zones`, `long`, `ingress`, `incidents` and `instructions`; the figures are not for
     /// publication.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) quick: bool,
@@ -79,6 +87,8 @@ pub(crate) enum Part {
     Pair,
     /// Two clusters with 80 ms between them: gateways, beside Envoy's SNI passthrough.
     Wan,
+    /// The same two, 2 to 240 ms apart: responses and uploads of all sizes, beside Envoy over CUBIC and over BBR.
+    Distance,
     /// The same two without delay or limit, beside quinn alone too.
     Fast,
     /// One download between them, with 1 ms between the client's sidecar and its gateway.
@@ -108,6 +118,7 @@ impl Part {
         match self {
             Self::Pair => "pair",
             Self::Wan => "wan",
+            Self::Distance => "distance",
             Self::Fast => "fast",
             Self::Zones => "zones",
             Self::Long => "long",
@@ -126,7 +137,14 @@ impl Part {
     pub(crate) fn measures_only_proxies(self) -> bool {
         matches!(
             self,
-            Self::Pair | Self::Wan | Self::Zones | Self::Long | Self::Ingress | Self::Incidents | Self::Instructions
+            Self::Pair
+                | Self::Wan
+                | Self::Distance
+                | Self::Zones
+                | Self::Long
+                | Self::Ingress
+                | Self::Incidents
+                | Self::Instructions
         )
     }
 
@@ -143,6 +161,15 @@ impl Part {
 impl Arguments {
     pub(crate) fn lasting_at_least(&self, seconds: u64) -> Self {
         Self { seconds: self.seconds.max(seconds), ..self.clone() }
+    }
+
+    pub(crate) fn lasting(&self, seconds: u64) -> Self {
+        Self { seconds, ..self.clone() }
+    }
+
+    /// For the cases of a group that `--only` has selected as a whole.
+    pub(crate) fn without_filter(&self) -> Self {
+        Self { only: Vec::new(), ..self.clone() }
     }
 
     pub(crate) fn wants(&self, case: &str) -> bool {

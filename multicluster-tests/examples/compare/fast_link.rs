@@ -18,7 +18,7 @@ use super::usage::{self, Profile, Proxy, Usage};
 const CPU_OF_BULK: &str = "proxy CPU, s/GB";
 
 /// A kind of traffic: its name, its client, the server's port, and Envoy's ways to carry it.
-type Traffic = (&'static str, Client, u16, &'static [Hop]);
+pub(crate) type Traffic = (&'static str, Client, u16, &'static [Hop]);
 
 const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, 9080, &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
 const TCP: Traffic = ("TCP", Client::Http1, 9000, &[envoy::TCP, envoy::TCP_OVER_HTTP2]);
@@ -33,8 +33,37 @@ const BULK: [(&str, &str); 4] = [
     ("bulk", "{}"),
 ];
 
+/// How packets cross between the clusters.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wire {
+    /// A veth pair passes up to 64 KiB at once.
+    Veth,
+    /// A network card cuts that into packets. Linux merges those of TCP again before it forwards them.
+    Card,
+    /// The same with `rx-udp-gro-forwarding`, which also merges those of UDP.
+    CardMergingUdp,
+}
+
+/// The downloads with the default settings over other wires.
+const CARDS: [(&str, Wire); 2] =
+    [("bulk over a card", Wire::Card), ("bulk over a card that merges UDP", Wire::CardMergingUdp)];
+
+impl Wire {
+    async fn apply(self, setup: &EnvoySetup<'_>) {
+        let switch = |is_on| if is_on { "on" } else { "off" };
+        let (whole, merges) = (switch(self == Self::Veth), switch(self != Self::Veth));
+        let features = ["tso", whole, "tx-udp-segmentation", whole, "tx-gso-list", whole, "gro", merges];
+        let of_udp = ["rx-udp-gro-forwarding", switch(self == Self::CardMergingUdp)];
+
+        for (router, device) in [("east/fabric", "wan2"), ("west/fabric", "wan1")] {
+            let command = ["fleet", "exec", router, "--", "ethtool", "-K", device];
+            setup.scenario.ok(&[&command[..], &features, &of_udp].concat()).await;
+        }
+    }
+}
+
 /// For each kind ours, then Envoy's.
-fn cases(setup: &EnvoySetup<'_>, traffic: &[Traffic]) -> Vec<Case> {
+pub(crate) fn cases(setup: &EnvoySetup<'_>, traffic: &[Traffic]) -> Vec<Case> {
     let mut cases = Vec::new();
     for &(name, client, port, hops) in traffic {
         let mut add = |carrier: &str, from, authority, proxies| {
@@ -67,16 +96,18 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
             }
 
             setup.set_tunnels(tunnel).await;
-            for Case { name, from, authority, proxies, .. } in
-                downloads(setup, traffic).iter().filter(|case| arguments.wants(&case.name))
-            {
-                let _profile = profile.then(|| Profile::start(proxies, &arguments.output(), name));
-                let url = format!("http://{authority}/big");
-                let (run, used) =
-                    usage::during(proxies, load::bulk(setup.scenario, from, &url, arguments.seconds)).await;
-                add_download(&mut bulk, name, &run, proxies, &used);
+            download(setup, traffic, arguments, profile, &mut bulk).await;
+        }
+
+        // The training of a release has no ethtool.
+        for (traffic, wire) in CARDS.into_iter().filter(|_| arguments.needs_peers()) {
+            if downloads(setup, traffic).iter().any(|case| arguments.wants(&case.name)) {
+                wire.apply(setup).await;
+                download(setup, traffic, arguments, profile, &mut bulk).await;
+                Wire::Veth.apply(setup).await;
             }
         }
+
         if arguments.wants("bulk: raw quinn") {
             raw_quinn(setup, arguments.seconds, &mut bulk).await;
         }
@@ -85,11 +116,29 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     }
     let names = TRAFFIC.map(|(name, ..)| name);
     let (mut ratios, svg) = (requests.ratios(&names), requests.svg(&names, "all proxies"));
-    for (traffic, _) in BULK.into_iter().rev() {
+    for traffic in BULK.map(|(name, _)| name).into_iter().rev().chain(CARDS.map(|(name, _)| name)) {
         add_ratio(&mut ratios, &bulk, traffic, (GBIT, "throughput"));
         add_ratio(&mut ratios, &bulk, traffic, (CPU_OF_BULK, "CPU"));
     }
     Report { tables: [ratios, bulk].into_iter().chain(requests.tables()).collect(), svg: Some(svg) }
+}
+
+/// One download for each carrier that is wanted.
+async fn download(
+    setup: &EnvoySetup<'_>,
+    traffic: &'static str,
+    arguments: &Arguments,
+    profile: bool,
+    table: &mut Table,
+) {
+    for Case { name, from, authority, proxies, .. } in
+        downloads(setup, traffic).iter().filter(|case| arguments.wants(&case.name))
+    {
+        let _profile = profile.then(|| Profile::start(proxies, &arguments.output(), name));
+        let url = format!("http://{authority}/big");
+        let (run, used) = usage::during(proxies, load::bulk(setup.scenario, from, &url, arguments.seconds)).await;
+        add_download(table, name, &run, proxies, &used);
+    }
 }
 
 pub(crate) fn add_download(table: &mut Table, case: &str, run: &load::Bulk, proxies: &[Proxy], used: &[Usage]) {

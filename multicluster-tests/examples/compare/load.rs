@@ -23,6 +23,8 @@ pub(crate) async fn exec(scenario: &Scenario, workload: &str, command: &[&str]) 
 pub(crate) enum Client {
     /// wrk with 64 connections.
     Http1,
+    /// wrk with 16 connections, each of which ends after one request.
+    Reconnecting,
     /// h2load with 4 connections of 16 streams.
     Http2,
     /// Unary gRPC calls.
@@ -102,6 +104,7 @@ impl Client {
         match (self, extent) {
             (Self::Http1, Extent::Seconds(_)) => &["wrk", "-t1", "-c64"],
             (Self::Http1, Extent::Requests(_)) => &["h2load", "--h1", "-c64"],
+            (Self::Reconnecting, _) => &["wrk", "-t1", "-c16", "-H", "Connection: close"],
             (Self::Http2 | Self::Grpc, _) => &["h2load", "-t1", "-c4", "-m16"],
             (Self::Paced, _) => &["h2load", "--h1", "-c1", "--rps=1000"],
         }

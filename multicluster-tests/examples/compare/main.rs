@@ -6,6 +6,7 @@ mod agent_load;
 mod api_server;
 mod arguments;
 mod delayed_links;
+mod distance;
 mod dns_shim;
 mod envoy;
 mod fast_link;
@@ -103,6 +104,7 @@ fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
         let report = match part {
             Part::Pair => pair::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Wan => wan_link::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
+            Part::Distance => distance::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Fast => fast_link::measure(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Zones => delayed_links::measure_zones(&EnvoySetup::new(scenario, arguments).await, arguments).await,
             Part::Long => {

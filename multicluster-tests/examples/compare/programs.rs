@@ -19,7 +19,7 @@ pub(crate) fn build_for(arguments: &Arguments) -> PathBuf {
         return build_only_proxies("quick");
     }
     // The counts do not depend on the speed of the other programs.
-    if matches!(arguments.parts[..], [Part::Instructions | Part::Incidents]) && !arguments.published {
+    if matches!(arguments.parts[..], [Part::Instructions | Part::Incidents | Part::Distance]) && !arguments.published {
         return build_only_proxies("release");
     }
     let release = build_release();

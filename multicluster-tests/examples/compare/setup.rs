@@ -51,11 +51,16 @@ pub(crate) const SMALL: usize = 1024;
 /// The size of the response of `/big`, in bytes; a sparse file.
 const BIG: u64 = 64 << 30;
 
+/// Makes nginx read a whole body into memory before it answers.
+const UPLOAD: &str = "client_max_body_size 0; client_body_buffer_size 16m; proxy_pass_request_body off; \
+                      proxy_set_header content-length ''; proxy_pass http://127.0.0.1:9080/;";
+
 /// The running Envoys.
 pub(crate) struct EnvoySetup<'a> {
     pub(crate) scenario: &'a Scenario,
     envoys: Vec<(&'static str, KilledOnDrop)>,
     pub(crate) certificates: Certificates,
+    workers: u8,
 }
 
 /// Fails before the long build if a tool is missing, and downloads the CRDs: the fleet's namespaces reach no registry.
@@ -70,6 +75,9 @@ pub(crate) fn prepare(arguments: &Arguments) {
     }
     if arguments.parts.contains(&Part::Ingress) && arguments.needs_peers() {
         require_tool("haproxy");
+    }
+    if arguments.parts.contains(&Part::Fast) && arguments.needs_peers() {
+        require_tool("ethtool");
     }
     if arguments.parts.contains(&Part::Wan) {
         require_tool("iperf3");
@@ -105,12 +113,16 @@ pub(crate) fn files() -> TempDir {
     let config = format!(
         "daemon off; master_process off; error_log stderr crit;\nevents {{ worker_connections 4096; }}\n\
          http {{ access_log off; keepalive_requests 1000000000; keepalive_timeout 300s; sendfile on; default_type text/plain;\n\
-         server {{ listen 9080; listen 9000; listen 9081 http2; location = / {{ return 200 {small}; }} location = /big {{ alias {here}/big; }} }}\n\
+         server {{ listen 9080; listen 9000; listen 9081 http2; location = / {{ return 200 {small}; }} location = /big {{ alias {here}/big; }}\n\
+         location /size/ {{ alias {here}/; }} location = /upload {{ {UPLOAD} }} }}\n\
          server {{ listen 9082 http2; default_type application/grpc; add_trailer grpc-status 0; return 200 '{message}'; }} }}\n"
     );
     std::fs::write(files.path().join("nginx.conf"), config).expect("written");
-    let big = std::fs::File::create(files.path().join("big")).expect("created");
-    big.set_len(BIG).expect("a sparse file");
+
+    let sizes = super::distance::SIZES.map(|(_, bytes)| (bytes.to_string(), bytes));
+    for (name, bytes) in sizes.into_iter().chain([("big".to_owned(), BIG)]) {
+        std::fs::File::create(files.path().join(name)).and_then(|file| file.set_len(bytes)).expect("a sparse file");
+    }
     files
 }
 
@@ -157,6 +169,11 @@ clusters:
         Part::Sites => {
             pair + &west + &west.replace("west", "site\n    outboundOnly: true").replace("name: far", "name: inside")
         }
+        Part::Distance => {
+            let envoys = "      - {name: ecubic, mesh: false}\n      - {name: ebbr, mesh: false}\n";
+            let wide = format!("      - {{name: wide, export: true, replicas: 16, {app}}}\n");
+            format!("{pair}{envoys}{others}{envoys}{wide}wan: [{{between: [east, west], delay: 1ms}}]\n")
+        }
         Part::Wan | Part::Long => pair + &others + "wan: [{between: [east, west], delay: 40ms}]\n",
         _ => pair + &others,
     }
@@ -202,7 +219,7 @@ pub(crate) fn in_pod(scenario: &Scenario, pod: &str) -> Command {
 impl<'a> EnvoySetup<'a> {
     pub(crate) async fn new(scenario: &'a Scenario, arguments: &Arguments) -> Self {
         let certificates = Certificates::new(&["envoy=envoy.example"]);
-        let mut setup = Self { scenario, envoys: Vec::new(), certificates };
+        let mut setup = Self { scenario, envoys: Vec::new(), certificates, workers: arguments.workers };
         // Istio's topology needs sidecars that reach the other cluster's gateway themselves.
         for fabric in ["east/fabric", "west/fabric"] {
             scenario
@@ -244,6 +261,29 @@ impl<'a> EnvoySetup<'a> {
             setup.answers(client, "PUT", guarded, "403").await;
         }
         setup
+    }
+
+    /// Starts one more client's Envoy and gateway, whose TCP across the link has this congestion control.
+    pub(crate) async fn start_envoys_across(&self, client: &str, gateway: &str, control: &str) -> [KilledOnDrop; 2] {
+        for pod in [client, gateway] {
+            // A namespace's default must be one that the host lists as allowed. A route can have any.
+            let change = format!("ip route change $(ip route show default | cut -d' ' -f1-5) congctl {control}");
+            self.scenario.ok(&["fleet", "exec", pod, "--", "sh", "-c", &change]).await;
+        }
+
+        let collector = (self.address(tracing::COLLECTOR), tracing::PORT).into();
+        let of_client = envoy::client(&self.certificates, self.address("east/enear"), self.address(gateway), collector);
+        let configs = [(gateway, envoy::gateway(self.address("west/efar"))), (client, of_client)];
+        let envoys = configs.map(|(pod, resources)| KilledOnDrop(self.start(pod, &resources, self.workers)));
+
+        self.answers(client, "GET", &format!("127.0.0.1:{}", envoy::FAR_PORT), "200").await;
+
+        for (pod, filter) in [(client, "dport"), (gateway, "sport")] {
+            let sockets =
+                super::load::exec(self.scenario, pod, &["ss", "-Hti", &format!("{filter} = {}", envoy::GATEWAY)]).await;
+            assert!(sockets.split_whitespace().any(|word| word == control), "{pod} does not use {control}: {sockets}");
+        }
+        envoys
     }
 
     fn start(&self, pod: &str, resources: &Value, workers: u8) -> Child {
