@@ -83,7 +83,8 @@ impl Replica {
     pub(crate) async fn digest(&self) -> Result<Digest, tokio::task::JoinError> {
         let mut last = Arc::clone(&self.last_digest).lock_owned().await;
         let (state, applied, _) = self.snapshot();
-        let (index, revision) = (applied.map_or(0, |id| id.index), state.revision());
+        let index = applied.map_or(0, |id| id.index);
+        let revision = state.revision();
         if let Some(digest) = last.filter(|it| (it.index, it.revision) == (index, revision)) {
             return Ok(digest);
         }

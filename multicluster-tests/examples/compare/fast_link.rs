@@ -51,7 +51,8 @@ const CARDS: [(&str, Wire); 2] =
 impl Wire {
     async fn apply(self, setup: &EnvoySetup<'_>) {
         let switch = |is_on| if is_on { "on" } else { "off" };
-        let (whole, merges) = (switch(self == Self::Veth), switch(self != Self::Veth));
+        let whole = switch(self == Self::Veth);
+        let merges = switch(self != Self::Veth);
         let features = ["tso", whole, "tx-udp-segmentation", whole, "tx-gso-list", whole, "gro", merges];
         let of_udp = ["rx-udp-gro-forwarding", switch(self == Self::CardMergingUdp)];
 

@@ -97,7 +97,8 @@ mod tests {
     /// phase's seconds in which the path is clean.
     fn clean_percent<const N: usize>(round_trip_ms: u64, phases: [(u64, u64, u64); N]) -> [u64; N] {
         let mut now = Instant::now();
-        let (mut cleanness, mut counts) = (Cleanness::new(now), PacketCounts::default());
+        let mut cleanness = Cleanness::new(now);
+        let mut counts = PacketCounts::default();
 
         phases.map(|(seconds, packets, loss_interval)| {
             let observe = |_: &u64| {

@@ -32,7 +32,8 @@ impl Cpu {
 
     /// As many requests as the path takes.
     pub(super) async fn saturate(&mut self, setup: &EnvoySetup<'_>, arguments: &Arguments, round: u32) {
-        let (cases, all) = (shuffled(fast_link::cases(setup, &TRAFFIC), round), arguments.without_filter());
+        let cases = shuffled(fast_link::cases(setup, &TRAFFIC), round);
+        let all = arguments.without_filter();
 
         // Opening the first connections is not the cost of a request.
         Requests::new().saturate(setup, &cases, &all.lasting(1), false).await;

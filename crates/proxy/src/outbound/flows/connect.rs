@@ -300,7 +300,8 @@ impl Engine {
         let lease = self.remote_flows.lease(&self.remote_dialer, &servers, pings, &self.config.life.ended).await?;
         chosen.bind(&lease.endpoint);
         // Early data would forbid a retry if the pooled connection turns out to be dead.
-        let (may_be_dead, mut none) = (lease.may_be_dead(), EarlyData::default());
+        let may_be_dead = lease.may_be_dead();
+        let mut none = EarlyData::default();
         let early = if may_be_dead { &mut none } else { early };
         let host = key.service.clusterset_host();
         let authority = format!("{host}:{}", key.port);

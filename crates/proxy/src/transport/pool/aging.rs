@@ -118,7 +118,8 @@ mod tests {
 
     #[test]
     fn a_limit_of_the_gateway_or_the_policy_also_ends_a_quiet_connection() {
-        let (now, limit) = (Instant::now(), Duration::from_secs(20));
+        let now = Instant::now();
+        let limit = Duration::from_secs(20);
         let of_policy = Life::new(now, &Policy { lifetime: Some(limit), ..Policy::REMOTE }, Some(now + limit * 9), 0.0);
 
         for life in [Life::new(now, &Policy::REMOTE, Some(now + limit), 0.0), of_policy] {

@@ -71,7 +71,8 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         D: Fn(Vec<String>) -> F,
         F: Future<Output = Result<C, UpstreamError>> + Send + 'static,
     {
-        let (slot, began) = (self.slot(key), Instant::now());
+        let slot = self.slot(key);
+        let began = Instant::now();
         let request = &request.for_traffic_of(&slot, began);
         let policy = request.policy;
         let Some(preconnect) = policy.preconnect else {

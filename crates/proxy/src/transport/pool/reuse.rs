@@ -28,7 +28,8 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     where
         F: Future<Output = Result<C, UpstreamError>>,
     {
-        let (slot, now) = (self.slot(key), Instant::now());
+        let slot = self.slot(key);
+        let now = Instant::now();
         let avoided = {
             let mut state = lock(&slot.state);
             state.connections.retain(|member| member.is_usable(now));
@@ -71,7 +72,8 @@ mod tests {
 
     #[tokio::test]
     async fn flows_in_a_row_take_turns_on_one_connection_to_each_pod_and_open_flows_never_share() {
-        let (pool, dials) = (Pool::new(Policy::EXCLUSIVE_FLOWS), AtomicUsize::new(0));
+        let pool = Pool::new(Policy::EXCLUSIVE_FLOWS);
+        let dials = AtomicUsize::new(0);
         let pods = PodChoice { count: 3, shunned: &ShunnedPods::default(), pick: None };
         let dial = |_| std::future::ready(Ok(ToPod((dials.fetch_add(1, Ordering::Relaxed) % 3).to_string())));
         let get = async || match pool.get_exclusive(&1, &pods, dial).await.unwrap() {
@@ -94,7 +96,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_new_pod_gets_its_share_although_the_old_one_has_unused_connections() {
-        let (pool, newest_pod) = (Pool::new(Policy::EXCLUSIVE_FLOWS), AtomicUsize::new(0));
+        let pool = Pool::new(Policy::EXCLUSIVE_FLOWS);
+        let newest_pod = AtomicUsize::new(0);
         // The gateway picks the pod with the fewest connections.
         let dial = |_| std::future::ready(Ok(ToPod(newest_pod.load(Ordering::Relaxed).to_string())));
         let mut open = std::collections::VecDeque::new();

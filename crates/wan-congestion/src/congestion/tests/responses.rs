@@ -12,7 +12,8 @@ fn repeat(path: &Path, bytes: u64, pause_ms: u64) -> (Vec<f64>, Tally) {
     let mut simulation = alone(path.clone(), Application::Responses { bytes, pause_ms }, end);
     simulation.run(end);
 
-    let (taken, tally) = (simulation.responses(0).to_vec(), simulation.between(0, end / 4, end));
+    let taken = simulation.responses(0).to_vec();
+    let tally = simulation.between(0, end / 4, end);
     let Path { rate, round_trip, queue, loss, .. } = path;
     println!(
         "{bytes} bytes, {} Mbit/s, {round_trip:?}, queue {queue}, loss {loss}: at least {:.2}, {:.2} % dropped, {taken:.2?}",
@@ -104,7 +105,8 @@ fn a_rate_that_no_longer_holds_is_dropped_with_the_first_response() {
         simulation.flow(controller, Application::Responses { bytes: MEGABYTE, pause_ms: 1_500 }, 0, 60_000);
     simulation.run(60_000);
 
-    let (first, later) = (simulation.between(0, 20_000, 23_000), simulation.between(0, 23_000, 40_000));
+    let first = simulation.between(0, 20_000, 23_000);
+    let later = simulation.between(0, 23_000, 40_000);
     let taken = simulation.responses(0);
     println!("{:.1} % dropped, then {:.1} %; {taken:.2?}", first.overflow_percent(), later.overflow_percent());
     assert!(later.overflow_percent() < 0.5 && later.wait_ms() < 32.0);
@@ -114,7 +116,8 @@ fn a_rate_that_no_longer_holds_is_dropped_with_the_first_response() {
 /// A simulation in which `first` warms a path, and a second connection begins to send responses at 10 s.
 fn join_later(path: Path, first: Application, first_ends: u64, shares: bool) -> Simulation {
     let simulation = Simulation::new(path, SEED);
-    let (memory, controllers) = (PathMemory::default(), [1, 2].map(|seed| ours(&simulation, seed)));
+    let memory = PathMemory::default();
+    let controllers = [1, 2].map(|seed| ours(&simulation, seed));
     controllers.iter().filter(|_| shares).for_each(|controller| controller.join(memory.clone()));
 
     let [warm, cold] = controllers;
@@ -152,7 +155,8 @@ fn responses_beside_a_download_of_another_connection_start_at_half_of_its_rate()
 #[test]
 fn late_timers_and_a_receiver_that_takes_batches_do_not_keep_the_window_small() {
     for (rtt, bytes) in [(20, 100 << 10), (80, 100 << 10), (80, MEGABYTE), (240, 100 << 10)] {
-        let (late_timers, receive_pause) = (Duration::from_millis(1), Duration::from_millis((rtt / 20).min(4)));
+        let late_timers = Duration::from_millis(1);
+        let receive_pause = Duration::from_millis((rtt / 20).min(4));
         let path = Path { late_timers, receive_pause, ..Path::new(300.0, rtt, 1.0, 0.0) };
         let (taken, _) = repeat(&path, bytes, 0);
 

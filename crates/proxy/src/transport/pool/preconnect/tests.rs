@@ -287,7 +287,8 @@ impl Pooled for Metered {
 
 #[tokio::test(start_paused = true)]
 async fn requests_on_a_clean_path_share_until_their_destination_has_carried_bulk() {
-    let (pool, ended) = (Pool::new(Policy::REMOTE), CancellationToken::new());
+    let pool = Pool::new(Policy::REMOTE);
+    let ended = CancellationToken::new();
     let request = PoolRequest { policy: Policy::CLEAN, short_request: false, pods: any_of(1), ended: &ended };
     let ten_at_once = async || {
         let mut leases = Vec::new();
@@ -312,8 +313,10 @@ async fn requests_on_a_clean_path_share_until_their_destination_has_carried_bulk
 
 #[tokio::test(start_paused = true)]
 async fn the_new_pods_of_a_large_group_get_requests_of_a_quiet_caller_at_once() {
-    let (pool, ended) = (Pool::new(Policy::REMOTE), CancellationToken::new());
-    let (dials, turn) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let pool = Pool::new(Policy::REMOTE);
+    let ended = CancellationToken::new();
+    let dials = AtomicUsize::new(0);
+    let turn = AtomicUsize::new(0);
     let in_turns = |pods: &[&str]| turn.load(Ordering::Relaxed).checked_rem(pods.len());
     // The gateway picks the pod with the fewest connections.
     let dial = |_| std::future::ready(Ok(ToPod(dials.fetch_add(1, Ordering::Relaxed).to_string())));
