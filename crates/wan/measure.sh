@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures isthmus-wan between two namespaces: its added round trip, its throughput, how punctual it is. Needs root.
-#   cargo build --release -p isthmus-wan && multicluster-tests/wan/measure.sh target/release/isthmus-wan [rounds]
+#   cargo build --release -p isthmus-wan && crates/wan/measure.sh target/release/isthmus-wan [rounds]
 set -euo pipefail
 wan="${1:?the program, such as target/release/isthmus-wan}"
 rounds="${2:-5}"
