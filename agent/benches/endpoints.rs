@@ -77,7 +77,7 @@ fn sources(inventory: &Arc<SharedInventory>) -> Sources {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let content = Content::new(Arc::clone(inventory), &mesh.trust_domain);
     Sources::new(mesh, Arc::new(content))

@@ -44,7 +44,7 @@ mod tests {
     use std::time::Instant;
 
     use hub_client::Fence;
-    use mesh::model::Tenure;
+    use mesh::model::HolderEpoch;
 
     use super::*;
 
@@ -70,7 +70,7 @@ mod tests {
     fn with_damaged_files_an_agent_starts_and_waits_for_the_hub() {
         for content in ["", "\0\0\0\0", r#"{"mark_count": 6, "mar"#, "[]"] {
             let own = load_files(content, content).unwrap();
-            assert_eq!(own.fence(Instant::now()), Fence::Open(Tenure::Unconfirmed), "{content:?}");
+            assert_eq!(own.fence(Instant::now()), Fence::Open(HolderEpoch::Unconfirmed), "{content:?}");
         }
         assert!(matches!(load_files(r#"{"version": 99}"#, ""), Err(StateError::Newer { .. })));
     }

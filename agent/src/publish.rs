@@ -208,7 +208,7 @@ impl Publisher {
                 bundle_serial: authority.serial,
                 evacuation: None,
                 host_names: Default::default(),
-                tenure: mesh::model::Tenure::Untracked,
+                holder_epoch: mesh::model::HolderEpoch::Untracked,
             },
             content: Arc::clone(content),
             connectivity: self.connectivity.clone(),

@@ -17,7 +17,7 @@ fuzz_target!(|text: &str| {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let imported = BTreeMap::new();
     let _compiled =

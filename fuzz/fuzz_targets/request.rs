@@ -30,7 +30,7 @@ fn world() -> &'static World {
             bundle_serial: 1,
             evacuation: None,
             host_names: Default::default(),
-            tenure: mesh::model::Tenure::Untracked,
+            holder_epoch: mesh::model::HolderEpoch::Untracked,
         };
         let imported = BTreeMap::new();
         let input = config::Input { manifests: &manifests, local: &local, mesh: &info, imported: &imported };

@@ -135,7 +135,7 @@ pub(crate) fn unnamed_mesh() -> Result<MeshInfo> {
         bundle_serial: 0,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     })
 }
 

@@ -14,7 +14,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use crate::Scenario;
 
 /// How long anything may take that is not stuck, on a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Ends the application of a pod, and listens on its ports instead.
 pub async fn replace_application<const N: usize>(scenario: &Scenario, pod: &str) -> [TcpListener; N] {

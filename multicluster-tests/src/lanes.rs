@@ -8,7 +8,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use crate::Scenario;
-use crate::application::PATIENCE;
+use crate::application::TEST_TIMEOUT;
 
 /// The lanes that the first gateway of `east` has open on a hop: `sidecar` or `gateway`.
 pub async fn open_lanes(scenario: &Scenario, hop: &str) -> u64 {
@@ -22,7 +22,7 @@ pub async fn lane_bytes(scenario: &Scenario, hop: &str) -> u64 {
 
 async fn value(scenario: &Scenario, series: &str) -> u64 {
     let admin = (scenario.fleet.cluster("east").unwrap().gateways[0].ip, 15020).into();
-    let (_, page) = fleet::http::get(admin, "/metrics", PATIENCE).await.unwrap();
+    let (_, page) = fleet::http::get(admin, "/metrics", TEST_TIMEOUT).await.unwrap();
     String::from_utf8_lossy(&page).lines().find_map(|line| line.strip_prefix(series)?.parse().ok()).unwrap_or(0)
 }
 
@@ -32,7 +32,7 @@ pub async fn exchange_until_on_lanes(scenario: &Scenario, [client, server]: &mut
     for hop in hops {
         let goal = lane_bytes(scenario, hop).await + sent.len() as u64;
         while lane_bytes(scenario, hop).await < goal {
-            assert!(begun.elapsed() < PATIENCE, "no lane on the hop to a {hop}");
+            assert!(begun.elapsed() < TEST_TIMEOUT, "no lane on the hop to a {hop}");
             tokio::try_join!(server.write_all(&sent), client.read_exact(&mut received)).unwrap();
         }
     }

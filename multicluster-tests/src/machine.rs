@@ -4,7 +4,7 @@ use std::fs::File;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 
-use crate::application::PATIENCE;
+use crate::application::TEST_TIMEOUT;
 use crate::{Scenario, binaries, eventually, texts};
 
 /// Runs in the foreground. Dropping it kills its supervisor, whose processes then end.
@@ -33,7 +33,8 @@ impl Machine {
         let line = scenario.ok(&["token", "create", "--cluster", name, "--machine"]).await;
         let mut machine = Self { directory: scenario.test_file(name), supervisor: None, wrapper };
         machine.start(&Vec::from_iter(line.split_whitespace().skip(2).chain(arguments.iter().copied())));
-        eventually("it runs", PATIENCE, async || machine.log().find("is running").ok_or_else(|| machine.log())).await;
+        eventually("it runs", TEST_TIMEOUT, async || machine.log().find("is running").ok_or_else(|| machine.log()))
+            .await;
         machine
     }
 
@@ -46,7 +47,7 @@ impl Machine {
 
     /// Waits until it runs, or its command has failed with this output.
     pub async fn outcome(&mut self) -> Result<(), String> {
-        eventually("it runs or fails", 3 * PATIENCE, async || {
+        eventually("it runs or fails", 3 * TEST_TIMEOUT, async || {
             let has_ended = self.supervisor.as_mut().is_none_or(|it| it.try_wait().is_ok_and(|it| it.is_some()));
             match self.log() {
                 log if has_ended => Ok(Err(log)),
@@ -72,7 +73,7 @@ impl Machine {
 
     /// Waits until `status` prints a text, and returns whether it succeeded.
     pub async fn until_status_shows(&self, text: &str) -> bool {
-        eventually(text, 2 * PATIENCE, async || {
+        eventually(text, 2 * TEST_TIMEOUT, async || {
             let output = tokio::process::Command::from(self.command(&["status"])).output().await.expect("hubctl runs");
             let (stdout, stderr) = texts(&output);
             stdout.contains(text).then_some(output.status.success()).ok_or(stdout + &stderr)

@@ -16,7 +16,7 @@ use crate::{Scenario, call_once, eventually, metric};
 pub const ADMITTED: u16 = 302;
 /// The fields of a limit of 1,000 requests per second.
 pub const LARGE: &str = "scope: cluster, requests: 1000, per: 1s";
-const PATIENCE: Duration = Duration::from_secs(30);
+const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The fleet. Each team has a namespace, and a route for the host `<team>.test`.
 pub struct Quotas {
@@ -51,7 +51,7 @@ spec:
         for replica in 0..replicas {
             let connect =
                 async || tokio::net::TcpStream::connect(self.address(replica)).await.map_err(|it| it.to_string());
-            eventually("the port is open", PATIENCE, connect).await;
+            eventually("the port is open", TEST_TIMEOUT, connect).await;
         }
     }
 
@@ -111,7 +111,7 @@ spec:
         let start = |replica| {
             let url = parse_url(&format!("http://{team}.test/")).expect("a URL");
             let rate = rate / replicas as u32;
-            Load { via: Via::Proxy(self.address(replica)), url, rate, duration: None, timeout: PATIENCE }.start()
+            Load { via: Via::Proxy(self.address(replica)), url, rate, duration: None, timeout: TEST_TIMEOUT }.start()
         };
         let loads = Vec::from_iter((0..replicas).map(start));
         meanwhile.await;

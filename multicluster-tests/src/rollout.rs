@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fleet::plan::{at, port};
 
-use crate::application::PATIENCE;
+use crate::application::TEST_TIMEOUT;
 use crate::{Scenario, step};
 
 impl Scenario {
@@ -37,7 +37,7 @@ impl Scenario {
     /// The moves with an outcome that the sidecar of `east/web` has counted.
     pub async fn moves(&self, outcome: &str) -> u64 {
         let admin = at(self.fleet.pod("east/web").unwrap().1.ip, port::ADMIN);
-        let (_, page) = fleet::http::get(admin, "/metrics", PATIENCE).await.unwrap();
+        let (_, page) = fleet::http::get(admin, "/metrics", TEST_TIMEOUT).await.unwrap();
         let series = format!("isthmus_connection_moves_total{{outcome=\"{outcome}\"}} ");
         String::from_utf8_lossy(&page).lines().find_map(|line| line.strip_prefix(&series)?.parse().ok()).unwrap_or(0)
     }

@@ -7,7 +7,7 @@ use rustix::process::Signal;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::timeout;
 
-use crate::application::PATIENCE;
+use crate::application::TEST_TIMEOUT;
 use crate::{Association, Scenario, call_many, count_by, eventually, step};
 
 /// `acme` exports `shop/api` too, and has a workload in the vendor's namespace.
@@ -70,8 +70,8 @@ pub async fn assert_enforced(scenario: &Scenario, restart: impl AsyncFn(&str)) {
     restart("hub-1").await;
     restart("acme/agent").await;
     let agent = (scenario.fleet.process("acme/agent").expect("planned").address.ip(), fleet::plan::port::ADMIN);
-    eventually("the refusal", PATIENCE, async || {
-        let exports = format!("{:?}", fleet::http::get_json(agent.into(), "/debug/exports", PATIENCE).await);
+    eventually("the refusal", TEST_TIMEOUT, async || {
+        let exports = format!("{:?}", fleet::http::get_json(agent.into(), "/debug/exports", TEST_TIMEOUT).await);
         exports.contains("shop/api is outside may-export").then_some(()).ok_or(exports)
     })
     .await;
@@ -112,7 +112,7 @@ pub async fn servers(scenario: &Scenario, calls: usize) -> Vec<String> {
 
 /// Waits until exactly these clusters answer the partner's calls.
 pub async fn until_served_by(scenario: &Scenario, expected: &[&str]) {
-    eventually(&format!("{expected:?} serve"), PATIENCE, async || {
+    eventually(&format!("{expected:?} serve"), TEST_TIMEOUT, async || {
         let found = servers(scenario, 40).await;
         (found == expected).then_some(()).ok_or(format!("{found:?}"))
     })
@@ -120,7 +120,7 @@ pub async fn until_served_by(scenario: &Scenario, expected: &[&str]) {
 }
 
 async fn until_answers(scenario: &Scenario, caller: &str, service: &str, expected: [usize; 3]) {
-    eventually(&format!("{caller} gets {expected:?} from {service}"), PATIENCE, async || {
+    eventually(&format!("{caller} gets {expected:?} from {service}"), TEST_TIMEOUT, async || {
         let found = answers(scenario, caller, service, 1).await;
         (found == expected).then_some(()).ok_or(format!("{found:?}"))
     })
@@ -134,7 +134,7 @@ async fn answers(scenario: &Scenario, caller: &str, service: &str, calls: usize)
     let echo = async |_| {
         let mut stream = fleet::call::connect(proxy, host, 9000).await.ok()?;
         stream.write_u8(7).await.ok()?;
-        timeout(PATIENCE, stream.read_u8()).await.ok()?.ok().filter(|it| *it == 7)
+        timeout(TEST_TIMEOUT, stream.read_u8()).await.ok()?.ok().filter(|it| *it == 7)
     };
     let tcp: Vec<_> = stream::iter(0..calls).map(echo).buffer_unordered(20).collect().await;
     let association = Association::new(proxy).await;

@@ -83,7 +83,7 @@ impl ClusterFixture {
                 bundle_serial: 1,
                 evacuation: None,
                 host_names: Default::default(),
-                tenure: mesh::model::Tenure::Untracked,
+                holder_epoch: mesh::model::HolderEpoch::Untracked,
             },
             accepted: AcceptedFacts::default(),
             addresses: BTreeMap::new(),

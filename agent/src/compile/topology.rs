@@ -26,7 +26,7 @@ pub(super) fn put(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
         &api::discovery::Mesh {
             evacuation,
             host_names: host_names.into_iter().map(|(name, service)| (name, service.to_string())).collect_tree(),
-            tenure: inputs.sources.fence.tenure().into(),
+            tenure: inputs.sources.fence.holder_epoch().into(),
             ..(&inputs.sources.mesh).into()
         },
     );

@@ -8,7 +8,8 @@ use tokio::time::{Instant, timeout_at};
 use super::signed_exports::SignedExports;
 use crate::state::{StateError, failures};
 
-const PATIENCE: Duration = Duration::from_secs(1);
+/// How long the caller waits for a write before it continues without the result.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// A write that takes longer is reported as a failure of the store.
 const OVERDUE: Duration = Duration::from_secs(5);
 
@@ -33,7 +34,7 @@ impl Saver {
             started: Instant::now(),
             task: tokio::task::spawn_blocking(move || copy.save_or_reload()),
         });
-        let Ok(outcome) = timeout_at(write.started + PATIENCE, &mut write.task).await else {
+        let Ok(outcome) = timeout_at(write.started + WAIT_TIMEOUT, &mut write.task).await else {
             if write.started.elapsed() > OVERDUE {
                 failures::record(signed.path(), Some("a write of the signed exports does not finish".to_owned()));
             }

@@ -305,7 +305,7 @@ spec: {hosts: [web], http: [{route: [{destination: {host: web}, weight: 90}, {de
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let content = Arc::new(Content::of(&files, &mesh.trust_domain));
     let compiler = Compiler::new(Sources::new(mesh, Arc::clone(&content)), &mut |_| BTreeMap::new());

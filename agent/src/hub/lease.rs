@@ -43,15 +43,16 @@ pub(crate) struct LeaseKeeper {
     pub(crate) shortfall: Shortfall,
     pub(crate) reach: watch::Receiver<GatewayReach>,
     pub(crate) leadership: Leadership,
-    pub(crate) mark_interval: Duration,
+    pub(crate) checkpoint_interval: Duration,
     pub(crate) metrics: Metrics,
 }
 
 impl LeaseKeeper {
     /// Separate loops, so that a store that hangs costs no lease.
     pub(super) async fn run(&self, client: &HubClient) {
-        let marks = lineage::keep(&self.lineage_path, self.mark_interval, &self.own, self.leadership.clone());
-        tokio::join!(self.renew(client), self.store_verdicts(), marks);
+        let checkpoints =
+            lineage::keep(&self.lineage_path, self.checkpoint_interval, &self.own, self.leadership.clone());
+        tokio::join!(self.renew(client), self.store_verdicts(), checkpoints);
     }
 
     async fn renew(&self, client: &HubClient) {
@@ -75,7 +76,7 @@ impl LeaseKeeper {
             let renewed = caller.claim_lease(Some(claim)).await;
             self.answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
             match renewed {
-                // The answer is about an earlier mark or id.
+                // The answer is about an earlier checkpoint or id.
                 Ok(_) if own.lineage != self.own.borrow().lineage => {}
                 Ok(response) => {
                     backoff.reset();

@@ -1,4 +1,4 @@
-//! Stores the marks by which the hub tells this instance from its snapshots (ADR 42).
+//! Stores the checkpoints by which the hub tells this instance from its snapshots (ADR 42).
 
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
@@ -33,7 +33,7 @@ pub(super) async fn keep(
             spawn_blocking(move || read_or_reset(&file)).await
         } else if let Some(next) = next.filter(|_| leads) {
             unconfirmed = Some(next);
-            // The store refuses if this agent has merely missed a mark, so only a snapshot can branch.
+            // The store refuses if this agent has merely missed a checkpoint, so only a snapshot can branch.
             spawn_blocking(move || state::write_or_reload(&file, next).map(Some)).await
         } else {
             tokio::select! {

@@ -68,9 +68,9 @@ pub(super) fn start(
             shortfall(&own, &facts, hub)
         }),
         leadership: leadership.clone(),
-        mark_interval: match wiring.cluster {
-            Some(_) => hub_client::Lineage::MARK_INTERVAL,
-            None => hub_client::Lineage::MARK_INTERVAL_IN_DIRECTORY,
+        checkpoint_interval: match wiring.cluster {
+            Some(_) => hub_client::Lineage::CHECKPOINT_INTERVAL,
+            None => hub_client::Lineage::CHECKPOINT_INTERVAL_IN_DIRECTORY,
         },
         metrics: metrics.clone(),
     };

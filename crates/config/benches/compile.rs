@@ -52,7 +52,7 @@ fn cluster() -> (Vec<Manifest>, LocalCluster, MeshInfo) {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     (manifests, local, mesh)
 }

@@ -15,19 +15,21 @@ pub const INSTANCE_HEADER: &str = "isthmus-instance";
 /// Tells an instance from a snapshot of its etcd or memory, which has the same surroundings.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lineage {
-    /// How often the instance has marked its stored state.
-    pub mark_count: u64,
-    /// When it last did, in Unix nanoseconds.
-    pub marked_at_ns: u64,
+    /// The number of checkpoints that the instance has stored.
+    #[serde(rename = "mark_count")]
+    pub checkpoint_count: u64,
+    /// When it stored the last one, in Unix nanoseconds.
+    #[serde(rename = "marked_at_ns")]
+    pub checkpoint_at_ns: u64,
     /// When it learned that it may come from a snapshot.
     pub branched_at_ns: Option<u64>,
 }
 
 impl Lineage {
-    /// How often a cluster on Kubernetes stores a mark.
-    pub const MARK_INTERVAL: Duration = Duration::from_secs(60);
-    /// The same for a data directory. Only a clone of its machine's memory has its ID, and its disk may be an SD card.
-    pub const MARK_INTERVAL_IN_DIRECTORY: Duration = Duration::from_secs(3600);
+    /// How often a cluster on Kubernetes stores a checkpoint.
+    pub const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(60);
+    /// How often an agent with a data directory stores a checkpoint. Only a clone of its machine's memory has its ID, and its disk may be an SD card.
+    pub const CHECKPOINT_INTERVAL_IN_DIRECTORY: Duration = Duration::from_secs(3600);
 
     /// Where the agent stores it.
     pub fn path(data_dir: &Path) -> PathBuf {

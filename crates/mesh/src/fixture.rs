@@ -36,7 +36,7 @@ impl Mesh {
             bundle_serial: 1,
             evacuation: None,
             host_names: Default::default(),
-            tenure: crate::model::Tenure::Untracked,
+            holder_epoch: crate::model::HolderEpoch::Untracked,
         };
         let gateway = LocalGateway {
             name: "gateway-1".into(),

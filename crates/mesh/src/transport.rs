@@ -6,8 +6,8 @@ mod batching;
 mod choice;
 mod connection;
 mod flow;
-mod handover;
 mod inner_connection;
+mod lane_switch;
 mod loss;
 mod migration;
 mod nearness;
@@ -33,8 +33,8 @@ pub use connection::{
     pick_connection, stream_limit, window_share,
 };
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
-pub use handover::{Carrier, Handover, HandoverError, Mark, NextRead, Trailer};
-pub use inner_connection::{Backlog, BestPath, GatewayRank, Patience, Uploads};
+pub use inner_connection::{Backlog, BestPath, GatewayRank, StallTimeouts, Uploads};
+pub use lane_switch::{Carrier, LaneSwitch, LaneSwitchError, NextRead, SwitchOffset, Trailer};
 pub use loss::HeavyLoss;
 pub use migration::{ClaimOrder, Framing, LEAVE, Migration, ReadStep, TooManyFlows, WriteStep, time_until_parking};
 pub use nearness::{Nearness, PacketCounts};

@@ -38,7 +38,7 @@ pub(crate) fn view(revision: u64, hosts: impl IntoIterator<Item = (ServiceName, 
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let hosts = hosts.into_iter().collect();
     Arc::new(View { revision, mesh: Some(Arc::new(mesh)), hosts, ..View::default() })

@@ -31,7 +31,7 @@ use tokio_rustls::client::TlsStream;
 use super::{Edge, EdgeComponents};
 use crate::tests::world::{Trust, connect_hbone, own_address, service, west_view};
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A server's JSON: its hosts, its TLS, and what it answers for each of its hosts.
 fn server(hosts: &[&str], tls: Value, answer: &str) -> Value {
@@ -117,7 +117,7 @@ async fn accept_request(server: &TcpListener) -> (TcpStream, String) {
         }
         (stream, head)
     };
-    tokio::time::timeout(PATIENCE, accept).await.unwrap()
+    tokio::time::timeout(TEST_TIMEOUT, accept).await.unwrap()
 }
 
 /// A certificate authority outside the mesh.
@@ -224,7 +224,7 @@ async fn until<T>(mut done: impl FnMut() -> Option<T>) -> T {
             }
         }
     };
-    tokio::time::timeout(PATIENCE, waiting).await.unwrap()
+    tokio::time::timeout(TEST_TIMEOUT, waiting).await.unwrap()
 }
 
 /// Sends one request and reads to the end: the status line's code, `location` if there is one, and the body.
@@ -234,7 +234,7 @@ async fn ask(mut io: impl AsyncRead + AsyncWrite + Unpin, host: &str) -> Result<
     io.write_all(request.as_bytes()).await.map_err(failed)?;
     io.flush().await.map_err(failed)?;
     let mut answer = Vec::new();
-    tokio::time::timeout(PATIENCE, io.read_to_end(&mut answer))
+    tokio::time::timeout(TEST_TIMEOUT, io.read_to_end(&mut answer))
         .await
         .map_err(|late| late.to_string())?
         .map_err(failed)?;
@@ -318,7 +318,7 @@ async fn a_new_certificate_is_for_new_connections_and_a_listener_that_goes_lets_
             tokio::task::yield_now().await;
         }
     };
-    tokio::time::timeout(PATIENCE, refused).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, refused).await.unwrap();
     drop(new);
 }
 

@@ -18,7 +18,7 @@ use api::tunnel::{Accepted, Pod};
 use identity::PeerIdentity;
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
 use mesh::timers::HANDSHAKE_TIMEOUT;
-use mesh::transport::{EndpointCandidate, Handover, PacketCounts, Transport, TunnelMode, TunnelRequest};
+use mesh::transport::{EndpointCandidate, LaneSwitch, PacketCounts, Transport, TunnelMode, TunnelRequest};
 use proxy::io::copy::{CopyOutcome, Side, abort_tcp, copy_flow};
 use proxy::io::when_woken::when_woken;
 use proxy::overload::SHED;
@@ -169,7 +169,7 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
                 lost_packets,
                 splices,
                 instance: context.instance,
-                tenure: context.current_view().tenure().into(),
+                tenure: context.current_view().holder_epoch().into(),
                 link_rate: io.flows().link_rate().unwrap_or(0),
                 ..Accepted::default()
             };
@@ -333,7 +333,7 @@ async fn forward_flow(
     let too_slow = io.too_slow();
     let bytes = record.count_bytes(&context.metrics);
     bytes.from_tunnel.add(connected.sent);
-    let mut io = Laned::new(io, Handover::after(0, connected.sent as u64));
+    let mut io = Laned::new(io, LaneSwitch::after(0, connected.sent as u64));
     io.observe(record.measure_hop(&context.metrics, "gateway").of_tunnel(bytes.clone(), None));
     if let Some(offer) = offer {
         io.await_claim(offer);

@@ -12,7 +12,7 @@ use api::tunnel::{Accepted, Header, Reply};
 use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId, View};
-use mesh::transport::{Handover, RemotePods, TunnelMode};
+use mesh::transport::{LaneSwitch, RemotePods, TunnelMode};
 use proxy::hbone::{self, H2Io, H2Reader, Incoming, Responder};
 use proxy::io::copy::{Side, copy_flow};
 use proxy::io::when_woken::when_woken;
@@ -249,12 +249,12 @@ async fn forward(
     let too_slow = io.too_slow();
     let bytes = record.count_bytes(&context.metrics);
     bytes.to_tunnel.add(sent.len());
-    let mut client = Laned::new(H2Io::join(reader, writer), Handover::after(0, sent.len() as u64));
+    let mut client = Laned::new(H2Io::join(reader, writer), LaneSwitch::after(0, sent.len() as u64));
     if let Some(offer) = offer {
         client.observe(record.measure_hop(&context.metrics, "sidecar"));
         client.await_claim(offer);
     }
-    let mut io = Laned::new(io, Handover::after(sent.len() as u64, 0));
+    let mut io = Laned::new(io, LaneSwitch::after(sent.len() as u64, 0));
     io.observe(
         record.measure_hop(&context.metrics, "gateway").of_tunnel(bytes.clone(), Some(Arc::clone(connection.lanes()))),
     );

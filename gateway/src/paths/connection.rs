@@ -45,7 +45,7 @@ pub(super) enum Origin {
 #[derive(Debug)]
 pub(super) struct RemoteDialler {
     pub(super) is_proxied: bool,
-    pub(super) tenure: mesh::model::Tenure,
+    pub(super) holder_epoch: mesh::model::HolderEpoch,
     pub(super) instance: u64,
     /// It gets no answers from this gateway, so its heartbeats are no sign of health.
     pub(super) is_unheard: AtomicBool,
@@ -72,8 +72,8 @@ pub(super) struct PeerReport {
     pub(super) link_rate: u64,
     /// Differs after a restart; zero if it is unknown.
     pub(super) instance: u64,
-    /// See [`mesh::model::MeshInfo::tenure`].
-    pub(super) tenure: mesh::model::Tenure,
+    /// See [`mesh::model::MeshInfo::holder_epoch`].
+    pub(super) holder_epoch: mesh::model::HolderEpoch,
 }
 
 /// One live connection.
@@ -115,7 +115,9 @@ impl Connection {
         static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
         let EstablishedConnection { wire, flows, origin, .. } = established;
         let report = match &origin {
-            Origin::Reverse(it) => PeerReport { instance: it.instance, tenure: it.tenure, ..PeerReport::default() },
+            Origin::Reverse(it) => {
+                PeerReport { instance: it.instance, holder_epoch: it.holder_epoch, ..PeerReport::default() }
+            }
             Origin::Dialled | Origin::Relayed(_) => PeerReport::default(),
         };
         Self {
@@ -306,8 +308,8 @@ impl Connection {
     /// Opens a stream; it is not counted as a flow.
     pub(crate) async fn open(&self) -> Result<TunnelIo, String> {
         let opening = self.wire.open(&self.flows);
-        let patience = open_timeout(self.wire.transport(), self.flows.streams());
-        timeout(patience, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
+        let limit = open_timeout(self.wire.transport(), self.flows.streams());
+        timeout(limit, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
     }
 
     /// Counts one flow until the guard is dropped.

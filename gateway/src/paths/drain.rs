@@ -68,7 +68,8 @@ pub(super) async fn drain_connection(
 
 /// Resolves when the flows must end, because the connection leads to an instance that has lost its cluster's name.
 async fn until_fenced(context: &PathsContext, target: &Target, connection: &Arc<Connection>, is_gone: bool) {
-    let is_superseded = || is_gone && context.holders.is_superseded(&target.trust_domain, connection.report().tenure);
+    let is_superseded =
+        || is_gone && context.holders.is_superseded(&target.trust_domain, connection.report().holder_epoch);
     let mut ticks = interval(TICK);
     while !connection.is_displaced() {
         if is_superseded() {

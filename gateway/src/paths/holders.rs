@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use api::tunnel::ReverseHello;
-use mesh::model::{Tenure, TrustDomain};
+use mesh::model::{HolderEpoch, TrustDomain};
 use mesh::timers::HOLDER_WAIT;
 use mesh::transport::{Greeting, Rivals};
 
@@ -22,13 +22,13 @@ pub(crate) struct Holders {
 
 #[derive(Debug, Default)]
 struct State {
-    newest_tenures: BTreeMap<TrustDomain, Tenure>,
+    newest_epochs: BTreeMap<TrustDomain, HolderEpoch>,
     rivals: BTreeMap<GatewayName, Rivals>,
 }
 
 impl State {
-    fn newest_tenure(&self, cluster: &TrustDomain) -> Tenure {
-        self.newest_tenures.get(cluster).copied().unwrap_or_default()
+    fn newest_epoch(&self, cluster: &TrustDomain) -> HolderEpoch {
+        self.newest_epochs.get(cluster).copied().unwrap_or_default()
     }
 }
 
@@ -53,25 +53,25 @@ fn own_place() -> u64 {
 }
 
 impl Holders {
-    pub(super) fn observe(&self, cluster: &TrustDomain, tenure: Tenure) {
+    pub(super) fn observe(&self, cluster: &TrustDomain, holder_epoch: HolderEpoch) {
         let mut state = self.state();
-        let newest = state.newest_tenures.entry(cluster.clone()).or_default();
-        *newest = tenure.max(*newest);
+        let newest = state.newest_epochs.entry(cluster.clone()).or_default();
+        *newest = holder_epoch.max(*newest);
     }
 
-    /// Whether the name has gone to another instance than the one with this tenure.
-    pub(super) fn is_superseded(&self, cluster: &TrustDomain, tenure: Tenure) -> bool {
-        !tenure.is_untracked() && tenure < self.state().newest_tenure(cluster)
+    /// Whether the name has gone to another instance than the one with this holder epoch.
+    pub(super) fn is_superseded(&self, cluster: &TrustDomain, holder_epoch: HolderEpoch) -> bool {
+        !holder_epoch.is_untracked() && holder_epoch < self.state().newest_epoch(cluster)
     }
 
     /// Forgets the clusters that have left, whose names may be used again.
     pub(super) fn retain(&self, is_member: impl Fn(&TrustDomain) -> bool) {
-        self.state().newest_tenures.retain(|cluster, _| is_member(cluster));
+        self.state().newest_epochs.retain(|cluster, _| is_member(cluster));
     }
 
     pub(super) fn arrive(&self, cluster: &TrustDomain, hello: &ReverseHello) -> Candidate<'_> {
-        let greeting = Greeting { process: hello.instance, tenure: hello.tenure.into(), place: hello.place };
-        self.observe(cluster, greeting.tenure);
+        let greeting = Greeting { process: hello.instance, holder_epoch: hello.tenure.into(), place: hello.place };
+        self.observe(cluster, greeting.holder_epoch);
 
         let name = (cluster.clone(), hello.gateway.clone());
         self.state().rivals.entry(name.clone()).or_default().arrive(greeting, Instant::now());
@@ -86,7 +86,7 @@ impl Holders {
 impl Candidate<'_> {
     pub(super) fn try_choose(&self) -> bool {
         let mut state = self.holders.state();
-        let newest = state.newest_tenure(&self.name.0);
+        let newest = state.newest_epoch(&self.name.0);
         let settled_at = self.holders.started_at + HOLDER_WAIT;
         state
             .rivals

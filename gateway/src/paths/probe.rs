@@ -33,7 +33,7 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
                 packets,
                 link_rate: accepted.link_rate,
                 instance: accepted.instance,
-                tenure: accepted.tenure.into(),
+                holder_epoch: accepted.tenure.into(),
             });
             context.holders.observe(&target.trust_domain, accepted.tenure.into());
             connection.set_splicing(accepted.splices && context.splices_with(&target.cluster));

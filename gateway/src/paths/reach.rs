@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use api::traffic::{Reach, Reached};
-use mesh::model::Tenure;
+use mesh::model::HolderEpoch;
 
 use super::Paths;
 
@@ -21,8 +21,8 @@ impl Paths {
                     // A newcomer may be waiting, and the last probe of an idle connection can be minutes old.
                     connection.request_probe(Instant::now());
                 }
-                if let Tenure::Since(tenure) = connection.report().tenure {
-                    reached.entry(cluster.to_string()).or_default().add(tenure);
+                if let HolderEpoch::Since(holder_epoch) = connection.report().holder_epoch {
+                    reached.entry(cluster.to_string()).or_default().add(holder_epoch);
                 }
             }
         }

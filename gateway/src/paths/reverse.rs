@@ -87,7 +87,7 @@ impl Paths {
             key: (peer.id.trust_domain().clone(), hello.gateway, wire.transport()),
             dialler: Arc::new(RemoteDialler {
                 is_proxied: hello.is_proxied,
-                tenure: hello.tenure.into(),
+                holder_epoch: hello.tenure.into(),
                 instance: hello.instance,
                 is_unheard: false.into(),
                 is_displaced: false.into(),

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant, SystemTime};
 
 use api::tunnel::{Reply, reply};
 use identity::{Credentials, PeerPolicy};
-use mesh::transport::Handover;
+use mesh::transport::LaneSwitch;
 use proxy::hbone::{Connecting, H2Client, H2Io};
 use proxy::overload::{Cost, OverloadReport, Resource, Share, Shares};
 use proxy::transport::lane::{self, Lane, LaneToken, Laned};
@@ -76,7 +76,7 @@ impl Clusters {
     /// Opens a flow whose client connects its lane to `lane_address`, if there is one.
     async fn open(&self, lane_address: Option<SocketAddr>) -> Flow {
         let Connecting { io, answer } = open(&self.hbone, &request("reviews")).await;
-        let mut client = Laned::new(io, Handover::after(0, 0));
+        let mut client = Laned::new(io, LaneSwitch::after(0, 0));
         // The source gateway forwards these before it knows about lanes.
         client.write_all(b"early").await.unwrap();
         let Some(Reply { reply: Some(reply::Reply::Accepted(accepted)) }) =

@@ -8,7 +8,7 @@ use tokio::time::{sleep, timeout};
 
 use super::world::*;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The gateway of `east`, and two gateways of `west` that find their pods at these addresses.
 async fn gateways(trust: &Trust, backends: [SocketAddr; 2]) -> [Gateway; 3] {
@@ -42,7 +42,7 @@ async fn open_flows_until(trust: &Trust, east: &Gateway, expected: [&str; 2]) {
             sleep(Duration::from_millis(100)).await;
         }
     };
-    timeout(PATIENCE, opening).await.unwrap();
+    timeout(TEST_TIMEOUT, opening).await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -69,7 +69,7 @@ async fn a_gateway_whose_packets_are_dropped_is_avoided_although_no_client_waits
             sleep(Duration::from_millis(100)).await;
         }
     };
-    timeout(PATIENCE, impatient).await.unwrap();
+    timeout(TEST_TIMEOUT, impatient).await.unwrap();
     open_flows_until(&trust, &east, ["default/reviews", ""]).await;
 }
 

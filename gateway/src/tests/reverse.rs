@@ -17,7 +17,7 @@ use super::transports::{assert_echoes, flow, until_transport};
 use super::world::*;
 use crate::tunnel::tcp::Connector;
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Puts a cluster with one gateway into a view. Only `west` exports anything.
 pub(super) fn with_peer(mut view: View, name: &str, address: Option<SocketAddr>, peering: Peering) -> View {
@@ -40,13 +40,13 @@ pub(super) async fn outbound_only(name: &str, credentials: Credentials, view: Vi
 pub(super) async fn until(what: &str, holds: impl Fn() -> bool) {
     let begun = OwnTime::begin();
     while !holds() {
-        assert!(begun.elapsed() < PATIENCE, "not in time: {what}");
+        assert!(begun.elapsed() < TEST_TIMEOUT, "not in time: {what}");
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 
 pub(super) async fn assert_reset(io: &mut H2Io) {
-    tokio::time::timeout(PATIENCE, io.read(&mut [0])).await.expect("the flow ends").unwrap_err();
+    tokio::time::timeout(TEST_TIMEOUT, io.read(&mut [0])).await.expect("the flow ends").unwrap_err();
 }
 
 struct Central {
@@ -87,7 +87,7 @@ async fn the_dialler_falls_back_to_tcp_and_returns_to_quic() {
     assert_eq!(denial(hbone, &request("secret")).await.reason, "not-exported");
 
     middlebox.block_udp(false);
-    until_transport(east, Transport::Quic, PATIENCE).await;
+    until_transport(east, Transport::Quic, TEST_TIMEOUT).await;
     assert_echoes(&mut over_tcp, b"still open").await;
     drop(over_tcp);
     until("TCP is closed", || central.connections() == 1).await;
@@ -98,7 +98,7 @@ async fn the_dialler_falls_back_to_tcp_and_returns_to_quic() {
 
     // Heartbeats still arrive.
     middlebox.block_udp_answers();
-    until_transport(east, Transport::Tcp, PATIENCE).await;
+    until_transport(east, Transport::Tcp, TEST_TIMEOUT).await;
     let large = vec![7; 5_000_000];
     assert!(ask(hbone, &large).await.unwrap() == large);
 }
@@ -197,7 +197,7 @@ async fn the_stream_limit_of_a_site_rises_when_it_is_needed() {
     let hbone = connect_hbone(east.hbone(), &trust.web()).await.unwrap();
     let mut flows = Vec::new();
     for _ in 0..=crate::tunnel::quic::FIRST_STREAM_LIMIT {
-        flows.push(tokio::time::timeout(PATIENCE, flow(&hbone)).await.expect("a stream is available").0);
+        flows.push(tokio::time::timeout(TEST_TIMEOUT, flow(&hbone)).await.expect("a stream is available").0);
     }
     assert_echoes(&mut flows[0], b"still open").await;
 }

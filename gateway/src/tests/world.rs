@@ -108,7 +108,7 @@ pub(super) fn own(name: &str) -> Option<Arc<MeshInfo>> {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     }))
 }
 

@@ -63,20 +63,20 @@ impl Consensus {
                     NodeResponse::Done => {}
                     failure => return Some(failure),
                 },
-                ClaimDecision::Refused { standing, tenure, change } => {
+                ClaimDecision::Refused { standing, holder_epoch, change } => {
                     let outcome = match change {
                         Some(action) => self.propose_own(action).await?,
                         None => NodeResponse::Done,
                     };
                     let is_done = matches!(outcome, NodeResponse::Done);
-                    return Some(if is_done { NodeResponse::claimed(standing, tenure) } else { outcome });
+                    return Some(if is_done { NodeResponse::claimed(standing, holder_epoch) } else { outcome });
                 }
-                ClaimDecision::Held { tenure, new_mark } => {
-                    if let Some(action) = new_mark {
-                        // A slow or full disk must cost no lease. The next renewal brings the mark again.
+                ClaimDecision::Held { holder_epoch, new_checkpoint } => {
+                    if let Some(action) = new_checkpoint {
+                        // A slow or full disk must cost no lease. The next renewal brings the checkpoint again.
                         let _unrecorded = timeout(self.leases.check_interval(), self.propose_own(action)).await;
                     }
-                    return Some(NodeResponse::claimed(Standing::Serving, tenure));
+                    return Some(NodeResponse::claimed(Standing::Serving, holder_epoch));
                 }
             }
         }

@@ -51,12 +51,14 @@ impl Leases {
     pub(super) fn decide_claim(
         &self,
         leadership: Option<Vote>,
-        NameClaim { cluster, claim, mark, .. }: &NameClaim,
+        NameClaim { cluster, claim, checkpoint, .. }: &NameClaim,
         unix_ms: u64,
         replica: &Replica,
     ) -> Option<ClaimDecision> {
         self.with_clock(leadership, |clock, monotonic_ms| {
-            replica.read(|state| clock.decide_claim(state, cluster, claim, *mark, ClaimTime { monotonic_ms, unix_ms }))
+            replica.read(|state| {
+                clock.decide_claim(state, cluster, claim, *checkpoint, ClaimTime { monotonic_ms, unix_ms })
+            })
         })
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use hub_state::{Action, Claim, FeatureLevel, HistoryId, Mark, Outcome, Reach, Refusal, Retired, Standing};
+use hub_state::{Action, Checkpoint, Claim, FeatureLevel, HistoryId, Outcome, Reach, Refusal, Retired, Standing};
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
@@ -60,8 +60,8 @@ pub(crate) struct NameClaim {
     /// What its gateways reach.
     pub(crate) reach: Reach,
     pub(crate) retired_number: Retired<u64>,
-    /// The mark in its stored state.
-    pub(crate) mark: Mark,
+    /// The checkpoint in its stored state.
+    pub(crate) checkpoint: Checkpoint,
     pub(crate) retired_process: Retired<AgentProcess>,
 }
 
@@ -86,14 +86,14 @@ pub(crate) enum NodeResponse {
     /// The leader has no space to write.
     DiskFull(String),
     /// The response to `Claim`.
-    Claimed { standing: Standing, tenure: u64, retired: Retired<(bool, bool)> },
-    /// The response to a claim whose mark is behind.
+    Claimed { standing: Standing, holder_epoch: u64, retired: Retired<(bool, bool)> },
+    /// The response to a claim whose checkpoint is behind.
     Outdated,
 }
 
 impl NodeResponse {
-    pub(crate) fn claimed(standing: Standing, tenure: u64) -> Self {
-        Self::Claimed { standing, tenure, retired: Retired::default() }
+    pub(crate) fn claimed(standing: Standing, holder_epoch: u64) -> Self {
+        Self::Claimed { standing, holder_epoch, retired: Retired::default() }
     }
 }
 

@@ -98,7 +98,7 @@ impl Agent {
                     world.dice.pause(50..100).await;
                 }
             };
-            world.patiently("a write", write).await;
+            world.in_time("a write", write).await;
         }
     }
 

@@ -86,11 +86,11 @@ fn check_succession(earlier: &State, later: &State) {
 fn check_fences(earlier: &State, later: &State) {
     let twin = DUPLICATED.parse().unwrap();
     let [before, after] = [earlier, later].map(|state| state.instances(&twin));
-    assert!(before.tenure <= after.tenure, "a tenure fell");
-    if before.tenure < after.tenure {
+    assert!(before.holder_epoch <= after.holder_epoch, "a holder epoch fell");
+    if before.holder_epoch < after.holder_epoch {
         return;
     }
-    assert_eq!(before.holder, after.holder, "two holders have one tenure");
+    assert_eq!(before.holder, after.holder, "two holders have one epoch");
     for id in before.fenced.iter().map(|it| &it.instance.id) {
         assert!(!after.is_held_by(id) && after.fenced.iter().any(|it| it.instance.id == *id), "{id} lost its fence");
         let key = Key::Export(twin.clone(), format!("default/{id}").parse().unwrap());

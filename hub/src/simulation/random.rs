@@ -56,8 +56,8 @@ async fn story(world: &Arc<World>) -> Summary {
     world.heal();
     stop.cancel();
     drop(agents);
-    let operator = world.patiently("the operator", operator).await.unwrap();
-    world.patiently("a join", Agent::join(world, "south")).await.write(1).await;
+    let operator = world.in_time("the operator", operator).await.unwrap();
+    world.in_time("a join", Agent::join(world, "south")).await.write(1).await;
     world.list_present_members();
     world.until("all nodes to have everything", || world.has_converged()).await;
     let invariants = world.invariants();

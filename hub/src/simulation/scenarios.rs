@@ -21,7 +21,7 @@ const BEYOND_THE_LOG: usize = 25;
 /// Runs a story on a hub that node 1 leads and that one cluster has joined. It ends with a write that all nodes apply.
 fn scenario(setup: Setup, story: impl AsyncFnOnce(&Arc<World>, &mut Agent)) {
     simulate(1, setup, async |world| {
-        let mut east = world.patiently("a join", Agent::join(world, "east")).await;
+        let mut east = world.in_time("a join", Agent::join(world, "east")).await;
         world.until("a hub", || world.has_converged()).await;
         assert_eq!(world.leader(), Some(1));
         story(world, &mut east).await;
@@ -48,8 +48,8 @@ fn a_leader_whose_pending_write_a_snapshot_overtook_writes_again() {
         world.heal();
         world.until("the snapshot", || world.has_converged() && world.network.links().snapshots_installed > 0).await;
         let mut operator = Operator::new(world);
-        world.patiently("a removal", operator.remove(2)).await;
-        world.patiently("a removal", operator.remove(3)).await;
+        world.in_time("a removal", operator.remove(2)).await;
+        world.in_time("a removal", operator.remove(3)).await;
         east.write_at(1).await.unwrap();
     });
 }
@@ -67,8 +67,8 @@ fn an_emptied_node_does_not_help_to_undo_what_it_acknowledged() {
         world.start(1);
         world.until("the refusal", || world.exit(2).is_some_and(|why| why.contains("hubctl hub replace 2"))).await;
         let mut operator = Operator::new(world);
-        world.patiently("a removal", operator.remove(2)).await;
-        world.patiently("a new node", operator.add_voter()).await;
+        world.in_time("a removal", operator.remove(2)).await;
+        world.in_time("a new node", operator.add_voter()).await;
         let again = operator.try_change(1, 2, MemberChange::AddVoter(addresses_of(2))).await.unwrap_err();
         assert!(again.message().contains("IDs cannot be reused"), "{again}");
     });

@@ -20,7 +20,7 @@ use crate::timing::TimingConfig;
 
 pub(super) const LEASE_TTL: Duration = Duration::from_secs(4);
 /// Without faults, whatever is awaited comes within this simulated time.
-pub(super) const PATIENCE: Duration = Duration::from_secs(60);
+pub(super) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The hub that a simulation begins with.
 #[derive(Debug, Clone, Copy)]
@@ -240,12 +240,12 @@ impl World {
                 sleep(Duration::from_millis(20)).await;
             }
         };
-        self.patiently(what, wait).await;
+        self.in_time(what, wait).await;
     }
 
-    /// Fails if the work takes longer than [`PATIENCE`].
-    pub(super) async fn patiently<T>(&self, what: &str, work: impl Future<Output = T>) -> T {
-        timeout(PATIENCE, Box::pin(work)).await.unwrap_or_else(|_| {
+    /// Fails if the work takes longer than [`TEST_TIMEOUT`].
+    pub(super) async fn in_time<T>(&self, what: &str, work: impl Future<Output = T>) -> T {
+        timeout(TEST_TIMEOUT, Box::pin(work)).await.unwrap_or_else(|_| {
             let describe = |node: Arc<Consensus>| format!("{:?}\n{}\n", node.status(), *node.raft.metrics().borrow());
             let nodes: String = self.ids().into_iter().filter_map(|id| self.node(id)).map(describe).collect();
             panic!("waited in vain for {what}\n{nodes}")

@@ -11,7 +11,7 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotRespon
 use openraft::testing::log_id;
 
 use super::log_records::{Participation, encode};
-use super::rows::Checkpoint;
+use super::rows::RowsCheckpoint;
 use super::snapshot_file::{self, snapshot_of};
 use crate::peer::{Envelope, NodeRequest, NodeResponse, SnapshotHeader};
 use crate::raft_types::{Batch, Entry, HubNode, Membership, Snapshot, StoredMembership, TypeConfig, Vote};
@@ -54,7 +54,8 @@ fn snapshot(level: FeatureLevel) -> Snapshot {
 
 fn stored(level: FeatureLevel) -> Samples {
     let meta = snapshot(level).meta;
-    let checkpoint = Checkpoint { applied: meta.last_log_id, membership: meta.last_membership, ..Default::default() };
+    let checkpoint =
+        RowsCheckpoint { applied: meta.last_log_id, membership: meta.last_membership, ..Default::default() };
     let participation = Participation { admitted: true, among_new_nodes: false, witnessed: [2, 3].into() };
     let mut samples = vec![
         ("vote", encode(level, &vote())),
@@ -94,7 +95,7 @@ fn requests(level: FeatureLevel) -> Samples {
             claim: hub_state::Claim::default(),
             reach: hub_state::Reach::default(),
             retired_number: hub_state::Retired(1),
-            mark: hub_state::Mark { count: 2, at_ns: 3 },
+            checkpoint: hub_state::Checkpoint { count: 2, at_ns: 3 },
             retired_process: hub_state::Retired((4, true, 6, true, true, vec![5])),
         }));
         samples.push(("Forward", envelope.wrap(&claim)));
@@ -123,7 +124,7 @@ fn answers(level: FeatureLevel) -> Samples {
     if level >= FeatureLevel::MEMBER_CONTROLS {
         let answer = NodeResponse::Claimed {
             standing: hub_state::Standing::Fenced,
-            tenure: 5,
+            holder_epoch: 5,
             retired: hub_state::Retired((false, true)),
         };
         samples.extend([answer, NodeResponse::Outdated].map(|answer| ("to Forward", format::encode(level, &answer))));

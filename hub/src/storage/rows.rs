@@ -21,7 +21,7 @@ type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// The log position and the checksum of the rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Checkpoint {
+pub(super) struct RowsCheckpoint {
     pub(super) applied: Option<LogId>,
     pub(super) membership: StoredMembership,
     pub(super) fingerprint: Fingerprint,
@@ -48,7 +48,7 @@ impl RowStore {
     }
 
     /// Reads everything and checks it against the checkpoint. `None`: the store is new.
-    pub(super) fn load(&mut self) -> Result<Option<(Rows, Checkpoint)>, StoreError> {
+    pub(super) fn load(&mut self) -> Result<Option<(Rows, RowsCheckpoint)>, StoreError> {
         let rows = self.rows()?;
         let Some(checkpoint) = self.store.get(CHECKPOINT_KEY)? else {
             return match rows.is_empty() {
@@ -56,7 +56,7 @@ impl RowStore {
                 false => Err(StoreError::Damaged { what: "the applied state, which has no checkpoint,".to_owned() }),
             };
         };
-        let checkpoint: Checkpoint = format::decode(&checkpoint)
+        let checkpoint: RowsCheckpoint = format::decode(&checkpoint)
             .map_err(|_| StoreError::Damaged { what: "the checkpoint of the applied state".to_owned() })?;
         let mut fingerprint = Fingerprint::default();
         rows.iter().for_each(|(key, value)| fingerprint.add(key, value));
@@ -89,7 +89,7 @@ impl RowStore {
             batch.write.push((stored, value));
             self.commit_if_full(&mut batch)?;
         }
-        let checkpoint = Checkpoint { applied: entry.applied, membership: entry.membership, fingerprint };
+        let checkpoint = RowsCheckpoint { applied: entry.applied, membership: entry.membership, fingerprint };
         batch.put(CHECKPOINT_KEY, format::encode(entry.level, &checkpoint));
         self.store.commit(batch, Durability::Eventual)?;
         self.fingerprint = fingerprint;
@@ -114,7 +114,7 @@ impl RowStore {
         }
         batch.put(
             CHECKPOINT_KEY,
-            format::encode(state.feature_level(), &Checkpoint { applied, membership, fingerprint }),
+            format::encode(state.feature_level(), &RowsCheckpoint { applied, membership, fingerprint }),
         );
         self.store.commit(batch, Durability::Eventual)?;
         self.fingerprint = fingerprint;

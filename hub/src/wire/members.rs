@@ -1,7 +1,7 @@
 //! The scopes and instances of members.
 
 use api::hub as pb;
-use hub_state::{Claim, FencedInstance, Instance, Mark, MemberDetails, Reach, Reached, Retired, Standing};
+use hub_state::{Checkpoint, Claim, FencedInstance, Instance, MemberDetails, Reach, Reached, Retired, Standing};
 use mesh::CollectTree as _;
 use mesh::model::ClusterName;
 use mesh::model::Scope;
@@ -24,14 +24,14 @@ pub(crate) fn instance_id(id: &str) -> Result<String, Status> {
 
 pub(crate) fn claim(cluster: ClusterName, message: pb::InstanceClaim) -> Result<NameClaim, Status> {
     let reach = reach(&message);
-    let mark = Mark { count: message.mark_count, at_ns: message.marked_at_ns };
+    let checkpoint = Checkpoint { count: message.mark_count, at_ns: message.marked_at_ns };
 
     let instance = message.instance.unwrap_or_default();
     let claim = Claim {
         instance: Instance { id: instance_id(&instance.id)?, description: printable(&instance.description) },
         previous_id: printable(&message.previous_id),
         was_fenced: message.was_fenced,
-        tenure: message.held_since_ms,
+        holder_epoch: message.held_since_ms,
         shortfall: printable(&message.shortfall),
         is_late: message.is_late,
     };
@@ -40,7 +40,7 @@ pub(crate) fn claim(cluster: ClusterName, message: pb::InstanceClaim) -> Result<
         cluster,
         claim,
         reach,
-        mark,
+        checkpoint,
         retired_number: Retired::default(),
         retired_process: Retired::default(),
     })
@@ -48,7 +48,7 @@ pub(crate) fn claim(cluster: ClusterName, message: pb::InstanceClaim) -> Result<
 
 /// An invalid name is skipped, so that it costs no lease.
 fn reach(claim: &pb::InstanceClaim) -> Reach {
-    let reached = |it: &api::traffic::Reached| Reached { tenure: it.tenure, ..Reached::default() };
+    let reached = |it: &api::traffic::Reached| Reached { holder_epoch: it.tenure, ..Reached::default() };
     let members = claim.reached.iter().filter_map(|(name, it)| Some((name.parse().ok()?, reached(it))));
     Reach { agent: claim.agent, members: members.collect_tree() }
 }
@@ -61,9 +61,9 @@ fn printable(text: &str) -> String {
 /// The part of the response to a renewal that is about the instance.
 pub(crate) fn to_verdict(answer: &NodeResponse) -> pb::RenewLeaseResponse {
     match *answer {
-        NodeResponse::Claimed { standing, tenure, .. } => pb::RenewLeaseResponse {
+        NodeResponse::Claimed { standing, holder_epoch, .. } => pb::RenewLeaseResponse {
             standing: to_standing(standing).into(),
-            held_since_ms: tenure,
+            held_since_ms: holder_epoch,
             ..Default::default()
         },
         NodeResponse::Outdated => {

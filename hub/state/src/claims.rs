@@ -3,7 +3,7 @@
 use mesh::model::ClusterName;
 
 use crate::command::Action;
-use crate::instances::{Circumstances, Claim, Mark, Standing};
+use crate::instances::{Checkpoint, Circumstances, Claim, Standing};
 use crate::lease_clock::LeaseClock;
 use crate::retired::Retired;
 use crate::state::State;
@@ -13,7 +13,7 @@ use crate::state::State;
 pub struct ClaimTime {
     /// The clock of [`LeaseClock`]. It decides who is silent.
     pub monotonic_ms: u64,
-    /// It only numbers tenures, so it may jump.
+    /// It only numbers holder epochs, so it may jump.
     pub unix_ms: u64,
 }
 
@@ -28,17 +28,17 @@ pub enum ClaimDecision {
     Refused {
         /// Whether it waits or is fenced.
         standing: Standing,
-        /// The tenure of the holder.
-        tenure: u64,
+        /// The holder epoch of the holder.
+        holder_epoch: u64,
         /// What the leader commits before it answers.
         change: Option<Action>,
     },
     /// The claimant has the name, and its lease is renewed.
     Held {
-        /// Its tenure.
-        tenure: u64,
-        /// Records its new mark. The answer does not depend on that.
-        new_mark: Option<Action>,
+        /// Its holder epoch.
+        holder_epoch: u64,
+        /// Records its new checkpoint. The answer does not depend on that.
+        new_checkpoint: Option<Action>,
     },
 }
 
@@ -49,12 +49,12 @@ impl LeaseClock {
         state: &State,
         cluster: &ClusterName,
         claim: &Claim,
-        mark: Mark,
+        checkpoint: Checkpoint,
         now: ClaimTime,
     ) -> ClaimDecision {
         let instance = &claim.instance.id;
-        let recorded_mark = state.mark(cluster, instance);
-        if mark.is_behind(recorded_mark) {
+        let recorded_checkpoint = state.checkpoint(cluster, instance);
+        if checkpoint.is_behind(recorded_checkpoint) {
             return ClaimDecision::Outdated;
         }
 
@@ -69,7 +69,7 @@ impl LeaseClock {
 
         // Two agents of a copy may report different shortfalls. If each decided again, they would never finish.
         if standing != Standing::Serving {
-            return ClaimDecision::Refused { standing, tenure: after.tenure, change };
+            return ClaimDecision::Refused { standing, holder_epoch: after.holder_epoch, change };
         }
 
         self.handle_renewal(cluster, now.monotonic_ms);
@@ -78,12 +78,12 @@ impl LeaseClock {
             return ClaimDecision::Pending(action);
         }
 
-        let new_mark = (mark != recorded_mark).then(|| Action::NoteMark {
+        let new_checkpoint = (checkpoint != recorded_checkpoint).then(|| Action::NoteCheckpoint {
             cluster: cluster.clone(),
             instance: instance.clone(),
-            mark,
+            checkpoint,
             retired: Retired::default(),
         });
-        ClaimDecision::Held { tenure: after.tenure, new_mark }
+        ClaimDecision::Held { holder_epoch: after.holder_epoch, new_checkpoint }
     }
 }

@@ -7,7 +7,7 @@ use crate::authorize::Role;
 use crate::credential::IssuedCredential;
 use crate::drain::DrainOptions;
 use crate::feature_level::{FeatureLevel, HistoryId};
-use crate::instances::{Claim, HolderSign, Mark};
+use crate::instances::{Checkpoint, Claim, HolderSign};
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
@@ -206,14 +206,14 @@ pub enum Action {
         /// What the agent asks for.
         action: Box<Self>,
     },
-    /// The holder of a member's name has marked its state.
-    NoteMark {
+    /// The holder of a member's name has stored a checkpoint.
+    NoteCheckpoint {
         /// The member.
         cluster: ClusterName,
         /// The instance's id.
         instance: String,
         /// Ignored unless it is later than the known one.
-        mark: Mark,
+        checkpoint: Checkpoint,
         /// The start of the agent.
         retired: Retired<(u64, u64)>,
     },
@@ -282,7 +282,7 @@ impl Action {
             | Self::SetScope { .. }
             | Self::ClaimName { .. }
             | Self::NoteStoppedInstance { .. }
-            | Self::NoteMark { .. }
+            | Self::NoteCheckpoint { .. }
             | Self::DoubtScopes { .. }
             | Self::HandOver { .. }
             | Self::OfInstance { .. } => FeatureLevel::MEMBER_CONTROLS,
@@ -316,7 +316,7 @@ impl Action {
             Self::SetScope { .. } => "set-scope",
             Self::ClaimName { .. } => "claim-name",
             Self::NoteStoppedInstance { .. } => "note-stopped-instance",
-            Self::NoteMark { .. } => "note-mark",
+            Self::NoteCheckpoint { .. } => "note-mark",
             Self::DoubtScopes { .. } => "doubt-scopes",
             Self::HandOver { .. } => "hand-over",
             Self::ClaimPodRange { .. } => "claim-pod-range",

@@ -40,7 +40,7 @@ pub struct Instances {
     /// The only one that may write.
     pub holder: Option<Instance>,
     /// The fencing token: when the name last changed hands, in Unix milliseconds. It only grows.
-    pub tenure: u64,
+    pub holder_epoch: u64,
     /// The oldest first.
     pub fenced: Vec<FencedInstance>,
 }
@@ -54,8 +54,8 @@ pub struct Claim {
     pub previous_id: String,
     /// Whether that answer was [`Standing::Fenced`].
     pub was_fenced: bool,
-    /// [`Instances::tenure`] in that answer.
-    pub tenure: u64,
+    /// [`Instances::holder_epoch`] in that answer.
+    pub holder_epoch: u64,
     /// See [`FencedInstance::shortfall`].
     pub shortfall: String,
     /// It did not reach the hub at once, so the holder may have been cut off too.
@@ -64,14 +64,14 @@ pub struct Claim {
 
 /// What an instance writes into its stored state at intervals. A snapshot has the instance's id, but falls behind.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Mark {
+pub struct Checkpoint {
     /// Grows by one each time.
     pub count: u64,
     /// Differs between two instances that continue from the same count.
     pub at_ns: u64,
 }
 
-impl Mark {
+impl Checkpoint {
     /// Whether an agent with the same id has come further, or has reached this count first.
     pub fn is_behind(self, latest: Self) -> bool {
         self.count <= latest.count && self != latest
@@ -130,7 +130,7 @@ impl Instances {
     /// Answers a claim, and records what follows from it. ADR 42 has these rules as a table.
     pub fn claim(&mut self, claim: &Claim, circumstances: Circumstances) -> Standing {
         let Circumstances { is_lease_live, sign, now_ms, level } = circumstances;
-        if claim.tenure > self.tenure {
+        if claim.holder_epoch > self.holder_epoch {
             self.catch_up(claim, level);
         }
         if self.is_held_by(&claim.instance.id) {
@@ -149,8 +149,9 @@ impl Instances {
         };
 
         // Level 4 fences an earlier holder even if its successor is gone, and so also its restored snapshot.
-        let is_superseded =
-            level < FeatureLevel::RECOVERY && claim.previous_id == claim.instance.id && claim.tenure < self.tenure;
+        let is_superseded = level < FeatureLevel::RECOVERY
+            && claim.previous_id == claim.instance.id
+            && claim.holder_epoch < self.holder_epoch;
         if listed.is_some() || claim.was_fenced || is_superseded || (has_holder && sign == HolderSign::Heard) {
             self.fence(entry);
             return Standing::Fenced;
@@ -166,11 +167,11 @@ impl Instances {
             HolderSign::Heard | HolderSign::Unheard => {}
         }
 
-        self.succeed(claim.instance.clone(), now_ms.max(claim.tenure.saturating_add(1)));
+        self.succeed(claim.instance.clone(), now_ms.max(claim.holder_epoch.saturating_add(1)));
         Standing::Serving
     }
 
-    /// Learns from a claim with a later tenure what has happened since the backup from which the hub was restored.
+    /// Learns from a claim with a later holder epoch what has happened since the backup from which the hub was restored.
     fn catch_up(&mut self, claim: &Claim, level: FeatureLevel) {
         let is_listed_as_holder = self.is_held_by(&claim.instance.id);
         let has_served_since = !claim.was_fenced && claim.previous_id == claim.instance.id;
@@ -178,18 +179,18 @@ impl Instances {
         if is_listed_as_holder && claim.was_fenced {
             self.holder = None;
         } else if is_listed_as_holder {
-            self.tenure = claim.tenure;
+            self.holder_epoch = claim.holder_epoch;
         } else if has_served_since && level >= FeatureLevel::RECOVERY {
             // It may merely have rebooted. A holder that was replaced is fenced by its own claim.
-            self.succeed(claim.instance.clone(), claim.tenure);
+            self.succeed(claim.instance.clone(), claim.holder_epoch);
         } else if has_served_since {
-            self.hand_over(claim.instance.clone(), claim.tenure);
+            self.hand_over(claim.instance.clone(), claim.holder_epoch);
         }
     }
 
     /// The fence of the claimant, or of the instance whose stored state it has.
     fn lasting_fence(&self, claim: &Claim, level: FeatureLevel) -> Option<&FencedInstance> {
-        let is_lifted_since_backup = claim.tenure > self.tenure && !claim.was_fenced;
+        let is_lifted_since_backup = claim.holder_epoch > self.holder_epoch && !claim.was_fenced;
         if is_lifted_since_backup && level >= FeatureLevel::RECOVERY {
             return None;
         }
@@ -212,7 +213,7 @@ impl Instances {
     /// Gives the name to an instance, and fences its holder.
     pub(crate) fn hand_over(&mut self, to: Instance, now_ms: u64) {
         self.fenced.retain(|it| it.instance.id != to.id);
-        self.tenure = now_ms.max(self.tenure.saturating_add(1));
+        self.holder_epoch = now_ms.max(self.holder_epoch.saturating_add(1));
         if let Some(instance) = self.holder.replace(to) {
             self.fence(FencedInstance {
                 instance,

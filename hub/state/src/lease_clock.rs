@@ -38,8 +38,8 @@ pub struct Reach {
 /// The gateways of one instance that answer another member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reached {
-    /// [`Instances::tenure`], as they present it.
-    pub tenure: u64,
+    /// [`Instances::holder_epoch`], as they present it.
+    pub holder_epoch: u64,
     /// The numbers of their processes.
     pub retired: Retired<BTreeSet<u32>>,
 }
@@ -102,7 +102,7 @@ impl LeaseClock {
         // The last call before a crash may arrive after the first one of the restart.
         if holder.is_some_and(|it| it.last_ms > first_ms + self.ttl_ms / 3) {
             HolderSign::Heard
-        } else if let Some(witness) = self.witness(cluster, instances.tenure, now_ms) {
+        } else if let Some(witness) = self.witness(cluster, instances.holder_epoch, now_ms) {
             HolderSign::ReachedBy(witness.clone())
         } else if now_ms < awaited_since_ms + self.ttl_ms {
             HolderSign::Awaited
@@ -111,11 +111,11 @@ impl LeaseClock {
         }
     }
 
-    /// A member that reaches the gateways of the holder, which has this tenure.
-    fn witness(&self, cluster: &ClusterName, tenure: u64, now_ms: u64) -> Option<&ClusterName> {
+    /// A member that reaches the gateways of the holder, which has this holder epoch.
+    fn witness(&self, cluster: &ClusterName, holder_epoch: u64, now_ms: u64) -> Option<&ClusterName> {
         self.reaches.iter().find_map(|((witness, _), (reach, at_ms))| {
-            // The tenure is newer than the hub knows if the hub was restored from a backup.
-            let is_reached = reach.members.get(cluster).is_some_and(|it| it.tenure >= tenure);
+            // The holder epoch is newer than the hub knows if the hub was restored from a backup.
+            let is_reached = reach.members.get(cluster).is_some_and(|it| it.holder_epoch >= holder_epoch);
             (is_reached && now_ms <= at_ms + self.ttl_ms).then_some(witness)
         })
     }

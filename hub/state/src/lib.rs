@@ -65,7 +65,7 @@ pub use drain::{DrainOptions, DrainRecord};
 pub use feature_level::{FeatureLevel, HistoryId};
 pub use format::FormatError;
 pub use history::History;
-pub use instances::{Circumstances, Claim, FencedInstance, HolderSign, Instance, Instances, Mark, Standing};
+pub use instances::{Checkpoint, Circumstances, Claim, FencedInstance, HolderSign, Instance, Instances, Standing};
 pub use key::{Key, Kind};
 pub use lease::LeaseRecord;
 pub use lease_clock::{LeaseClock, Reach, Reached};

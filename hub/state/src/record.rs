@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::credential::Credential;
 use crate::feature_level::{FeatureLevel, HistoryId};
-use crate::instances::Mark;
+use crate::instances::Checkpoint;
 use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::resource::{ClusterRecord, SignedFact};
@@ -42,7 +42,7 @@ pub(crate) enum RecordKey {
     Ceiling(CredentialName),
     TokenScope(String),
     FormerScope(ClusterName),
-    Marks(ClusterName),
+    Checkpoints(ClusterName),
     Restrictions,
     Departures,
     SiteLimits(CredentialName),
@@ -87,8 +87,8 @@ pub(crate) enum Record {
     TokenScope { token_id: String, scope: Scope },
     /// The scope of a cluster that left, so that it cannot shed it by joining again.
     FormerScope { cluster: ClusterName, scope: ScopeRecord },
-    /// The latest marks of the instances that have held a member's name, by id and newest first.
-    Marks { cluster: ClusterName, marks: Vec<(String, Mark)>, retired: Retired<(u64, u64)> },
+    /// The latest checkpoints of the instances that have held a member's name, by id and newest first.
+    Checkpoints { cluster: ClusterName, checkpoints: Vec<(String, Checkpoint)>, retired: Retired<(u64, u64)> },
     /// How often a member with all rights has been restricted, and how often before the last restore.
     Restrictions { count: u64, inherited: u64 },
     /// The members that have left, the earliest first.
@@ -116,7 +116,7 @@ impl Record {
             Self::Ceiling { name, .. } => RecordKey::Ceiling(name.clone()),
             Self::TokenScope { token_id, .. } => RecordKey::TokenScope(token_id.clone()),
             Self::FormerScope { cluster, .. } => RecordKey::FormerScope(cluster.clone()),
-            Self::Marks { cluster, .. } => RecordKey::Marks(cluster.clone()),
+            Self::Checkpoints { cluster, .. } => RecordKey::Checkpoints(cluster.clone()),
             Self::Restrictions { .. } => RecordKey::Restrictions,
             Self::Departures(_) => RecordKey::Departures,
             Self::SiteLimits { name, .. } => RecordKey::SiteLimits(name.clone()),

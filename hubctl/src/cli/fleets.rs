@@ -71,8 +71,8 @@ pub(crate) enum FleetCommand {
     #[command(hide = true)]
     Finish {
         /// Timeout of each step, in seconds
-        #[arg(long)]
-        patience: u64,
+        #[arg(long = "patience")]
+        step_timeout: u64,
     },
     /// Route Service addresses to endpoints for pods without a sidecar, in netns mode
     #[command(hide = true)]

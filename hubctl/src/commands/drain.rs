@@ -26,7 +26,7 @@ use crate::context::Context;
 use crate::installation::{Cluster, Installation};
 use crate::output::{self, note};
 use forecast::Forecast;
-use times::PATIENCE;
+use times::ANSWER_TIMEOUT;
 
 /// How long an agent may take to answer.
 const AGENT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -77,8 +77,8 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
 
 /// A cluster that does not answer may be the reason for the evacuation, so it does not prevent one.
 async fn check_evacuation(context: &Context, cluster: &ClusterName, is_forced: bool) -> Result<()> {
-    let asking = async { forecast(context, &context.partial_installation().await?, cluster, PATIENCE).await };
-    let Ok(Ok(forecast)) = tokio::time::timeout(2 * PATIENCE, Box::pin(asking)).await else {
+    let asking = async { forecast(context, &context.partial_installation().await?, cluster, ANSWER_TIMEOUT).await };
+    let Ok(Ok(forecast)) = tokio::time::timeout(2 * ANSWER_TIMEOUT, Box::pin(asking)).await else {
         note(&format!("warning: cannot tell which services and policies depend on {cluster}; try --dry-run"));
         return Ok(());
     };
@@ -156,7 +156,7 @@ async fn forecast(
     timeout: Duration,
 ) -> Result<Forecast> {
     let route = GetDependence { cluster: cluster.to_string() };
-    let members = tokio::time::timeout(PATIENCE, async { super::mesh::members(&context.hub()?).await });
+    let members = tokio::time::timeout(ANSWER_TIMEOUT, async { super::mesh::members(&context.hub()?).await });
     let (answers, members) =
         tokio::join!(join_all(installation.clusters.iter().map(|it| ask(it, &route, timeout))), Box::pin(members));
     // Members that the command cannot reach may have callers too.

@@ -51,9 +51,9 @@ pub(super) async fn run(context: &Context, command: FleetCommand) -> Result<u8> 
         FleetCommand::Forward { workload, target, local } => {
             run::forward(&context.fleet()?, &workload, &target, local).await
         }
-        FleetCommand::Finish { patience } => {
+        FleetCommand::Finish { step_timeout } => {
             let progress = |step: &str| note(&format!("{}{step}", up::PROGRESS));
-            up::finish(&context.fleet()?, Duration::from_secs(patience), &progress).await?;
+            up::finish(&context.fleet()?, Duration::from_secs(step_timeout), &progress).await?;
             Ok(0)
         }
         FleetCommand::Wan(command) => wan::run(context, command),

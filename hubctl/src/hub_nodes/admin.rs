@@ -88,7 +88,7 @@ impl Admin {
 
     /// The members, confirmed by a quorum.
     pub(crate) async fn membership(&self) -> Result<Membership> {
-        let status = self.patient().linearizable_status().await?;
+        let status = self.client_for_changes().linearizable_status().await?;
         if status.feature_level == 0 {
             let message = format!("node {} runs a release that cannot change members safely", status.node_id);
             return Err(Hint::error(message, "upgrade all nodes of the hub first"));
@@ -114,7 +114,7 @@ impl Admin {
 
     /// Adds a node that need not run yet.
     pub(crate) async fn add_learner(&self, id: u64, node: &Node) -> Result<()> {
-        self.patient().add_member(AddMemberRequest { learner: true, ..request(id, node) }).await?;
+        self.client_for_changes().add_member(AddMemberRequest { learner: true, ..request(id, node) }).await?;
         note(&format!("node {id} is a learner"));
         self.membership().await.map(drop)
     }
@@ -163,7 +163,7 @@ impl Admin {
         if self.reaches_directly(&others) {
             self.hub.set_addresses(api_addresses(&others))?;
         }
-        self.patient().remove_member(id).await.with_context(|| format!("node {id} cannot be removed"))?;
+        self.client_for_changes().remove_member(id).await.with_context(|| format!("node {id} cannot be removed"))?;
         note(&format!("node {id} is removed"));
         self.follow(&others);
         Ok(())
@@ -174,7 +174,7 @@ impl Admin {
         Survey(addresses.into_iter().zip(answers).collect_tree())
     }
 
-    fn patient(&self) -> HubClient {
+    fn client_for_changes(&self) -> HubClient {
         self.hub.clone().with_deadline(CHANGE_TIMEOUT)
     }
 

@@ -109,13 +109,13 @@ impl ForwardedPort {
         };
         let stream = forwarded.take_stream(port).context("the port is not forwarded")?;
         let reason = forwarded.take_error(port).context("the port is not forwarded")?;
-        let (seen, patience) = match timeout(within, using(Box::new(stream))).await {
+        let (seen, reason_timeout) = match timeout(within, using(Box::new(stream))).await {
             Ok(Ok(value)) => return Ok(value),
             Ok(Err(error)) => (format!("{error:#}"), REASON_TIMEOUT),
             Err(_) => (silent, Duration::ZERO),
         };
         // The connection only ended; why, the kubelet says elsewhere, and only in words.
-        Err(match timeout(patience, reason).await {
+        Err(match timeout(reason_timeout, reason).await {
             Ok(Some(why)) if why.to_lowercase().contains("connection refused") => {
                 self.error(ForwardCause::Refused, last_cause(&why))
             }

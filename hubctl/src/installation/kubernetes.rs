@@ -269,6 +269,6 @@ pub(super) fn mesh_info(cluster: &Cluster) -> Result<MeshInfo> {
         bundle_serial: 0,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     })
 }

@@ -184,7 +184,7 @@ fn fleet_manifests(fleet: &Fleet, newer: Option<(&ClusterName, &[Manifest])>) ->
             bundle_serial: 0,
             evacuation: None,
             host_names: Default::default(),
-            tenure: mesh::model::Tenure::Untracked,
+            holder_epoch: mesh::model::HolderEpoch::Untracked,
         };
         let mut read = manifests::of_directory(mesh, &fleet.layout.manifests(cluster.name.as_str()), newer);
         add_clients(&mut read, cluster);

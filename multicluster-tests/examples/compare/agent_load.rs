@@ -28,7 +28,7 @@ const FLEET: &str = "{name: compare, mesh: demo, hub: {nodes: 1}, clusters: [{na
 const CLUSTER: Cluster = Cluster { services: 1000, namespaces: 1 };
 const SIDECARS: usize = 1000;
 /// The limit of every wait. The largest cluster needs minutes on a small machine.
-const PATIENCE: Duration = Duration::from_secs(600);
+const TEST_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// A name, and which service changes at the n-th time.
 type Case = (&'static str, fn(usize) -> Option<usize>);

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use admin_api::gateway::GetPaths;
 use fleet::plan::{ProcessKind, at, port};
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{Machine, Scenario, eventually, step, with_netns_fleet};
 use tokio::time::sleep;
 
@@ -104,7 +104,7 @@ async fn used_machine(scenario: &Scenario, name: &str) -> Machine {
     let local = scenario.unused_address(1, 9080).to_string();
     machine.hubctl(&["import", "api.default:9080", "--local", &local]).await.expect("imported");
     machine.hubctl(&["export", "again.default:80", "--local", &local, "--protocol=http"]).await.expect("exported");
-    eventually("a request passes both", PATIENCE, async || {
+    eventually("a request passes both", TEST_TIMEOUT, async || {
         let outcome = scenario.get_from("central/api", "http://again.default.svc.clusterset.local/", &[]).await;
         (outcome.status == 200).then_some(()).ok_or(outcome.body)
     })
@@ -129,7 +129,7 @@ async fn idle_sites(scenario: &Scenario, arguments: &Arguments) -> Table {
         step("the gateway is killed");
         scenario.ok(&["fleet", "kill", GATEWAY]).await;
         let restarted = Instant::now();
-        let gateway = [(GATEWAY.to_owned(), scenario.fleet.start(GATEWAY, PATIENCE).await.expect("it starts").pid)];
+        let gateway = [(GATEWAY.to_owned(), scenario.fleet.start(GATEWAY, TEST_TIMEOUT).await.expect("it starts").pid)];
         until_all_are_connected(admin).await;
         let reconnected = restarted.elapsed();
         // The connections over TCP that were dialled meanwhile close.
@@ -143,8 +143,8 @@ async fn idle_sites(scenario: &Scenario, arguments: &Arguments) -> Table {
 }
 
 async fn until_all_are_connected(admin: SocketAddr) {
-    eventually("every site is connected", PATIENCE * 3, async || {
-        let paths = fleet::http::get_document(admin, &GetPaths::default(), PATIENCE)
+    eventually("every site is connected", TEST_TIMEOUT * 3, async || {
+        let paths = fleet::http::get_document(admin, &GetPaths::default(), TEST_TIMEOUT)
             .await
             .map_err(|error| error.to_string())?;
         let usable = paths.iter().filter(|path| path.usable).count();

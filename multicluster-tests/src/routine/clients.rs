@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::manifests::port;
-use crate::application::PATIENCE;
+use crate::application::TEST_TIMEOUT;
 
 /// The pause between two calls of one client.
 const PAUSE: Duration = Duration::from_millis(80);
@@ -98,7 +98,7 @@ impl Clients {
         let (before, mut tallies) = (self.tallies.borrow().clone(), self.tallies.subscribe());
         let progress =
             tallies.wait_for(|all| all.iter().all(|(name, now)| now.calls >= before[name].calls + CALLS_PER_CHANGE));
-        let is_in_time = timeout(PATIENCE, progress).await.is_ok();
+        let is_in_time = timeout(TEST_TIMEOUT, progress).await.is_ok();
         let all = self.tallies.borrow().clone();
         let failed: Vec<_> = all.iter().filter(|(_, tally)| !tally.errors.is_empty()).collect();
         assert!(failed.is_empty(), "calls failed: {failed:#?}");
@@ -134,7 +134,7 @@ async fn send(call: &Call) -> Result<(), String> {
 async fn send_datagrams(proxy: SocketAddr, (host, port): (String, u16), report: impl Fn(Instant, Result<(), String>)) {
     let association = Association::new(proxy).await;
     // The first echo does not resume anything: it waits for the handshakes of all clients.
-    let mut limit = PATIENCE;
+    let mut limit = TEST_TIMEOUT;
     loop {
         let began = Instant::now();
         let echoed = async {

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use fleet::call::Call;
 use futures_util::SinkExt as _;
-use multicluster_tests::application::{Dial, PATIENCE, set_readiness};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, set_readiness};
 use multicluster_tests::incidents::INGRESS_TO_API;
 use multicluster_tests::{Scenario, call_once, eventually, step, texts};
 use serde_json::{Value, json};
@@ -58,9 +58,9 @@ fn ingress(scenario: &Scenario, cluster: &str, port: u16) -> SocketAddr {
 }
 
 async fn until_serving(scenario: &Scenario, cluster: &str, expected: u16) {
-    eventually(&format!("{cluster} answers {expected}"), PATIENCE, async || {
+    eventually(&format!("{cluster} answers {expected}"), TEST_TIMEOUT, async || {
         let (status, _) =
-            fleet::http::get(ingress(scenario, cluster, 15021), "/healthz/serving", PATIENCE).await.unwrap();
+            fleet::http::get(ingress(scenario, cluster, 15021), "/healthz/serving", TEST_TIMEOUT).await.unwrap();
         (status == expected).then_some(()).ok_or(status.to_string())
     })
     .await;
@@ -200,7 +200,7 @@ async fn the_dry_run_and_waiting_name_open_streams_and_a_cap() {
 
     step("all have ended");
     drop((socket, messages, response, client));
-    eventually("no stream is listed", PATIENCE, async || {
+    eventually("no stream is listed", TEST_TIMEOUT, async || {
         let open = scenario.json(&DRY_RUN).await["openStreams"].take();
         (open == json!([])).then_some(()).ok_or(open.to_string())
     })

@@ -4,7 +4,7 @@ mod canaries;
 mod sessions;
 
 use fleet::call::Call;
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{Scenario, eventually};
 
 /// A request for `app.test` at one of the ingress gateways of `east`.
@@ -22,7 +22,7 @@ async fn explain(scenario: &Scenario) -> String {
 
 /// Waits until the proxies of `east` have an export that `hubctl explain` describes with this text.
 async fn wait_for_export(scenario: &Scenario, text: &str) {
-    eventually(text, PATIENCE, async || {
+    eventually(text, TEST_TIMEOUT, async || {
         let explained = explain(scenario).await;
         explained.contains(text).then_some(()).ok_or(explained)
     })

@@ -1,11 +1,11 @@
 //! An agent that can write nothing still applies removals, says so, and stores them later.
 
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{REVIEWS, SMALL, Scenario, eventually, step};
 use rustix::process::Signal;
 
 async fn until_storage(scenario: &Scenario, verdict: &str) -> String {
-    eventually("check judges the storage", PATIENCE, async || {
+    eventually("check judges the storage", TEST_TIMEOUT, async || {
         let table = String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
         let row = table.lines().find(|row| row.starts_with(verdict) && row.contains("west: storage"));
         row.map(str::to_owned).ok_or(table.clone())
@@ -27,7 +27,7 @@ async fn a_removed_cluster_loses_access_to_one_whose_writes_fail() {
     step("east is removed against its will");
     scenario.fleet.signal("east/agent", Signal::KILL).await.unwrap();
     scenario.ok(&["cluster", "leave", "east", "--force"]).await;
-    eventually("east is rejected", PATIENCE, async || {
+    eventually("east is rejected", TEST_TIMEOUT, async || {
         let outcome = scenario.get_from("east/web", url, &[]).await;
         (outcome.status != 200).then_some(()).ok_or(outcome.body)
     })

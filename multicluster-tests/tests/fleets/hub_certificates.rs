@@ -12,7 +12,7 @@ use multicluster_tests::{Scenario, eventually, step};
 use rustix::process::Signal;
 use serde_json::Value;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 const DAY: Duration = Duration::from_secs(86_400);
 const FLEET: &str = "
 name: roots
@@ -77,7 +77,7 @@ impl Hub {
 
     /// Waits until `hub certificates` sees no problem, and nodes, agent and operator trust only the directory's root.
     async fn settled(&self) {
-        eventually("everybody has the root", PATIENCE, async || {
+        eventually("everybody has the root", TEST_TIMEOUT, async || {
             let output = self.scenario.hubctl(&["hub", "certificates", "-o", "json"]).await;
             let rows: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap_or_default();
             let trusting = rows.iter().filter(|row| row["trusts"] == Value::from([self.root()])).count();
@@ -117,7 +117,7 @@ async fn the_root_is_rotated_while_the_hub_takes_writes() {
     let error = scenario.fails(&hub.command("hub rotate-root --timeout 1s")).await;
     assert!(error.contains(&format!("join token {id}")), "{error}");
     scenario.ok(&["token", "revoke", id]).await;
-    eventually("the agent has stored both roots", PATIENCE, async || {
+    eventually("the agent has stored both roots", TEST_TIMEOUT, async || {
         let roots = MemberFile::load(&hub.agent_data()).unwrap().hub_bundle().unwrap().roots().len();
         if roots == 2 { Ok(()) } else { Err(format!("it has {roots}")) }
     })
@@ -158,8 +158,8 @@ async fn those_who_missed_a_forced_rotation_are_named_and_come_back() {
     scenario.ok(&hub.command("hub reissue --node 3")).await;
     hub.join("east", hub.agent_data()).await;
     let admin = std::net::SocketAddr::new(scenario.fleet.process("hub-3").unwrap().address.ip(), port::ADMIN);
-    eventually("node 3 has read its old files", PATIENCE, async || {
-        fleet::http::get(admin, "/healthz", PATIENCE).await.map_err(|error| error.to_string())
+    eventually("node 3 has read its old files", TEST_TIMEOUT, async || {
+        fleet::http::get(admin, "/healthz", TEST_TIMEOUT).await.map_err(|error| error.to_string())
     })
     .await;
     std::fs::remove_dir_all(scenario.path().join("hub-3/tls")).unwrap();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use multicluster_tests::application::{Dial, PATIENCE};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT};
 use multicluster_tests::{Machine, REVIEWS, SMALL, Scenario, check_latency, eventually, step};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -30,12 +30,12 @@ const ONLY_EAST: &str =
 
 async fn echo(stream: &mut TcpStream) -> Result<(), String> {
     stream.write_u64(7).await.map_err(|error| error.to_string())?;
-    assert_eq!(timeout(PATIENCE, stream.read_u64()).await.unwrap().map_err(|error| error.to_string())?, 7);
+    assert_eq!(timeout(TEST_TIMEOUT, stream.read_u64()).await.unwrap().map_err(|error| error.to_string())?, 7);
     Ok(())
 }
 
 async fn until_status(scenario: &Scenario, from: &str, url: &str, status: u16) {
-    eventually(&format!("{from} gets {status}"), PATIENCE, async || {
+    eventually(&format!("{from} gets {status}"), TEST_TIMEOUT, async || {
         let outcome = scenario.get_from(from, url, &[]).await;
         (outcome.status == status).then_some(()).ok_or(outcome.body)
     })
@@ -77,7 +77,7 @@ async fn sites_call_each_other_through_a_relay_that_agrees() {
 
     step("a revocation ends it");
     scenario.ok(&["trust", "revoke", "east/web"]).await;
-    timeout(PATIENCE, stream.read(&mut [0])).await.unwrap().unwrap_err();
+    timeout(TEST_TIMEOUT, stream.read(&mut [0])).await.unwrap().unwrap_err();
     scenario.ok(&["cluster", "leave", "west", "--force"]).await;
     // Its request for a relay is the last one, and is no service.
     scenario.ok(&["cluster", "leave", "east"]).await;
@@ -94,7 +94,7 @@ async fn a_machine_changes_one_service_at_a_time_and_outlives_crashes() {
         let mut stream = TcpStream::connect(local).await.map_err(|error| error.to_string())?;
         echo(&mut stream).await.map(|()| stream)
     };
-    let mut stream = eventually("the import works", PATIENCE, connect).await;
+    let mut stream = eventually("the import works", TEST_TIMEOUT, connect).await;
     machine.hubctl(&["export", "app.default:80", "--local", &server, "--protocol=http", "--to=east"]).await.unwrap();
     let url = "http://app.default.svc.clusterset.local/";
     until_status(&scenario, "east/web", url, 200).await;
@@ -114,14 +114,14 @@ async fn a_machine_changes_one_service_at_a_time_and_outlives_crashes() {
     }
     let policy = machine.directory.join("manifests/policy.yaml");
     std::fs::write(&policy, ONLY_EAST.replace("rules", "ruls")).unwrap();
-    eventually("the typo shows", PATIENCE, async || {
+    eventually("the typo shows", TEST_TIMEOUT, async || {
         machine.hubctl(&["status"]).await.err().filter(|it| it.contains("policy.yaml")).ok_or_else(String::new)
     })
     .await;
     let export = async |to| machine.hubctl(&["export", "app.default:80", to]).await;
     assert!(export("--to-all").await.unwrap_err().contains("nothing was changed"));
     let until_status_shows = async |text: &str| {
-        eventually(text, PATIENCE, async || {
+        eventually(text, TEST_TIMEOUT, async || {
             let status = machine.hubctl(&["status"]).await;
             status.as_ref().is_err_and(|it| it.contains(text)).then_some(()).ok_or(format!("{status:?}"))
         })
@@ -149,11 +149,13 @@ async fn a_machine_changes_one_service_at_a_time_and_outlives_crashes() {
     }
     until_status(&scenario, "east/web", url, 200).await;
     machine.kill();
-    eventually("its processes end", PATIENCE, async || TcpStream::connect(local).await.err().ok_or_else(String::new))
-        .await;
+    eventually("its processes end", TEST_TIMEOUT, async || {
+        TcpStream::connect(local).await.err().ok_or_else(String::new)
+    })
+    .await;
     machine.start(&["run"]);
-    eventually("all works", PATIENCE, async || machine.hubctl(&["status"]).await).await;
-    eventually("the import works", PATIENCE, connect).await;
+    eventually("all works", TEST_TIMEOUT, async || machine.hubctl(&["status"]).await).await;
+    eventually("the import works", TEST_TIMEOUT, connect).await;
 
     step("it leaves");
     machine.hubctl(&["leave"]).await.unwrap();

@@ -7,7 +7,7 @@ use multicluster_tests::{SMALL, Scenario, call_once, eventually, step};
 use rustix::process::Signal;
 use serde_json::{Value, json};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 const SERVER: &str = "west/reviews-1/sidecar";
 const POLICY: &str = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: no-admin}\n\
                       spec: {action: DENY, rules: [{to: [{operation: {ports: ['9080'], paths: [/admin]}}]}]}\n";
@@ -28,8 +28,8 @@ fn write_manifest(scenario: &Scenario, text: &str) {
 
 async fn agent_shows(scenario: &Scenario, cluster: &str, path: &str, wanted: &str) {
     let admin = at(scenario.fleet.cluster(cluster).unwrap().agent, port::ADMIN);
-    eventually(wanted, PATIENCE, async || {
-        let (_, body) = fleet::http::get(admin, path, PATIENCE).await.map_err(|error| error.to_string())?;
+    eventually(wanted, TEST_TIMEOUT, async || {
+        let (_, body) = fleet::http::get(admin, path, TEST_TIMEOUT).await.map_err(|error| error.to_string())?;
         let text = String::from_utf8_lossy(&body).into_owned();
         if text.contains(wanted) { Ok(()) } else { Err(text) }
     })
@@ -38,7 +38,7 @@ async fn agent_shows(scenario: &Scenario, cluster: &str, path: &str, wanted: &st
 
 /// Waits until `/` has the status; `/admin` is never served.
 async fn answers(scenario: &Scenario, status: u16) {
-    eventually("the statuses of / and /admin", PATIENCE, async || {
+    eventually("the statuses of / and /admin", TEST_TIMEOUT, async || {
         let found =
             [call_once(&scenario.call("9080/")).await.status, call_once(&scenario.call("9080/admin")).await.status];
         assert_ne!(found[1], 200);
@@ -50,7 +50,7 @@ async fn answers(scenario: &Scenario, status: u16) {
 async fn restart(scenario: &Scenario, process: &str, meanwhile: impl FnOnce()) {
     scenario.fleet.signal(process, Signal::KILL).await.unwrap();
     meanwhile();
-    scenario.fleet.start(process, PATIENCE).await.unwrap();
+    scenario.fleet.start(process, TEST_TIMEOUT).await.unwrap();
     for proxy in ["sidecar~default/reviews-1", "gateway~"] {
         agent_shows(scenario, "west", "/debug/clients", proxy).await;
     }
@@ -102,7 +102,7 @@ async fn a_policy_that_cannot_be_read_any_more_lets_nobody_in() {
 
 /// The message of `Ready`, once that has the status.
 async fn ready(scenario: &Scenario, service: &str, status: &str) -> String {
-    eventually(&format!("Ready of {service} is {status}"), PATIENCE, async || {
+    eventually(&format!("Ready of {service} is {status}"), TEST_TIMEOUT, async || {
         let rows = scenario.json(&["exports", "-o", "json"]).await;
         let row = rows.as_array().unwrap().iter().find(|row| row["service"] == service).ok_or("not listed")?;
         let ready = &row["conditions"][1];

@@ -7,7 +7,7 @@ use multicluster_tests::{KindScenario, REVIEWS, eventually, step};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 
-const PATIENCE: Duration = Duration::from_secs(90);
+const TEST_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Scrapes as Prometheus does: from a pod without a sidecar, at the port and path of each pod's annotations.
 pub(crate) async fn annotations_lead_to_metrics_under_strict_mtls(scenario: &KindScenario) {
@@ -52,7 +52,7 @@ pub(crate) async fn the_console_needs_only_the_api_servers(scenario: &KindScenar
     let mut dashboard = scenario.shell("exec hubctl dashboard --no-browser --port 0");
     let mut dashboard = dashboard.stdout(Stdio::piped()).kill_on_drop(true).spawn().expect("hubctl runs");
     let mut lines = BufReader::new(dashboard.stdout.take().expect("a pipe")).lines();
-    let line = tokio::time::timeout(PATIENCE, lines.next_line()).await.expect("a line in time");
+    let line = tokio::time::timeout(TEST_TIMEOUT, lines.next_line()).await.expect("a line in time");
     let line = line.expect("text").expect("the console's address");
     let url = line.split_whitespace().find(|word| word.starts_with("http://127.0.0.1:")).expect("a URL");
     let (origin, token) = url.split_once("/?token=").expect("a token");
@@ -65,7 +65,7 @@ pub(crate) async fn the_console_needs_only_the_api_servers(scenario: &KindScenar
         ("/api/services", "services", "/service", "default/reviews"),
         ("/api/pods", "pods", "/workload", "reviews"),
     ] {
-        eventually(path, PATIENCE, async || {
+        eventually(path, TEST_TIMEOUT, async || {
             let text = scenario.try_sh(&get(path)).await?;
             let document: Value = serde_json::from_str(&text).map_err(|error| format!("{error}: {text}"))?;
             let mut values = document[list].as_array().into_iter().flatten().filter_map(|row| row.pointer(field));

@@ -1,6 +1,6 @@
 //! Processes of two sites, their relay and a machine hang or die. Whenever that makes a call fail, `hubctl check` fails.
 
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{Machine, Scenario, eventually, routine, step};
 use rand::seq::SliceRandom;
 use rustix::process::{Pid, Signal, kill_process};
@@ -83,7 +83,7 @@ async fn check_reports_every_fault_that_makes_calls_fail() {
     faults.shuffle(&mut random);
     let mut harmful = 0;
     for (fault, _) in faults.into_iter().cycle().zip(0..rounds) {
-        eventually("the mesh is healthy", 3 * PATIENCE, async || {
+        eventually("the mesh is healthy", 3 * TEST_TIMEOUT, async || {
             let (passes, table) = check(scenario).await;
             (passes && calls_work(scenario).await).then_some(()).ok_or(table)
         })

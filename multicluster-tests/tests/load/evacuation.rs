@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use fleet::call::Call;
 use http::Method;
-use multicluster_tests::application::{Dial, PATIENCE, read_head};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, read_head};
 use multicluster_tests::incidents::{INGRESS_TO_API, offer};
 use multicluster_tests::{ExternalServer, Scenario, call_many, call_once, eventually, require_tool, step};
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ fn gateway(scenario: &Scenario, cluster: &str, port: u16) -> SocketAddr {
 }
 
 async fn until_served_by(call: &Call, cluster: &str) {
-    eventually(cluster, PATIENCE, async || {
+    eventually(cluster, TEST_TIMEOUT, async || {
         let outcome = call_once(call).await;
         (outcome.answer.whoami.cluster == cluster).then_some(()).ok_or(outcome.body)
     })
@@ -40,8 +40,8 @@ async fn until_served_by(call: &Call, cluster: &str) {
 }
 
 async fn until_health(scenario: &Scenario, path: &str, expected: u16) {
-    eventually(path, PATIENCE, async || {
-        let (status, _) = fleet::http::get(gateway(scenario, "east", 15021), path, PATIENCE).await.unwrap();
+    eventually(path, TEST_TIMEOUT, async || {
+        let (status, _) = fleet::http::get(gateway(scenario, "east", 15021), path, TEST_TIMEOUT).await.unwrap();
         (status == expected).then_some(()).ok_or(status.to_string())
     })
     .await;
@@ -147,7 +147,7 @@ async fn a_dry_run_names_what_fails_and_waiting_names_who_remains() {
         spec: {rules: [{from: [{source: {principals: [west.demo/*]}}]}]}}";
     scenario.apply("west", only_west).await;
     assert_eq!(scenario.get_from("east/web", API, &[]).await.answer.whoami.cluster, "east");
-    eventually("the denials are reported", PATIENCE, async || {
+    eventually("the denials are reported", TEST_TIMEOUT, async || {
         let output = scenario.hubctl(&[&wait[..], &["1s"]].concat()).await;
         let table = String::from_utf8_lossy(&output.stdout).into_owned();
         (!output.status.success() && table.contains("DENIED BY OTHER CLUSTERS")).then_some(()).ok_or(table)
@@ -179,11 +179,11 @@ async fn a_drill_ends_on_time_without_the_hub_although_the_agent_restarts() {
     let began = Instant::now();
     scenario.ok(&["drain", "east", "--all", "--over", "1s", "--for", "15s"]).await;
     let confirmed = Instant::now();
-    eventually("the ramp ends", PATIENCE, async || {
+    eventually("the ramp ends", TEST_TIMEOUT, async || {
         let share = fleet::http::get_json(
             (scenario.fleet.cluster("east").unwrap().agent, 15020).into(),
             "/debug/evacuation",
-            PATIENCE,
+            TEST_TIMEOUT,
         )
         .await
         .unwrap();
@@ -198,7 +198,7 @@ async fn a_drill_ends_on_time_without_the_hub_although_the_agent_restarts() {
     assert!(began.elapsed().as_secs() >= 15 && confirmed.elapsed().as_secs() < 18, "{:?}", began.elapsed());
     until_health(&scenario, "/healthz/serving", 200).await;
     scenario.ok(&["fleet", "start", "hub-1"]).await;
-    eventually("the hub forgets the drill", PATIENCE, async || {
+    eventually("the hub forgets the drill", TEST_TIMEOUT, async || {
         let table = scenario.ok(&["clusters"]).await;
         (!table.contains("evacuated")).then_some(()).ok_or(table)
     })

@@ -20,7 +20,7 @@ const MEMBERS: usize = 15;
 const WARM_ROUNDS: usize = 3;
 const PROCESSES: [&str; 7] =
     ["hub-1", "west/agent", "east/agent", "west/gateway-1", "east/gateway-1", "east/web-1/sidecar", "east/dns"];
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What a process may keep for the fragments of its heap, in bytes.
 const SLACK: u64 = 8 << 20;
@@ -55,7 +55,7 @@ async fn deleted_exports_and_members_leave_little_in_any_process() {
             None => Ok(after),
         }
     };
-    let after = eventually("no process keeps more than it may", PATIENCE, is_within_bounds).await;
+    let after = eventually("no process keeps more than it may", TEST_TIMEOUT, is_within_bounds).await;
 
     for process in PROCESSES {
         println!("{process}: {} MiB before, {} MiB after", before[process] >> 20, after[process] >> 20);
@@ -86,7 +86,7 @@ async fn come_and_go(scenario: &Scenario, round: usize) {
             200 => Ok(()),
             status => Err(format!("status {status}")),
         };
-        eventually("a preview answers", PATIENCE, is_answered).await;
+        eventually("a preview answers", TEST_TIMEOUT, is_answered).await;
     }
 
     let join_and_leave = async |number: usize| {
@@ -120,13 +120,13 @@ fn exports(round: usize) -> Vec<Value> {
 async fn until_imported(scenario: &Scenario, expected: usize) {
     let admin = SocketAddr::new(scenario.fleet.process("east/agent").unwrap().address.ip(), fleet::plan::port::ADMIN);
     let has_arrived = async || {
-        let imports = fleet::http::get_document(admin, &GetImports, PATIENCE).await.map_err(|it| it.to_string())?;
+        let imports = fleet::http::get_document(admin, &GetImports, TEST_TIMEOUT).await.map_err(|it| it.to_string())?;
         let exports = imports.clusters.iter().flat_map(|cluster| &cluster.exports);
         let count = exports.filter(|it| it.present && it.service.starts_with("default/preview-")).count();
         if count == expected { Ok(()) } else { Err(format!("{count} are imported")) }
     };
 
-    eventually("east follows west's exports", PATIENCE, has_arrived).await;
+    eventually("east follows west's exports", TEST_TIMEOUT, has_arrived).await;
     scenario.wait_until_acknowledged("east").await;
 }
 

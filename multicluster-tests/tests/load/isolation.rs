@@ -16,7 +16,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, read_head, replace_application};
 
 const STALLED_UPLOADS: usize = 48;
 const UNREAD_RESPONSES: usize = 48;
@@ -164,7 +164,7 @@ impl Http2Client {
     async fn begin(&self, path: &str, has_body: bool, count: usize) -> Vec<(h2::RecvStream, h2::SendStream<Bytes>)> {
         let one = async |_| {
             let (response, request) = self.open(path, has_body);
-            let mut response = timeout(PATIENCE * 2, response).await.unwrap().unwrap();
+            let mut response = timeout(TEST_TIMEOUT * 2, response).await.unwrap().unwrap();
             assert_eq!(response.status(), 200, "{path}: {:?}", response.body_mut().data().await);
             (response.into_body(), request)
         };
@@ -266,7 +266,7 @@ async fn behave(target: &Target, rounds: &AtomicUsize, stop: &CancellationToken)
                 assert_eq!(echo.read_u8().await.unwrap(), 7);
             }
         };
-        let is_in_time = timeout(PATIENCE, round).await.is_ok();
+        let is_in_time = timeout(TEST_TIMEOUT, round).await.is_ok();
         let sockets = || std::fs::read_to_string("/proc/net/sockstat").unwrap();
         assert!(is_in_time, "the well-behaved client is stalled at {awaited}; the kernel has:\n{}", sockets());
         rounds.fetch_add(1, Ordering::Relaxed);
@@ -292,7 +292,7 @@ async fn check(pod: &str, client: &str, lanes: &[&str], target: impl FnOnce(&Sce
     let more_rounds = async || {
         let goal = rounds.load(Ordering::Relaxed) + 10;
         let is_reached = async || (rounds.load(Ordering::Relaxed) >= goal).then_some(()).ok_or_else(String::new);
-        eventually("the well-behaved client goes on", PATIENCE * 2, is_reached).await;
+        eventually("the well-behaved client goes on", TEST_TIMEOUT * 2, is_reached).await;
     };
     let misbehaving = async {
         more_rounds().await;

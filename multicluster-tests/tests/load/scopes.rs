@@ -1,7 +1,7 @@
 //! Random scopes and exports on a fleet. Calls and `hubctl explain` must agree with a model that shares no code with it.
 
 use futures_util::future::join_all;
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::routine::seeded;
 use multicluster_tests::{Scenario, eventually};
 use rand::rngs::StdRng;
@@ -115,7 +115,7 @@ async fn random_scopes_agree_with_the_model_and_with_explain() {
             agrees.then_some(()).ok_or_else(|| format!("{caller:?} to {server:?}: {outcome:?}\n{rights:?}"))
         };
         let all_agree = async || join_all(pairs.iter().map(compare)).await.into_iter().collect::<Result<(), _>>();
-        eventually(&format!("round {round} agrees with the model"), PATIENCE, all_agree).await;
+        eventually(&format!("round {round} agrees with the model"), TEST_TIMEOUT, all_agree).await;
         for is_allowed in [false, true] {
             let alike = Vec::from_iter(pairs.iter().filter(|it| may_call(&rights, it.0, it.1) == is_allowed));
             counts[usize::from(is_allowed)] += alike.len();

@@ -8,7 +8,7 @@ use multicluster_tests::{check_latency, eventually, metric, require_tool, step};
 use tokio::time::sleep;
 
 /// A wait for grants that a busy machine does not exceed.
-const PATIENT: &str = "timeout: 10s";
+const LONG_TIMEOUT: &str = "timeout: 10s";
 /// An hour, so that no token is added during a slow run.
 const SMALL: &str = "scope: cluster, requests: 10, per: 1h, timeout: 10s";
 const RUN: Duration = Duration::from_secs(6);
@@ -27,13 +27,13 @@ async fn limits_hold_for_three_and_ten_replicas_and_while_scaling() {
         quotas.limit(&small, SMALL).await;
         assert_eq!(quotas.burst(&small, sizes[0]).await, 10);
         assert_eq!(quotas.burst("small-0", sizes[0]).await, 0, "new replicas bring no tokens");
-        quotas.limit(&large, &format!("{LARGE}, {PATIENT}")).await;
+        quotas.limit(&large, &format!("{LARGE}, {LONG_TIMEOUT}")).await;
         let scale = async { tokio::join!(sleep(RUN), quotas.scale(sizes[sizes.len() / 2])) };
         let records = quotas.offer(&large, 1, 800, scale).await;
         assert_eq!(admitted(&records), records.len());
         quotas.scale(sizes[0]).await;
         let overloaded = format!("over-{index}");
-        quotas.limit(&overloaded, &format!("{LARGE}, {PATIENT}")).await;
+        quotas.limit(&overloaded, &format!("{LARGE}, {LONG_TIMEOUT}")).await;
         let runs = Vec::from_iter(sizes.iter().copied().cycle().take(OVERLOAD_RUNS));
         let ratio = quotas.overload(&overloaded, &runs, RUN).await;
         step(&format!("admitted {ratio:.4} of an exact bucket's requests"));

@@ -11,7 +11,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto::Builder;
-use multicluster_tests::application::{PATIENCE, replace_application};
+use multicluster_tests::application::{TEST_TIMEOUT, replace_application};
 use multicluster_tests::{Scenario, call_once, eventually};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
@@ -153,7 +153,7 @@ async fn shares(scenario: &Scenario, incident: Incident, round: usize) -> [f64; 
     for (cluster, caller) in [("west", "west/web"), ("east", "east/web")] {
         scenario.apply(cluster, &incident.manifests(round)).await;
         let call = Incident { sickness: "is-well", ..incident }.call(scenario, caller);
-        eventually("the service answers", PATIENCE, async || {
+        eventually("the service answers", TEST_TIMEOUT, async || {
             let body = call_once(&call).await.body;
             (body == ANSWER).then_some(()).ok_or(body)
         })

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use fleet::call::{Call, CallProtocol};
 use http::Method;
-use multicluster_tests::application::{PATIENCE, replace_application, set_readiness};
+use multicluster_tests::application::{TEST_TIMEOUT, replace_application, set_readiness};
 use multicluster_tests::incidents::{Condition, INGRESS_TO_API, Percent, Pods, offer, on_load};
 use multicluster_tests::{Scenario, call_many, call_once, eventually, step};
 
@@ -50,7 +50,7 @@ async fn calm_fleet() -> (Scenario, Pods, [Call; 3]) {
 
 async fn metrics(scenario: &Scenario, pod: &str) -> String {
     let admin = (scenario.fleet.pod(pod).unwrap().1.ip, 15020).into();
-    String::from_utf8_lossy(&fleet::http::get(admin, "/metrics", PATIENCE).await.unwrap().1).into_owned()
+    String::from_utf8_lossy(&fleet::http::get(admin, "/metrics", TEST_TIMEOUT).await.unwrap().1).into_owned()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -157,7 +157,7 @@ async fn a_cluster_that_returns_warms_up() {
     let call = scenario.call_from("east/web", URL);
     for (readiness, cluster) in [(Some(true), "east"), (None, "west"), (Some(true), "east")] {
         set_readiness(&scenario, "east/api-1", readiness).await;
-        eventually(cluster, PATIENCE, async || {
+        eventually(cluster, TEST_TIMEOUT, async || {
             let answered = call_once(&call).await.answer.whoami.cluster;
             (answered == cluster).then_some(()).ok_or(answered)
         })
@@ -178,7 +178,7 @@ async fn a_weight_or_an_evacuation_does_not_feed_a_cluster_that_serves_nothing()
     let call = [Call { timeout: Duration::from_secs(2), ..scenario.call_from("east/web", URL) }];
     let west_serves = async || {
         west.set(Condition::Well);
-        eventually("west gets requests", PATIENCE, async || {
+        eventually("west gets requests", TEST_TIMEOUT, async || {
             let outcome = call_once(&call[0]).await;
             (outcome.header("x-cluster") == "west").then_some(()).ok_or(outcome.body)
         })

@@ -15,7 +15,7 @@ use crate::program;
 use crate::prometheus::Prometheus;
 
 const ALERT_TESTS: &str = include_str!("alert-tests.yaml");
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Retries, and a collector that does not exist. Some metrics have no series without them.
 const FAULTS: &str = "
@@ -191,7 +191,7 @@ async fn send_failing_requests(scenario: &Scenario) {
 
 /// Requires a series with a finite value and with these labels.
 async fn assert_data(prometheus: &Prometheus, query: &str, labels: &[&str]) {
-    eventually(&format!("{query} has data with the labels {labels:?}"), PATIENCE, async || {
+    eventually(&format!("{query} has data with the labels {labels:?}"), TEST_TIMEOUT, async || {
         let samples = prometheus.query(query).await;
         let mut finite = samples.iter().filter(|sample| sample.value.is_finite());
         let found = finite.any(|sample| labels.iter().all(|label| sample.labels.contains_key(*label)));
@@ -260,7 +260,7 @@ async fn check_alerts(prometheus: &Prometheus) {
             "IsthmusHubDiskLow" | "IsthmusLinkPacketLoss" => continue,
             _ => false,
         };
-        eventually(&format!("the condition of {name} is {expected}"), PATIENCE, async || {
+        eventually(&format!("the condition of {name} is {expected}"), TEST_TIMEOUT, async || {
             let samples = prometheus.query(query).await;
             if samples.is_empty() == expected { Err(format!("{samples:?}")) } else { Ok(()) }
         })

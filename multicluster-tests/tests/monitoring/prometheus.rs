@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::program;
 
 /// How long a scrape of all targets, or a query, may take on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TEST_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A running Prometheus. Dropping it ends it.
 pub(crate) struct Prometheus {
@@ -62,7 +62,7 @@ impl Prometheus {
     pub(crate) async fn scrape(&self) {
         let now = SystemTime::UNIX_EPOCH.elapsed().expect("a time after 1970").as_secs_f64();
         let scraped = format!("up == 1 and timestamp(up) > {now}");
-        eventually("Prometheus has scraped every process", PATIENCE, async || {
+        eventually("Prometheus has scraped every process", TEST_TIMEOUT, async || {
             if self.try_query(&scraped).await?.len() == self.targets {
                 return Ok(());
             }
@@ -98,7 +98,8 @@ impl Prometheus {
     /// The `data` of a response of Prometheus's HTTP API, such as `query` or `rules`.
     pub(crate) async fn api(&self, route: &str, parameters: &[(&str, &str)]) -> Result<Value, String> {
         let parameters = url::form_urlencoded::Serializer::new(String::new()).extend_pairs(parameters).finish();
-        let response = fleet::http::get_json(self.address, &format!("/api/v1/{route}?{parameters}"), PATIENCE).await;
+        let response =
+            fleet::http::get_json(self.address, &format!("/api/v1/{route}?{parameters}"), TEST_TIMEOUT).await;
         Ok(response.map_err(|error| error.to_string())?["data"].take())
     }
 }

@@ -1,6 +1,6 @@
 //! Access logs in a real OpenTelemetry Collector (`envoyOtelAls`).
 
-use multicluster_tests::application::{PATIENCE, replace_application};
+use multicluster_tests::application::{TEST_TIMEOUT, replace_application};
 use multicluster_tests::{ExternalServer, Scenario, eventually};
 use serde_json::json;
 
@@ -69,7 +69,7 @@ async fn access_logs_arrive_in_a_collector_over_grpc_and_http() {
 
     let parent = format!("traceparent: 00-{TRACE}-b7ad6b7169203331-00");
     scenario.get_from("east/web", "http://books:9080/status/404", &[&parent]).await;
-    let log = eventually("two log records", PATIENCE, async || {
+    let log = eventually("two log records", TEST_TIMEOUT, async || {
         let log = collector.log();
         if log.matches(&format!("Trace ID: {TRACE}")).count() == 2 { Ok(log) } else { Err(log + &scenario.logs()) }
     })

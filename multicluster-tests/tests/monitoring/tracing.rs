@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use fleet::call::Call;
-use multicluster_tests::application::{PATIENCE, read_head, replace_application};
+use multicluster_tests::application::{TEST_TIMEOUT, read_head, replace_application};
 use multicluster_tests::{ExternalServer, Scenario, call_once, eventually, step};
 use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt;
@@ -122,7 +122,7 @@ async fn a_trace_through_two_clusters_arrives_complete() {
             scenario.apply(cluster, &telemetry.to_string()).await;
         }
         let trace = send_request(&scenario, &front).await;
-        let spans = eventually(&format!("{SPANS} spans of {trace}"), PATIENCE, async || {
+        let spans = eventually(&format!("{SPANS} spans of {trace}"), TEST_TIMEOUT, async || {
             let mut spans = if provider == "zipkin" {
                 spans_in_jaeger(query, &trace).await?
             } else {
@@ -152,7 +152,8 @@ async fn send_request(scenario: &Scenario, front: &TcpListener) -> String {
         stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").await.expect("sent");
         onward
     };
-    let both = tokio::time::timeout(PATIENCE, Box::pin(async { tokio::join!(call_once(&call), application) })).await;
+    let both =
+        tokio::time::timeout(TEST_TIMEOUT, Box::pin(async { tokio::join!(call_once(&call), application) })).await;
     let (outer, onward) = both.unwrap_or_else(|_| panic!("no response\n{}", scenario.logs()));
     assert_eq!((outer.status, onward.status), (200, 200), "{outer:?} {onward:?}");
     let w3c = onward.request_header("traceparent").split('-').nth(1);
@@ -271,7 +272,7 @@ async fn start_jaeger(scenario: &Scenario, zipkin: SocketAddr) -> (ExternalServe
 
 /// A trace from the API that Jaeger's UI uses.
 async fn spans_in_jaeger(query: SocketAddr, trace: &str) -> Result<Vec<Span>, String> {
-    let response = fleet::http::get_json(query, &format!("/api/traces/{trace}"), PATIENCE).await;
+    let response = fleet::http::get_json(query, &format!("/api/traces/{trace}"), TEST_TIMEOUT).await;
     let found = response.map_err(|error| error.to_string())?["data"][0].take();
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let span = |span: &Value| {

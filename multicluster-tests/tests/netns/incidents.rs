@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use fleet::call::Call;
-use multicluster_tests::application::{PATIENCE, listen};
+use multicluster_tests::application::{TEST_TIMEOUT, listen};
 use multicluster_tests::incidents::Condition::{self, Answering, Hanging, Slow, Waiting, Well};
 use multicluster_tests::incidents::{Percent, Pods, SECOND_PATH, offer, on_load};
 use multicluster_tests::{NamespaceRuntime, Scenario, call_once, eventually, with_netns_fleet};
@@ -82,7 +82,7 @@ async fn meet(scenario: &Scenario, url: String, incident: &Incident, [east, west
     let call = |path| Call { timeout: incident.timeout, ..scenario.call_from("east/web", &format!("{url}{path}")) };
     let calls = ["/", "/", "/", SECOND_PATH].map(call);
     east.set(incident.before);
-    eventually("east answers", PATIENCE, async || {
+    eventually("east answers", TEST_TIMEOUT, async || {
         let outcome = call_once(&calls[0]).await;
         (outcome.status == 200).then_some(()).ok_or(outcome.body)
     })

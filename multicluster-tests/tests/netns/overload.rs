@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use fleet::plan::{at, port};
 use futures_util::future::join_all;
-use multicluster_tests::application::{Dial, PATIENCE};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT};
 use multicluster_tests::{Scenario, eventually, metric, require_netns, step};
 use tokio_util::sync::CancellationToken;
 
@@ -77,7 +77,7 @@ fn admin(scenario: &Scenario, process: &str) -> SocketAddr {
 
 /// The sum of all series of a metric.
 async fn total(admin: SocketAddr, name: &str) -> u64 {
-    let (_, page) = fleet::http::get(admin, "/metrics", PATIENCE).await.unwrap();
+    let (_, page) = fleet::http::get(admin, "/metrics", TEST_TIMEOUT).await.unwrap();
     let value = |line: &str| line.strip_prefix(name)?.rsplit(' ').next()?.parse::<u64>().ok();
     String::from_utf8_lossy(&page).lines().filter_map(value).sum()
 }
@@ -114,7 +114,7 @@ async fn check_limit(mebibytes: u64) {
     let of_bank = |host: &str| Neighbour::workload(scenario.proxy("east/web"), host);
     let neighbours = [of_bank(NEAR), of_bank(FAR), Neighbour::visitor(edge, "near"), Neighbour::visitor(edge, "far")];
     for neighbour in &neighbours {
-        eventually("the restarted proxies serve", PATIENCE, async || neighbour.call().await).await;
+        eventually("the restarted proxies serve", TEST_TIMEOUT, async || neighbour.call().await).await;
     }
     let rounds = AtomicUsize::new(0);
     let stop = CancellationToken::new();
@@ -131,7 +131,7 @@ async fn check_limit(mebibytes: u64) {
         let flows = Box::pin(misbehave(&scenario, edge)).await;
         let goal = rounds.load(Ordering::Relaxed) + 50;
         let is_reached = async || (rounds.load(Ordering::Relaxed) >= goal).then_some(()).ok_or_else(String::new);
-        eventually("the well-behaved clients continue", PATIENCE * 2, is_reached).await;
+        eventually("the well-behaved clients continue", TEST_TIMEOUT * 2, is_reached).await;
         stop.cancel();
         flows
     };

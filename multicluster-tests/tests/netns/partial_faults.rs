@@ -14,7 +14,7 @@ use tokio::time::sleep;
 use fault::{Effect, Fault, Hop};
 
 const RECOVERY: Duration = Duration::from_secs(3);
-const PATIENCE: Duration = Duration::from_secs(60);
+const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[test]
 fn a_healthy_path_takes_over_within_three_seconds() {
@@ -60,7 +60,7 @@ fn a_gateway_with_heavy_loss_is_named_and_gets_no_requests_until_it_recovers() {
             until_healthy(scenario).await;
             step(name);
             let injected = Fault { hop, effect: Effect::Lose, gateway: 0, is_inbound: true }.inject(scenario).await;
-            eventually("links names the gateway, and only UDP flows stay on it", PATIENCE, async || {
+            eventually("links names the gateway, and only UDP flows stay on it", TEST_TIMEOUT, async || {
                 let notes = String::from_utf8(scenario.hubctl(&["links"]).await.stderr).unwrap();
                 let is_named = notes.lines().any(|line| line.contains("heavy packet loss") && line.contains(name));
                 let is_its_path = |path: &&Value| match hop {
@@ -103,7 +103,7 @@ metadata: {name: app, annotations: {isthmus.dev/unmeshed: allow}}
         };
         for (gateway, effect) in [Effect::Drop, Effect::Refuse].into_iter().enumerate() {
             until_healthy(scenario).await;
-            eventually("the pools are full", PATIENCE, burst).await;
+            eventually("the pools are full", TEST_TIMEOUT, burst).await;
             let injected = Fault { hop: Hop::Pods, effect, gateway, is_inbound: false }.inject(scenario).await;
             let _caught = tokio::join!(tokio::time::timeout(RECOVERY, burst()), sleep(RECOVERY));
             assert_eq!(burst().await, Ok(()), "{effect:?}");
@@ -115,7 +115,7 @@ metadata: {name: app, annotations: {isthmus.dev/unmeshed: allow}}
 async fn paths_to_west(scenario: &Scenario) -> Vec<Value> {
     let mut paths = Vec::new();
     for gateway in &scenario.fleet.cluster("east").unwrap().gateways {
-        let shown = fleet::http::get_json((gateway.ip, 15020).into(), "/debug/paths", PATIENCE).await.unwrap();
+        let shown = fleet::http::get_json((gateway.ip, 15020).into(), "/debug/paths", TEST_TIMEOUT).await.unwrap();
         let rows = shown["paths"].as_array().or(shown.as_array()).unwrap();
         paths.extend(rows.iter().filter(|row| row["cluster"] == "west").cloned());
     }
@@ -123,7 +123,7 @@ async fn paths_to_west(scenario: &Scenario) -> Vec<Value> {
 }
 
 async fn until_healthy(scenario: &Scenario) {
-    eventually("all paths are healthy", PATIENCE, async || {
+    eventually("all paths are healthy", TEST_TIMEOUT, async || {
         let paths = paths_to_west(scenario).await;
         let is_healthy =
             |it: &&Value| it["usable"] == true && it["lossy"].is_null() && it["unreachable_services"].is_null();

@@ -27,7 +27,7 @@ clusters:
       - {name: echo, ports: *ports, export: true}
 ";
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 async fn service(scenario: &Scenario, host: &str) -> SocketAddr {
     SocketAddr::new(*addresses(scenario, "east/web", host).await.first().expect("an address"), 7)
@@ -43,7 +43,7 @@ fn a_burst_from_a_new_socket_arrives_whole() {
             let sink = run_in_namespace(&scenario.fleet, pod, async || std::net::UdpSocket::bind("[::]:7").unwrap());
             // The server takes the whole burst, so any loss is the mesh's.
             nix::sys::socket::setsockopt(&sink, nix::sys::socket::sockopt::RcvBufForce, &(4 << 20)).unwrap();
-            sink.set_read_timeout(Some(PATIENCE)).unwrap();
+            sink.set_read_timeout(Some(TEST_TIMEOUT)).unwrap();
             let address = service(scenario, host).await;
             run_in_namespace(&scenario.fleet, "east/web-1", async || {
                 let socket = connected_socket(address).await;
@@ -68,7 +68,7 @@ fn sockets_with_one_query_are_answered_and_take_few_streams() {
             let query = async |_| {
                 let socket = connected_socket(address).await;
                 socket.send(&[1; 40]).await.unwrap();
-                timeout(PATIENCE, socket.recv(&mut [0; 40])).await.is_ok_and(|answer| answer.is_ok())
+                timeout(TEST_TIMEOUT, socket.recv(&mut [0; 40])).await.is_ok_and(|answer| answer.is_ok())
             };
             let began = Instant::now();
             let answers: Vec<bool> = stream::iter(0..sockets).map(query).buffer_unordered(64).collect().await;

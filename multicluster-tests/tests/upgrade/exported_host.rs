@@ -4,7 +4,7 @@ use multicluster_tests::{SMALL, Scenario, eventually};
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::TcpListener;
 
-use crate::mixed::{Build, MixedFleet, PATIENCE, holds};
+use crate::mixed::{Build, MixedFleet, TEST_TIMEOUT, holds};
 
 /// `localhost` needs no name server, and gateways on loopback may dial it. MeshConfig cannot list a name without a domain.
 fn export(port: u16) -> String {
@@ -48,7 +48,7 @@ async fn a_released_importer_calls_an_exported_host() {
     }
 
     fleet.scenario.apply("west", &export(port)).await;
-    eventually("east calls the host", PATIENCE, async || {
+    eventually("east calls the host", TEST_TIMEOUT, async || {
         let outcome = fleet.scenario.get_from("east/web", "http://orders.default.svc.clusterset.local/", &[]).await;
         holds(outcome.body == "orders", &format!("{} {}", outcome.status, outcome.body))
     })

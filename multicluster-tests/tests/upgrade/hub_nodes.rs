@@ -4,7 +4,7 @@ use api::hub::{CreateTokenRequest, StatusResponse};
 use hub_client::{HubClient, OperatorCredential};
 use multicluster_tests::{eventually, step};
 
-use crate::mixed::{Build, MixedFleet, PATIENCE, holds, release};
+use crate::mixed::{Build, MixedFleet, TEST_TIMEOUT, holds, release};
 
 const NODES: [&str; 3] = ["hub-1", "hub-2", "hub-3"];
 const SNAPSHOT_EVERY: usize = 10;
@@ -32,7 +32,7 @@ impl<'a> HubNodes<'a> {
             fleet.replace(node, Build::Released).await;
         }
         let operator = OperatorCredential::load(&fleet.scenario.fleet.layout.operator()).unwrap();
-        Self { fleet, client: operator.client().unwrap().with_deadline(PATIENCE), written: Vec::new() }
+        Self { fleet, client: operator.client().unwrap().with_deadline(TEST_TIMEOUT), written: Vec::new() }
     }
 
     pub(crate) fn writes(&self) -> usize {
@@ -49,7 +49,7 @@ impl<'a> HubNodes<'a> {
     /// Writes, and waits until all nodes have one leader and one state, with every write so far.
     pub(crate) async fn agree(&mut self) -> StatusResponse {
         self.write(1).await;
-        let mut all = eventually("the nodes are at one index", PATIENCE, async || {
+        let mut all = eventually("the nodes are at one index", TEST_TIMEOUT, async || {
             let mut all = Vec::new();
             for node in NODES {
                 let address = self.fleet.scenario.fleet.process(node).unwrap().address.to_string();
@@ -76,7 +76,7 @@ impl<'a> HubNodes<'a> {
         for (leader, follower) in [(old, new), (new, old)] {
             step(&format!("  {leader} ({:?}) leads, {follower} needs a snapshot", self.fleet.build_of(leader)));
             // On a busy machine a leader may lose its office, and then another sent the snapshot.
-            eventually("one leader stays", 3 * PATIENCE, async || {
+            eventually("one leader stays", 3 * TEST_TIMEOUT, async || {
                 let term = self.elect(leader).await?;
                 self.catch_up_by_snapshot(follower, term).await
             })
@@ -106,7 +106,7 @@ impl<'a> HubNodes<'a> {
         for node in NODES {
             let api_addresses = vec![scenario.fleet.process(node).unwrap().address.to_string()];
             let at_node = OperatorCredential { api_addresses, ..operator.clone() };
-            at_node.create_named("support", "read-only", PATIENCE).await.unwrap_err();
+            at_node.create_named("support", "read-only", TEST_TIMEOUT).await.unwrap_err();
             let error = at_node.with_svid(&svid).client().unwrap().list_tokens().await.unwrap_err();
             assert_eq!(error.code(), Some(hub_client::Code::PermissionDenied), "{node}: {error}");
         }
@@ -156,7 +156,7 @@ impl<'a> HubNodes<'a> {
                 let mut old = tokio::process::Command::new(Build::Released.binaries().join("isthmus-hub"));
                 old.arg("--config").arg(self.fleet.scenario.path().join(node).join("hub.yaml")).kill_on_drop(true);
                 let output =
-                    tokio::time::timeout(PATIENCE, old.output()).await.expect("the released hub ends").unwrap();
+                    tokio::time::timeout(TEST_TIMEOUT, old.output()).await.expect("the released hub ends").unwrap();
                 println!("the released {node}: {}", String::from_utf8_lossy(&output.stderr).trim());
                 assert!(!output.status.success());
             }

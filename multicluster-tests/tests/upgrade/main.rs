@@ -17,7 +17,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use hub_nodes::HubNodes;
-use mixed::{Build, MixedFleet, PATIENCE, holds};
+use mixed::{Build, MixedFleet, TEST_TIMEOUT, holds};
 
 /// Two of everything that a request needs.
 const FLEET: &str = "
@@ -132,7 +132,7 @@ async fn the_released_programs_read_the_files_of_a_new_fleet() {
     ] {
         fleet.stop(process).await;
         released.spawn(&released.process(process).unwrap()).unwrap();
-        eventually(process, PATIENCE, async || {
+        eventually(process, TEST_TIMEOUT, async || {
             let view = fleet.admin(process, "/debug/view").await?.to_string();
             holds(view.contains(cached), &view)
         })
@@ -146,7 +146,7 @@ async fn the_released_programs_read_the_files_of_a_new_fleet() {
     }
     // `hubctl check` fails without a hub.
     let proxies = async || fleet.hubctl(Build::Released, &["proxy-status"]).await;
-    eventually("every proxy is connected", PATIENCE, proxies).await;
+    eventually("every proxy is connected", TEST_TIMEOUT, proxies).await;
     assert_eq!(call_once(&fleet.scenario.call("9080/admin")).await.status, 403);
     fleet.start("hub-1", Build::Current).await;
     fleet.check(Build::Released).await;
@@ -175,7 +175,7 @@ async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocati
     assert_eq!(fleet.admin("west/agent", "/debug/imports").await.unwrap()["refused"], serde_json::json!([]));
     // It has no revocations either.
     if mixed::release().feature_level > 1 {
-        eventually("the released agent serves the revocation", PATIENCE, async || {
+        eventually("the released agent serves the revocation", TEST_TIMEOUT, async || {
             let revoked = fleet.admin("west/agent", "/debug/revocations").await?["refused_ids"].to_string();
             holds(revoked.contains(id), &revoked)
         })

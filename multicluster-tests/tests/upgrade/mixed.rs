@@ -10,7 +10,7 @@ use multicluster_tests::{Released, Scenario, binaries, eventually};
 use rustix::process::Signal;
 use serde_json::Value;
 
-pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(90);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Build {
@@ -63,12 +63,12 @@ impl MixedFleet {
     pub(crate) async fn stop(&self, process: &str) -> Build {
         let build = self.build_of(process);
         let record = self.scenario.fleet.signal(process, Signal::TERM).await.unwrap();
-        eventually(process, PATIENCE, async || holds(!record.is_alive(), "it does not end")).await;
+        eventually(process, TEST_TIMEOUT, async || holds(!record.is_alive(), "it does not end")).await;
         build
     }
 
     pub(crate) async fn start(&self, process: &str, build: Build) {
-        self.with(build).start(process, PATIENCE).await.unwrap();
+        self.with(build).start(process, TEST_TIMEOUT).await.unwrap();
         assert_eq!(self.build_of(process), build);
     }
 
@@ -83,7 +83,7 @@ impl MixedFleet {
 
     pub(crate) async fn admin(&self, process: &str, path: &str) -> Result<Value, String> {
         let address = SocketAddr::new(self.scenario.fleet.process(process).unwrap().address.ip(), port::ADMIN);
-        fleet::http::get_json(address, path, PATIENCE).await.map_err(|error| format!("{process}{path}: {error}"))
+        fleet::http::get_json(address, path, TEST_TIMEOUT).await.map_err(|error| format!("{process}{path}: {error}"))
     }
 
     /// Runs the `hubctl` of a build; returns what it printed.
@@ -96,8 +96,9 @@ impl MixedFleet {
 
     /// Waits until every hop works, DNS too, as an operator does before the next step.
     pub(crate) async fn check(&self, build: Build) -> String {
-        eventually("every proxy is connected", PATIENCE, async || self.hubctl(build, &["proxy-status"]).await).await;
-        eventually("every hop works", PATIENCE, async || self.hubctl(build, &["check"]).await).await
+        eventually("every proxy is connected", TEST_TIMEOUT, async || self.hubctl(build, &["proxy-status"]).await)
+            .await;
+        eventually("every hop works", TEST_TIMEOUT, async || self.hubctl(build, &["check"]).await).await
     }
 
     /// Changes an export in `west`, and waits until `east` has accepted that.
@@ -107,7 +108,7 @@ impl MixedFleet {
              apiVersion: multicluster.x-k8s.io/v1beta1\nkind: ServiceExport\nmetadata: {{name: news}}\n"
         );
         self.scenario.apply("west", &text).await;
-        eventually("east imports the new port", PATIENCE, async || {
+        eventually("east imports the new port", TEST_TIMEOUT, async || {
             let imports = self.admin("east/agent", "/debug/imports").await?;
             assert_eq!(imports["refused"], Value::Array(Vec::new()));
             let exports = self.admin("west/agent", "/debug/exports").await?;

@@ -51,7 +51,7 @@ fn view() -> Arc<View> {
         roots: Vec::new(),
         bundle_serial: 1,
         evacuation: None,
-        tenure: Default::default(),
+        holder_epoch: Default::default(),
         host_names: [("db.example.org".to_owned(), "shop/db".parse().unwrap())].into(),
     };
     Arc::new(View { mesh: Some(Arc::new(mesh)), ..View::default() })

@@ -61,7 +61,7 @@ fn compile(objects: &[Value]) -> InForce {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let kind = |object: &Value| api_kind(object).or_else(|| Kind::find("", object["kind"].as_str()?));
     let manifests =

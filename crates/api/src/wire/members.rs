@@ -60,9 +60,9 @@ impl hub::Cluster {
 }
 
 impl crate::traffic::Reached {
-    /// Adds a gateway that answers. Only the newest tenure counts.
-    pub fn add(&mut self, tenure: u64) {
-        self.tenure = self.tenure.max(tenure);
+    /// Adds a gateway that answers. Only the newest holder epoch counts.
+    pub fn add(&mut self, holder_epoch: u64) {
+        self.tenure = self.tenure.max(holder_epoch);
     }
 }
 

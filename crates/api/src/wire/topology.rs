@@ -22,7 +22,7 @@ impl TryFrom<&discovery::Mesh> for MeshInfo {
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
             evacuation: mesh.evacuation,
-            tenure: mesh.tenure.into(),
+            holder_epoch: mesh.tenure.into(),
             host_names: mesh.host_names.iter().map(host_name).collect::<Result<_, WireError>>()?,
         })
     }
@@ -37,7 +37,7 @@ impl From<&MeshInfo> for discovery::Mesh {
             roots: mesh.roots.clone(),
             bundle_serial: mesh.bundle_serial,
             evacuation: mesh.evacuation,
-            tenure: mesh.tenure.into(),
+            tenure: mesh.holder_epoch.into(),
             host_names: mesh.host_names.iter().map(|(name, service)| (name.clone(), service.to_string())).collect(),
         }
     }

@@ -49,7 +49,7 @@ fn cluster(name: &str, texts: &[&str]) -> ClusterManifests {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     ClusterManifests::new(mesh, manifests)
 }

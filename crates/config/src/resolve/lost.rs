@@ -249,7 +249,7 @@ fn names_of(inventory: &SharedInventory, local: &LocalCluster) -> Store {
         bundle_serial: 0,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let input = SharedInput {
         manifests: inventory.manifests.clone(),

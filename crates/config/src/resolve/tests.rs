@@ -28,7 +28,7 @@ fn mesh() -> MeshInfo {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     }
 }
 

@@ -49,7 +49,7 @@ fn every_example_is_valid_and_compiles() {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let mut count = 0;
     for page in pages(&docs()) {

@@ -70,7 +70,7 @@ fn compile(manifests: Vec<Manifest>) -> Compiled {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let local = config::local::build(&Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     config::compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() })

@@ -16,7 +16,7 @@ pub(crate) fn mesh_info() -> MeshInfo {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     }
 }
 

@@ -44,7 +44,7 @@ impl Cache {
             tracing::warn!(path = %self.path.display(), "the discovery cache is not usable and is ignored");
             return Duration::ZERO;
         };
-        forget_tenure(&mut responses);
+        forget_holder_epoch(&mut responses);
         for rejected in session.import(&responses) {
             tracing::warn!(%rejected, "a cached resource is ignored");
         }
@@ -61,7 +61,7 @@ impl Cache {
 }
 
 /// The cache may be on a cloned disk, so only the agent can say that this instance holds the cluster's name.
-fn forget_tenure(responses: &mut [DeltaDiscoveryResponse]) {
+fn forget_holder_epoch(responses: &mut [DeltaDiscoveryResponse]) {
     let of_mesh = responses.iter_mut().filter(|response| response.type_url == Kind::Mesh.type_url());
     for resource in of_mesh.flat_map(|response| &mut response.resources) {
         if let Some(any) = &mut resource.resource

@@ -58,11 +58,11 @@ impl ClientPods {
         timeout_at(deadline, answered).await.ok().and_then(Result::ok).unwrap_or(Err(Unidentified::NoAgent))
     }
 
-    /// Like [`Self::look_up`], but waits only until the agent has been silent for `patience`. An agent that hangs thus delays
+    /// Like [`Self::look_up`], but waits only until the agent has been silent for `silence_timeout`. An agent that hangs thus delays
     /// no later question.
-    pub async fn look_up_briefly(&self, address: IpAddr, patience: Duration) -> ClientLookup {
+    pub async fn look_up_briefly(&self, address: IpAddr, silence_timeout: Duration) -> ClientLookup {
         let silent_since = lock(&self.unanswered_since).unwrap_or_else(Instant::now);
-        self.look_up(address, silent_since + patience).await
+        self.look_up(address, silent_since + silence_timeout).await
     }
 }
 

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use api::hub::{self, Instance, InstanceClaim, RenewLeaseResponse};
-use mesh::model::Tenure;
+use mesh::model::HolderEpoch;
 use mesh::timers::HANDOVER_GRACE;
 use serde::{Deserialize, Serialize};
 
@@ -27,7 +27,7 @@ pub struct Verdict {
     instance: String,
     is_fenced: bool,
     #[serde(rename = "held_since_ms")]
-    tenure: u64,
+    holder_epoch: u64,
     /// It was fenced with the state of another instance, unlike a replacement that has joined with a token.
     #[serde(default)]
     is_copy: bool,
@@ -59,8 +59,8 @@ pub enum Standing {
 /// What the cluster's proxies are told.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fence {
-    /// They serve, and their gateways present this tenure.
-    Open(Tenure),
+    /// They serve, and their gateways present this holder epoch.
+    Open(HolderEpoch),
     /// They accept no flows from other clusters.
     Closed,
     /// They open no flows to other clusters either, because the jobs of a copy would repeat those of its original.
@@ -69,16 +69,16 @@ pub enum Fence {
 
 impl Default for Fence {
     fn default() -> Self {
-        Self::Open(Tenure::Untracked)
+        Self::Open(HolderEpoch::Untracked)
     }
 }
 
 impl Fence {
     /// What the gateways present.
-    pub fn tenure(self) -> Tenure {
+    pub fn holder_epoch(self) -> HolderEpoch {
         match self {
-            Self::Open(tenure) => tenure,
-            Self::Closed | Self::Isolated => Tenure::Unconfirmed,
+            Self::Open(holder_epoch) => holder_epoch,
+            Self::Closed | Self::Isolated => HolderEpoch::Unconfirmed,
         }
     }
 
@@ -88,9 +88,9 @@ impl Fence {
     }
 }
 
-/// What the hub has said about the stored mark.
+/// What the hub has said about the stored checkpoint.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-enum MarkStatus {
+enum CheckpointStatus {
     #[default]
     Unseen,
     Current,
@@ -108,7 +108,7 @@ enum Wait {
 /// The time for which a replaced instance still serves, while its callers connect to its successor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Grace {
-    tenure: Tenure,
+    holder_epoch: HolderEpoch,
     until: Instant,
 }
 
@@ -126,7 +126,7 @@ pub struct OwnInstance {
     /// Why the last renewal of the lease failed.
     pub hub_error: Option<String>,
     surroundings: Instance,
-    mark_status: MarkStatus,
+    checkpoint_status: CheckpointStatus,
     wait: Option<Wait>,
     grace: Option<Grace>,
 }
@@ -144,21 +144,21 @@ impl OwnInstance {
         Self { instance, surroundings, lineage, standing, verdict, ..Self::default() }
     }
 
-    /// What the leading agent stores next. `is_mark_old` tells whether the interval between marks has passed.
-    pub fn next_lineage(&self, is_mark_old: bool, now_ns: u64) -> Option<Lineage> {
-        let Lineage { mark_count, branched_at_ns, .. } = self.lineage;
-        match self.mark_status {
-            // Each mark waits until the hub has seen the last, so a copy without a network cannot overtake its original.
-            MarkStatus::Unseen => None,
-            MarkStatus::Outdated => {
+    /// What the leading agent stores next. `is_checkpoint_old` tells whether the interval between checkpoints has passed.
+    pub fn next_lineage(&self, is_checkpoint_old: bool, now_ns: u64) -> Option<Lineage> {
+        let Lineage { checkpoint_count, branched_at_ns, .. } = self.lineage;
+        match self.checkpoint_status {
+            // Each checkpoint waits until the hub has seen the last, so a copy without a network cannot overtake its original.
+            CheckpointStatus::Unseen => None,
+            CheckpointStatus::Outdated => {
                 let branch = now_ns.max(branched_at_ns.unwrap_or(0).saturating_add(1));
                 Some(Lineage { branched_at_ns: Some(branch), ..self.lineage })
             }
-            MarkStatus::Current => {
-                let is_due = self.standing == Standing::Serving && (mark_count == 0 || is_mark_old);
+            CheckpointStatus::Current => {
+                let is_due = self.standing == Standing::Serving && (checkpoint_count == 0 || is_checkpoint_old);
                 is_due.then_some(Lineage {
-                    mark_count: mark_count.saturating_add(1),
-                    marked_at_ns: now_ns,
+                    checkpoint_count: checkpoint_count.saturating_add(1),
+                    checkpoint_at_ns: now_ns,
                     branched_at_ns,
                 })
             }
@@ -167,7 +167,7 @@ impl OwnInstance {
 
     /// Adopts a stored lineage, unless the store has gone back beneath a running agent. Returns whether it did.
     pub fn follow(&mut self, stored: Lineage) -> bool {
-        let order = |it: Lineage| (it.branched_at_ns, it.mark_count);
+        let order = |it: Lineage| (it.branched_at_ns, it.checkpoint_count);
         if order(stored) <= order(self.lineage) {
             return false;
         }
@@ -176,7 +176,7 @@ impl OwnInstance {
             *self = Self::new(self.surroundings.clone(), stored, self.verdict.take());
         }
         self.lineage = stored;
-        self.mark_status = MarkStatus::Unseen;
+        self.checkpoint_status = CheckpointStatus::Unseen;
         true
     }
 
@@ -187,11 +187,11 @@ impl OwnInstance {
             instance: Some(self.instance.clone()),
             previous_id: verdict.instance,
             was_fenced: verdict.is_fenced,
-            held_since_ms: verdict.tenure,
+            held_since_ms: verdict.holder_epoch,
             shortfall,
             is_late,
-            mark_count: self.lineage.mark_count,
-            marked_at_ns: self.lineage.marked_at_ns,
+            mark_count: self.lineage.checkpoint_count,
+            marked_at_ns: self.lineage.checkpoint_at_ns,
             ..InstanceClaim::default()
         }
     }
@@ -200,11 +200,11 @@ impl OwnInstance {
     pub fn handle_answer(&mut self, answer: &RenewLeaseResponse, now: Instant) {
         self.hub_error = answer.is_outdated.then(|| OUTDATED.to_owned());
         if answer.is_outdated {
-            // This may be a replica of the holder that has yet to read the last mark, so its proxies keep serving.
-            self.mark_status = MarkStatus::Outdated;
+            // This may be a replica of the holder that has yet to read the last checkpoint, so its proxies keep serving.
+            self.checkpoint_status = CheckpointStatus::Outdated;
             return;
         }
-        self.mark_status = MarkStatus::Current;
+        self.checkpoint_status = CheckpointStatus::Current;
 
         let standing = match answer.standing() {
             hub::Standing::Serving => Standing::Serving,
@@ -220,7 +220,7 @@ impl OwnInstance {
             _ => Wait::Overdue,
         });
         if self.standing == Standing::Serving && standing != Standing::Serving {
-            self.grace = Some(Grace { tenure: self.tenure(), until: now + HANDOVER_GRACE });
+            self.grace = Some(Grace { holder_epoch: self.holder_epoch(), until: now + HANDOVER_GRACE });
         }
         if matches!(standing, Standing::Serving | Standing::Fenced) {
             self.verdict = Some(self.next_verdict(standing == Standing::Fenced, answer.held_since_ms));
@@ -228,24 +228,25 @@ impl OwnInstance {
         self.standing = standing;
     }
 
-    fn next_verdict(&self, is_fenced: bool, tenure: u64) -> Verdict {
+    fn next_verdict(&self, is_fenced: bool, holder_epoch: u64) -> Verdict {
         let known = self.verdict.as_ref();
         let is_inherited = known.is_some_and(|it| it.is_copy || it.instance != self.instance.id);
         Verdict {
             instance: self.instance.id.clone(),
             is_fenced,
-            tenure: known.map_or(tenure, |it| it.tenure.max(tenure)),
+            holder_epoch: known.map_or(holder_epoch, |it| it.holder_epoch.max(holder_epoch)),
             is_copy: is_fenced && is_inherited,
         }
     }
 
-    fn tenure(&self) -> Tenure {
-        self.verdict.as_ref().map(|it| it.tenure).into()
+    fn holder_epoch(&self) -> HolderEpoch {
+        self.verdict.as_ref().map(|it| it.holder_epoch).into()
     }
 
     /// Whether the agent may write to the hub.
     pub fn may_publish(&self) -> bool {
-        matches!(self.standing, Standing::Serving | Standing::Untracked) && self.mark_status != MarkStatus::Outdated
+        matches!(self.standing, Standing::Serving | Standing::Untracked)
+            && self.checkpoint_status != CheckpointStatus::Outdated
     }
 
     /// Why it publishes nothing, if that lasts until an operator acts.
@@ -260,10 +261,10 @@ impl OwnInstance {
     pub fn fence(&self, now: Instant) -> Fence {
         let is_copy = self.verdict.as_ref().is_some_and(|it| it.is_copy);
         match (self.standing, self.grace.filter(|it| now < it.until)) {
-            (Standing::Unknown | Standing::Untracked, _) => Fence::Open(Tenure::Untracked),
-            (Standing::Serving, _) => Fence::Open(self.tenure()),
-            (_, Some(grace)) => Fence::Open(grace.tenure),
-            (Standing::Waiting, None) => Fence::Open(Tenure::Unconfirmed),
+            (Standing::Unknown | Standing::Untracked, _) => Fence::Open(HolderEpoch::Untracked),
+            (Standing::Serving, _) => Fence::Open(self.holder_epoch()),
+            (_, Some(grace)) => Fence::Open(grace.holder_epoch),
+            (Standing::Waiting, None) => Fence::Open(HolderEpoch::Unconfirmed),
             (Standing::Fenced, None) if is_copy => Fence::Isolated,
             (Standing::Fenced, None) => Fence::Closed,
         }

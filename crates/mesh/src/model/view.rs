@@ -9,7 +9,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use serde::Serialize;
 
-use super::Tenure;
+use super::HolderEpoch;
 use super::peering::Peering;
 use super::scope::Scope;
 use super::trust::{FederatedBundle, Revocations};
@@ -110,9 +110,9 @@ impl View {
         self.mesh.as_ref()?.evacuation
     }
 
-    /// See [`MeshInfo::tenure`].
-    pub fn tenure(&self) -> Tenure {
-        self.mesh.as_ref().map_or(Tenure::Untracked, |mesh| mesh.tenure)
+    /// See [`MeshInfo::holder_epoch`].
+    pub fn holder_epoch(&self) -> HolderEpoch {
+        self.mesh.as_ref().map_or(HolderEpoch::Untracked, |mesh| mesh.holder_epoch)
     }
 
     /// Whether a member that both views have has another scope.
@@ -161,8 +161,8 @@ pub struct MeshInfo {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evacuation: Option<u32>,
     /// Whether this instance holds the cluster's name, and since when (ADR 42).
-    #[serde(skip_serializing_if = "Tenure::is_untracked")]
-    pub tenure: Tenure,
+    #[serde(rename = "tenure", skip_serializing_if = "HolderEpoch::is_untracked")]
+    pub holder_epoch: HolderEpoch,
     /// Additional DNS names of imported services, in lower case (ClusterTrafficPolicy `hostNames`, ADR 49).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub host_names: BTreeMap<String, ServiceName>,

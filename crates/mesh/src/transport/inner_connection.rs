@@ -37,7 +37,7 @@ pub struct GatewayRank {
 
 /// The times of the check of an inner connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Patience {
+pub struct StallTimeouts {
     /// An answer that takes longer is late.
     pub late_after: Duration,
     /// The connection has stalled if nothing at all arrives for this long after a ping.
@@ -46,7 +46,7 @@ pub struct Patience {
     pub assumes_backlog: bool,
 }
 
-impl Patience {
+impl StallTimeouts {
     /// For a path with this round trip.
     pub fn of(round_trip: Duration) -> Self {
         Self {

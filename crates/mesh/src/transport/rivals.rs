@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use crate::model::Tenure;
+use crate::model::HolderEpoch;
 use crate::timers::{HEARTBEAT_INTERVAL, VACANT_SILENCE};
 
 /// The processes that have reverse connections under one name, by their random numbers.
@@ -18,8 +18,8 @@ pub struct Rivals {
 pub struct Greeting {
     /// A random number.
     pub process: u64,
-    /// The tenure of its instance.
-    pub tenure: Tenure,
+    /// The holder epoch of its instance.
+    pub holder_epoch: HolderEpoch,
     /// A digest of its boot ID and network namespace. A restart keeps them, unlike a copy of a cluster.
     pub place: u64,
 }
@@ -63,27 +63,28 @@ impl Rivals {
         self.chosen == Some(id)
     }
 
-    /// Chooses a process if it may get flows now. `newest` is the greatest tenure that any gateway of its cluster has shown.
+    /// Chooses a process if it may get flows now. `newest` is the greatest holder epoch that any gateway of its cluster has shown.
     /// Before `settled_at`, the holder of the name may not have dialled yet.
-    pub fn try_choose(&mut self, id: u64, newest: Tenure, settled_at: Instant, now: Instant) -> bool {
+    pub fn try_choose(&mut self, id: u64, newest: HolderEpoch, settled_at: Instant, now: Instant) -> bool {
         let chosen = self.chosen.and_then(|chosen| self.processes.get(&chosen)).copied();
         let running = chosen.filter(|it| now < it.heard_at + VACANT_SILENCE);
         let Some(process) = self.processes.get_mut(&id) else { return false };
-        let Greeting { tenure, place, .. } = process.greeting;
+        let Greeting { holder_epoch, place, .. } = process.greeting;
 
-        let is_entitled = match tenure {
-            Tenure::Since(_) => {
-                // A copy from a snapshot of etcd has the tenure of its original until it reaches the hub.
-                let is_snapshot = running.is_some_and(|it| it.greeting.tenure == tenure && it.greeting.place != place);
-                tenure >= newest && !is_snapshot
+        let is_entitled = match holder_epoch {
+            HolderEpoch::Since(_) => {
+                // A copy from a snapshot of etcd has the holder epoch of its original until it reaches the hub.
+                let is_snapshot =
+                    running.is_some_and(|it| it.greeting.holder_epoch == holder_epoch && it.greeting.place != place);
+                holder_epoch >= newest && !is_snapshot
             }
             _ if self.chosen == Some(id) => true,
-            Tenure::Unconfirmed => {
+            HolderEpoch::Unconfirmed => {
                 process.is_copy |= running.is_some_and(|it| it.heard_at > process.arrived_at + HEARTBEAT_INTERVAL);
                 running.is_none() && !process.is_copy && now >= settled_at
             }
             // No hub would ever overrule the verdict that it is a copy.
-            Tenure::Untracked => running.is_none(),
+            HolderEpoch::Untracked => running.is_none(),
         };
 
         if is_entitled {
@@ -99,37 +100,37 @@ mod tests {
 
     use super::*;
 
-    const HOLDER: Greeting = Greeting { process: 1, tenure: Tenure::Since(5), place: 1 };
+    const HOLDER: Greeting = Greeting { process: 1, holder_epoch: HolderEpoch::Since(5), place: 1 };
 
     /// The second in which a process is chosen that arrives after [`HOLDER`], which falls silent at some time.
-    fn chosen_at(tenure: Tenure, place: u64, silent_from: u64, settled_at: u64) -> Option<u64> {
+    fn chosen_at(holder_epoch: HolderEpoch, place: u64, silent_from: u64, settled_at: u64) -> Option<u64> {
         let start = Instant::now();
         let at = |second| start + Duration::from_secs(second);
         let mut rivals = Rivals::default();
         rivals.arrive(HOLDER, start);
-        assert!(rivals.try_choose(1, HOLDER.tenure, at(settled_at), start));
+        assert!(rivals.try_choose(1, HOLDER.holder_epoch, at(settled_at), start));
 
-        rivals.arrive(Greeting { process: 2, tenure, place }, start);
+        rivals.arrive(Greeting { process: 2, holder_epoch, place }, start);
         (0..60).find(|second| {
             rivals.hear(1, at(silent_from.min(*second)));
-            rivals.try_choose(2, tenure.max(HOLDER.tenure), at(settled_at), at(*second))
+            rivals.try_choose(2, holder_epoch.max(HOLDER.holder_epoch), at(settled_at), at(*second))
         })
     }
 
     #[test]
     fn only_a_successor_displaces_a_process_that_runs() {
-        for (name, tenure, place, silent_from, settled_at, expected) in [
-            ("a restart", Tenure::Since(5), 1, 0, 10, Some(0)),
-            ("a restart in a new sandbox", Tenure::Since(5), 2, 0, 10, Some(4)),
-            ("a snapshot of etcd", Tenure::Since(5), 2, 60, 10, None),
-            ("a handover", Tenure::Since(6), 2, 60, 10, Some(0)),
-            ("a reboot", Tenure::Unconfirmed, 2, 0, 0, Some(4)),
-            ("a reboot, at a new gateway", Tenure::Unconfirmed, 2, 0, 10, Some(10)),
-            ("a copy, whose original then stops", Tenure::Unconfirmed, 2, 20, 0, None),
-            ("a replaced instance", Tenure::Since(4), 2, 0, 0, None),
-            ("an older version", Tenure::Untracked, 2, 20, 0, Some(24)),
+        for (name, holder_epoch, place, silent_from, settled_at, expected) in [
+            ("a restart", HolderEpoch::Since(5), 1, 0, 10, Some(0)),
+            ("a restart in a new sandbox", HolderEpoch::Since(5), 2, 0, 10, Some(4)),
+            ("a snapshot of etcd", HolderEpoch::Since(5), 2, 60, 10, None),
+            ("a handover", HolderEpoch::Since(6), 2, 60, 10, Some(0)),
+            ("a reboot", HolderEpoch::Unconfirmed, 2, 0, 0, Some(4)),
+            ("a reboot, at a new gateway", HolderEpoch::Unconfirmed, 2, 0, 10, Some(10)),
+            ("a copy, whose original then stops", HolderEpoch::Unconfirmed, 2, 20, 0, None),
+            ("a replaced instance", HolderEpoch::Since(4), 2, 0, 0, None),
+            ("an older version", HolderEpoch::Untracked, 2, 20, 0, Some(24)),
         ] {
-            assert_eq!(chosen_at(tenure, place, silent_from, settled_at), expected, "{name}");
+            assert_eq!(chosen_at(holder_epoch, place, silent_from, settled_at), expected, "{name}");
         }
     }
 
@@ -139,11 +140,11 @@ mod tests {
         let later = start + Duration::from_secs(100);
         let mut rivals = Rivals::default();
         rivals.arrive(HOLDER, start);
-        assert!(rivals.try_choose(1, HOLDER.tenure, start, start));
+        assert!(rivals.try_choose(1, HOLDER.holder_epoch, start, start));
 
         rivals.hear(1, later);
         rivals.arrive(HOLDER, later);
-        assert!(rivals.try_choose(1, HOLDER.tenure, start, later));
+        assert!(rivals.try_choose(1, HOLDER.holder_epoch, start, later));
         assert!(!rivals.leave(1) && rivals.is_chosen(1));
     }
 }

@@ -16,9 +16,9 @@ static USUAL_LATENCY: HeaderName = HeaderName::from_static("x-isthmus-usual-ms")
 
 /// Asks a sidecar to say if its application has not seen the request.
 #[derive(Debug, Clone)]
-pub(crate) struct Mark(HeaderValue);
+pub(crate) struct DeclineToken(HeaderValue);
 
-/// Why the application has not seen a marked request.
+/// Why the application has not seen a request that has a token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unserved {
     Declined(Decline),
@@ -37,25 +37,29 @@ impl Unserved {
     }
 }
 
-/// The marks of one destination. All its requests share them, so that HPACK sends each once.
+/// The decline tokens of one destination. All its requests share them, so that HPACK sends each once.
 #[derive(Debug)]
-pub(crate) struct Marks {
-    pub(crate) declinable: Mark,
+pub(crate) struct DeclineTokens {
+    pub(crate) declinable: DeclineToken,
     /// A token with a plus sign asks for a decline at the first sign of a queue.
-    pub(crate) if_idle: Mark,
+    pub(crate) if_idle: DeclineToken,
     /// A negative token permits no decline.
-    pub(crate) refusable: Mark,
+    pub(crate) refusable: DeclineToken,
 }
 
-impl Default for Marks {
+impl Default for DeclineTokens {
     fn default() -> Self {
         let token = rand::random_range(1..i64::MAX);
         let if_idle = HeaderValue::try_from(format!("{token:+}")).unwrap_or_else(|_| token.into());
-        Self { declinable: Mark(token.into()), if_idle: Mark(if_idle), refusable: Mark((-token).into()) }
+        Self {
+            declinable: DeclineToken(token.into()),
+            if_idle: DeclineToken(if_idle),
+            refusable: DeclineToken((-token).into()),
+        }
     }
 }
 
-impl Mark {
+impl DeclineToken {
     pub(crate) fn permits_decline(&self) -> bool {
         !self.0.as_bytes().starts_with(b"-")
     }
@@ -112,14 +116,14 @@ mod tests {
 
     #[test]
     fn only_an_answer_with_the_token_of_the_request_is_believed() {
-        let mark = Marks::default().declinable;
+        let decline_token = DeclineTokens::default().declinable;
         for why in Unserved::ALL {
             let mut headers = HeaderMap::new();
-            mark.add_to(&mut headers);
-            Mark::take(&mut headers).unwrap().answer(why, &mut headers);
-            assert_eq!(mark.take_answer(&mut headers), Some(why));
-            Marks::default().declinable.answer(why, &mut headers);
-            assert_eq!(mark.take_answer(&mut headers), None);
+            decline_token.add_to(&mut headers);
+            DeclineToken::take(&mut headers).unwrap().answer(why, &mut headers);
+            assert_eq!(decline_token.take_answer(&mut headers), Some(why));
+            DeclineTokens::default().declinable.answer(why, &mut headers);
+            assert_eq!(decline_token.take_answer(&mut headers), None);
             assert!(headers.is_empty());
         }
     }

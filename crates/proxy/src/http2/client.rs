@@ -81,7 +81,7 @@ impl H2Client {
         let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
         let mut io = PeerIo::new(io, Arc::clone(&liveness), settings.linger);
         if let Some(watchdog) = &settings.watchdog {
-            io.drop_backlog(window.meter.clone(), watchdog.patience.late_after);
+            io.drop_backlog(window.meter.clone(), watchdog.timeouts.late_after);
         }
         let io: BoxedIo = Box::new(io);
         let (requests, mut connection) = builder.handshake(Corked::new(io)).await?;

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use mesh::timers::{LONG_SILENCE, TICK};
-use mesh::transport::Patience;
+use mesh::transport::StallTimeouts;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -45,7 +45,7 @@ impl WatchedConnections {
 
 /// The check of one connection.
 pub struct Watchdog {
-    pub(super) patience: Patience,
+    pub(super) timeouts: StallTimeouts,
     is_retired: AtomicBool,
     pub(super) all: Arc<WatchedConnections>,
     on_stall: Box<dyn Fn() + Send + Sync>,
@@ -56,7 +56,7 @@ pub struct Watchdog {
 
 impl fmt::Debug for Watchdog {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Watchdog").field("patience", &self.patience).finish_non_exhaustive()
+        f.debug_struct("Watchdog").field("timeouts", &self.timeouts).finish_non_exhaustive()
     }
 }
 
@@ -67,7 +67,7 @@ impl Watchdog {
         on_stall: impl Fn() + Send + Sync + 'static,
     ) -> Arc<Self> {
         Arc::new(Self {
-            patience: Patience::of(round_trip),
+            timeouts: StallTimeouts::of(round_trip),
             is_retired: AtomicBool::new(false),
             all,
             on_stall: Box::new(on_stall),
@@ -100,11 +100,11 @@ impl Watchdog {
                 if peer.is_closing.load(Ordering::Relaxed) {
                     return false;
                 }
-                if silence >= self.patience.late_after && std::mem::take(&mut may_raise_alarm) {
+                if silence >= self.timeouts.late_after && std::mem::take(&mut may_raise_alarm) {
                     self.all.raise_alarm();
                 }
                 // While memory is tight, this proxy may itself have stopped reading.
-                if silence >= self.patience.stalled_after && !peer.was_silent() && !is_memory_tight() {
+                if silence >= self.timeouts.stalled_after && !peer.was_silent() && !is_memory_tight() {
                     self.retire();
                     (self.on_stall)();
                     peer.set_silent();
@@ -121,7 +121,7 @@ impl Watchdog {
         loop {
             self.requested.notified().await;
             let reads = self.reads_at_request.load(Ordering::Relaxed);
-            sleep(self.patience.late_after).await;
+            sleep(self.timeouts.late_after).await;
             if peer.reads() == reads {
                 return;
             }
@@ -132,13 +132,13 @@ impl Watchdog {
     async fn watch_cancellations(&self, peer: &Liveness, meter: &ConnectionMeter) {
         loop {
             meter.cancelled().await;
-            if self.patience.assumes_backlog && meter.has_cancelled_transfer() {
+            if self.timeouts.assumes_backlog && meter.has_cancelled_transfer() {
                 self.retire();
             }
             // A ping would overtake the reset of the stream.
             sleep(TICK).await;
             let mut answer = pin!(peer.ping());
-            if timeout(self.patience.late_after, &mut answer).await.is_err() {
+            if timeout(self.timeouts.late_after, &mut answer).await.is_err() {
                 self.retire();
                 answer.await;
             }

@@ -18,7 +18,7 @@ use super::remote_pod::test_when_slow;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::{POD_RESET, UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, Oversize, TrackedBody};
-use crate::http::decline::{Mark, Unserved};
+use crate::http::decline::{DeclineToken, Unserved};
 use crate::http::headers;
 use crate::http::peer_report::PeerReport;
 use crate::http::reply;
@@ -57,7 +57,7 @@ impl Engine {
         let policy = policy.filter(|policy| !policy.authorization.is_empty() || !policy.rate_limits.is_empty());
         let own_report = policy.filter(|_| flow.is_none()).map(|_| PeerReport::of_request(request.headers()));
         let named = request.headers().get(headers::PORT).and_then(parse_value);
-        let mark = Mark::take(request.headers_mut()).filter(|_| flow.is_none());
+        let decline_token = DeclineToken::take(request.headers_mut()).filter(|_| flow.is_none());
         target::keep_absolute_form(&mut request);
         // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
         // workloads. The bytes of a flow may come from the workload itself.
@@ -94,7 +94,7 @@ impl Engine {
             Ok(admitted) => admitted,
             Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
         };
-        let load = LoadWatch::new(&admitted.load, &source, visit_of(ends.is_remote(), mark.as_ref()));
+        let load = LoadWatch::new(&admitted.load, &source, visit_of(ends.is_remote(), decline_token.as_ref()));
         if let Err(error) = record.admit(&self.config.life.shares, share, source) {
             return Box::pin(ready(record.refuse_overload(&error, grpc)));
         }
@@ -121,14 +121,26 @@ impl Engine {
                 add_server_names(&mut downstream, &view, &admitted, authority.as_str(), report);
             }
         }
-        let decline = mark
+        let decline = decline_token
             .as_ref()
             .filter(|it| it.permits_decline())
-            .and_then(|mark| load.decline().map(|why| (mark.clone(), why)));
-        let context =
-            RequestContext { view, downstream, admitted, authority, protocol, switch, grpc, record, load, mark };
+            .and_then(|decline_token| load.decline().map(|why| (decline_token.clone(), why)));
+        let context = RequestContext {
+            view,
+            downstream,
+            admitted,
+            authority,
+            protocol,
+            switch,
+            grpc,
+            record,
+            load,
+            decline_token,
+        };
         match decline {
-            Some((mark, why)) => Box::pin(Arc::clone(self).decline_request(request, context, mark, why)),
+            Some((decline_token, why)) => {
+                Box::pin(Arc::clone(self).decline_request(request, context, decline_token, why))
+            }
             None => Box::pin(Arc::clone(self).forward_request(request, context)),
         }
     }
@@ -138,16 +150,16 @@ impl Engine {
         self: Arc<Self>,
         mut request: Request<Body>,
         context: RequestContext,
-        mark: Mark,
+        decline_token: DeclineToken,
         why: Decline,
     ) -> Response<Body> {
         let RequestContext { view, downstream, record, load, .. } = context;
         let policy = policy_for(&view, &downstream);
         if let Err(refusal) = self.config.policy_enforcer.admit_uncounted(&policy, &downstream, &mut request).await {
-            return refused_response(*refusal, record, Some(&mark));
+            return refused_response(*refusal, record, Some(&decline_token));
         }
         record.discard();
-        mark.decline(why, load.usual_latency())
+        decline_token.decline(why, load.usual_latency())
     }
 
     /// Authorizes a TCP port once for all requests of a connection that see the same view.
@@ -174,7 +186,7 @@ impl Engine {
             grpc,
             mut record,
             mut load,
-            ref mark,
+            ref decline_token,
         } = context;
         let (response_headers, permit) = match self.authorize_request(view, downstream, &mut request, protocol).await {
             Ok((Admission { response_headers, reasons, audit, claims, .. }, permit)) => {
@@ -190,7 +202,7 @@ impl Engine {
                 });
                 (response_headers, permit)
             }
-            Err(refusal) => return refused_response(*refusal, record, mark.as_ref()),
+            Err(refusal) => return refused_response(*refusal, record, decline_token.as_ref()),
         };
         request = request.map(|body| record.watch_upload(body));
         if let Some(switch) = switch {
@@ -271,7 +283,7 @@ struct RequestContext {
     grpc: bool,
     record: OpenRecord,
     load: LoadWatch,
-    mark: Option<Mark>,
+    decline_token: Option<DeclineToken>,
 }
 
 impl Engine {
@@ -318,10 +330,10 @@ fn policy_for<'a>(view: &'a View, downstream: &DownstreamInfo) -> Cow<'a, Inboun
 }
 
 /// A request that has spilled over to this pod can return to the cluster that allows it.
-fn refused_response(refusal: Refusal, record: OpenRecord, mark: Option<&Mark>) -> Response<Body> {
+fn refused_response(refusal: Refusal, record: OpenRecord, decline_token: Option<&DeclineToken>) -> Response<Body> {
     let mut response = refusal.respond(record);
-    if let Some(mark) = mark {
-        mark.answer(Unserved::Refused, response.headers_mut());
+    if let Some(decline_token) = decline_token {
+        decline_token.answer(Unserved::Refused, response.headers_mut());
     }
     response
 }

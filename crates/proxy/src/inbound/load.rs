@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use foldhash::fast::RandomState;
 use mesh::request::{Answer, Caller, Decline, ResponseStatus, ServerLoad, Ticket, Visit};
 
-use crate::http::decline::Mark;
+use crate::http::decline::DeclineToken;
 use crate::overload::Source;
 
 /// The load of one port of the application.
@@ -79,6 +79,6 @@ pub(super) fn answer_of(status: u16, grpc: Option<&str>) -> Answer {
 }
 
 /// Why a request has come to this pod.
-pub(super) fn visit_of(is_remote: bool, mark: Option<&Mark>) -> Visit {
-    Visit::of(is_remote, mark.is_some_and(Mark::needs_spare_room))
+pub(super) fn visit_of(is_remote: bool, decline_token: Option<&DeclineToken>) -> Visit {
+    Visit::of(is_remote, decline_token.is_some_and(DeclineToken::needs_spare_room))
 }

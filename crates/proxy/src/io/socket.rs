@@ -91,17 +91,17 @@ impl Socket {
 impl Drop for Socket {
     fn drop(&mut self) {
         self.share.iter().for_each(|share| share.set_socket(None));
-        let patience = match self.ending {
+        let stall_timeout = match self.ending {
             Ending::Reset => return,
             _ if self.must_reset() => return abort_tcp(&self.stream),
             Ending::Truncated => {
                 let _ = SockRef::from(&self.stream).shutdown(Shutdown::Write);
-                closing::SHORT_PATIENCE
+                closing::SHORT_DELIVERY_TIMEOUT
             }
-            Ending::Complete => closing::PATIENCE,
+            Ending::Complete => closing::DELIVERY_TIMEOUT,
         };
         if let Some(share) = self.share.take() {
-            closing::keep_until_delivered(&self.stream, share, patience);
+            closing::keep_until_delivered(&self.stream, share, stall_timeout);
         }
     }
 }
@@ -156,7 +156,7 @@ impl AsyncWrite for Socket {
             this.delivery = this.share.is_none().then(Box::default);
         }
         if let Some(delivery) = &mut this.delivery
-            && !ready!(delivery.poll(cx, &SockRef::from(&this.stream), || closing::PATIENCE))
+            && !ready!(delivery.poll(cx, &SockRef::from(&this.stream), || closing::DELIVERY_TIMEOUT))
         {
             this.abort();
             return Poll::Ready(Err(io::Error::new(

@@ -93,7 +93,7 @@ pub(crate) async fn next_record(records: &Mutex<Vec<Record>>) -> Record {
             tokio::time::sleep(std::time::Duration::from_millis(2)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, next).await.unwrap()
+    tokio::time::timeout(TEST_TIMEOUT, next).await.unwrap()
 }
 
 async fn next_result(records: &Mutex<Vec<Record>>) -> (u16, &'static str) {

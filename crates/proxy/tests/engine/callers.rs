@@ -9,7 +9,7 @@ use proxy::records::access::Record;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::wire::{PATIENCE, send};
+use crate::wire::{TEST_TIMEOUT, send};
 use crate::world::*;
 
 const INTRODUCTION: &str = "x-isthmus-workload";
@@ -21,7 +21,7 @@ async fn records(server: &Server, count: usize) -> Vec<Record> {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    tokio::time::timeout(PATIENCE, written).await.unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, written).await.unwrap();
     server.records.lock().unwrap().clone()
 }
 
@@ -62,7 +62,7 @@ async fn the_first_introduction_holds_for_the_connection_and_the_certificate_ove
     let server = Server::start_meshed(&world, "east", "reviews", Protocol::Http, http_app("one").await).await;
     let config = world.credentials("west", &id("west", "web")).client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
     let stream = TcpStream::connect((server.ip, MTLS_PORT)).await.unwrap();
-    let (tls, _) = identity::connect_tls(config, stream, PATIENCE).await.unwrap();
+    let (tls, _) = identity::connect_tls(config, stream, TEST_TIMEOUT).await.unwrap();
     let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls));
     let (mut sender, connection) = handshake.await.unwrap();
     telemetry::spawn(connection);
@@ -106,7 +106,7 @@ async fn a_client_names_the_server_of_a_request_that_gets_no_response() {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
-        tokio::time::timeout(PATIENCE, written).await.unwrap();
+        tokio::time::timeout(TEST_TIMEOUT, written).await.unwrap();
         let record = client.records.lock().unwrap().remove(0);
         (record.status, record.destination.cluster.clone(), record.destination.workload.clone())
     };

@@ -52,7 +52,7 @@ async fn the_response_announces_the_close_before_a_long_or_chunked_body() {
         }
     }
     for mut client in clients {
-        tokio::time::timeout(PATIENCE, client.read_to_end(&mut Vec::new())).await.unwrap().unwrap();
+        tokio::time::timeout(TEST_TIMEOUT, client.read_to_end(&mut Vec::new())).await.unwrap().unwrap();
     }
 }
 

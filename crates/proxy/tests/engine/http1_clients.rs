@@ -45,7 +45,7 @@ async fn the_application_learns_that_its_client_has_left() {
                 read_through(&mut client, "half").await;
             }
             drop(client);
-            assert!(tokio::time::timeout(PATIENCE, app.read_u8()).await.unwrap().is_err());
+            assert!(tokio::time::timeout(TEST_TIMEOUT, app.read_u8()).await.unwrap().is_err());
         }
     }
 }

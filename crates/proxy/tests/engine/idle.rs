@@ -59,6 +59,6 @@ async fn a_server_closes_silent_connections_in_plain_text_and_leaves_those_of_pe
     let mut meshed = send(client.capture("a").await, "").await;
     let (mut app, _) = listener.accept().await.unwrap();
     let mut plain = send((server.ip, PORT).into(), "").await;
-    assert!(tokio::time::timeout(PATIENCE, plain.read_u8()).await.unwrap().is_err());
+    assert!(tokio::time::timeout(TEST_TIMEOUT, plain.read_u8()).await.unwrap().is_err());
     assert!(carries(&mut app, &mut meshed).await);
 }

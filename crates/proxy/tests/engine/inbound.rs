@@ -11,7 +11,7 @@ use proxy::http::body;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::wire::{PATIENCE, Topology, read_head, read_through, send};
+use crate::wire::{TEST_TIMEOUT, Topology, read_head, read_through, send};
 use crate::world::{Server, *};
 
 fn origin(kind: &str) -> Origin {
@@ -418,7 +418,7 @@ fn with_rules(protocol: Protocol, authorization: Vec<Arc<AuthorizationRules>>) -
 }
 
 async fn assert_closed(stream: &mut TcpStream) {
-    assert!(tokio::time::timeout(PATIENCE, stream.read_u8()).await.expect("it is closed").is_err());
+    assert!(tokio::time::timeout(TEST_TIMEOUT, stream.read_u8()).await.expect("it is closed").is_err());
 }
 
 /// A CONNECT tunnel through both sidecars: the client's end and the application's.
@@ -455,7 +455,7 @@ async fn a_new_authorizer_is_asked_once_about_an_open_tunnel() {
     };
 
     publish(vec![custom("first")]);
-    assert_eq!(tokio::time::timeout(PATIENCE, questions.recv()).await, Ok(Some(true)));
+    assert_eq!(tokio::time::timeout(TEST_TIMEOUT, questions.recv()).await, Ok(Some(true)));
     client.write_all(b"still open").await.unwrap();
     read_through(&mut app, "still open").await;
 
@@ -478,7 +478,7 @@ async fn a_policy_change_closes_a_busy_and_a_silent_connection_to_an_undeclared_
 
     let deny = rules(AuthorizationAction::Deny, Vec::new(), Vec::new());
     server.view.send_replace(Arc::new(with_rules(Protocol::Auto, vec![deny]).0));
-    let received = tokio::time::timeout(PATIENCE, tokio::io::copy(&mut of_busy, &mut tokio::io::sink())).await;
+    let received = tokio::time::timeout(TEST_TIMEOUT, tokio::io::copy(&mut of_busy, &mut tokio::io::sink())).await;
     assert!(received.expect("it is closed").is_err(), "a reset, so that the end does not look complete");
     assert_closed(&mut of_silent).await;
     let record = server.records.lock().unwrap()[0].clone();

@@ -107,7 +107,7 @@ async fn ask_over_http2(at: SocketAddr) -> (ResponseFuture, h2::SendStream<Bytes
 }
 
 async fn next_interim(response: &mut ResponseFuture) -> Response<()> {
-    tokio::time::timeout(PATIENCE, poll_fn(|cx| response.poll_informational(cx))).await.unwrap().unwrap().unwrap()
+    tokio::time::timeout(TEST_TIMEOUT, poll_fn(|cx| response.poll_informational(cx))).await.unwrap().unwrap().unwrap()
 }
 
 #[tokio::test]

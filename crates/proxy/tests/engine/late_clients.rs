@@ -12,7 +12,7 @@ use crate::world::*;
 
 const HOST: &str = "api.example.com";
 const REQUEST: &[u8] = b"GET / HTTP/1.1\r\nhost: api.example.com\r\n\r\n";
-const PATIENCE: Duration = Duration::from_secs(30);
+const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A silent client, the server that it dialled, and the endpoint of a ServiceEntry for [`HOST`].
 struct Scene {
@@ -48,7 +48,7 @@ impl Scene {
 }
 
 async fn accept(listener: &TcpListener) -> TcpStream {
-    timeout(PATIENCE, listener.accept()).await.expect("no connection arrived").unwrap().0
+    timeout(TEST_TIMEOUT, listener.accept()).await.expect("no connection arrived").unwrap().0
 }
 
 fn client_hello() -> Vec<u8> {

@@ -47,7 +47,7 @@ async fn an_http1_client_gets_the_status_and_the_received_part_of_a_broken_respo
             let mut client = send(at, "POST / HTTP/1.1\r\nhost: a\r\n\r\n").await;
             respond_and_close(&topology, framing, part).await;
             let mut seen = String::new();
-            tokio::time::timeout(PATIENCE, client.read_to_string(&mut seen)).await.unwrap().unwrap();
+            tokio::time::timeout(TEST_TIMEOUT, client.read_to_string(&mut seen)).await.unwrap().unwrap();
             assert!(seen.starts_with("HTTP/1.1 500") && seen.contains(content), "{framing}: {seen:?}");
             assert!(!seen.ends_with("\r\n0\r\n\r\n"), "it must not look complete: {seen:?}");
         }
@@ -79,7 +79,7 @@ async fn a_client_of_http_1_0_gets_a_reset_after_a_broken_response() {
     for (framing, part, _) in CUT_SHORT {
         let mut client = send(at, "GET / HTTP/1.0\r\nhost: a\r\n\r\n").await;
         respond_and_close(&topology, framing, part).await;
-        let read = tokio::time::timeout(PATIENCE, client.read_to_end(&mut Vec::new())).await.unwrap();
+        let read = tokio::time::timeout(TEST_TIMEOUT, client.read_to_end(&mut Vec::new())).await.unwrap();
         assert_eq!(read.unwrap_err().kind(), std::io::ErrorKind::ConnectionReset, "{framing}");
     }
 }

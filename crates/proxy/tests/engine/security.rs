@@ -11,7 +11,7 @@ use proxy::transport::pool::gateways::Gateways;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::wire::PATIENCE;
+use crate::wire::TEST_TIMEOUT;
 use crate::world::*;
 
 #[tokio::test]
@@ -169,7 +169,7 @@ async fn a_gateway_without_path_events_is_still_left_when_its_root_is_removed() 
     let config = world.credentials("east", &gateway.identity).server_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
     let (events_ended, mut ended) = tokio::sync::mpsc::unbounded_channel();
     let served = telemetry::spawn(async move {
-        let (tls, _) = identity::accept_tls(config, listener.accept().await.unwrap().0, PATIENCE).await.unwrap();
+        let (tls, _) = identity::accept_tls(config, listener.accept().await.unwrap().0, TEST_TIMEOUT).await.unwrap();
         let mut connection = h2::server::handshake(tls).await.unwrap();
         let mut flows = Vec::new();
         while let Some(Ok((request, mut respond))) = connection.accept().await {
@@ -189,10 +189,10 @@ async fn a_gateway_without_path_events_is_still_left_when_its_root_is_removed() 
         Arc::new(Arc::default),
         Arc::new(|_, _| {}),
     );
-    let _first = gateways.open(&gateway, "a:1", Vec::new(), PATIENCE).await.unwrap();
+    let _first = gateways.open(&gateway, "a:1", Vec::new(), TEST_TIMEOUT).await.unwrap();
     ended.recv().await.unwrap();
     // Its response comes after the end of the events.
-    gateways.open(&gateway, "a:1", Vec::new(), PATIENCE).await.unwrap().connecting.answer.await.unwrap();
+    gateways.open(&gateway, "a:1", Vec::new(), TEST_TIMEOUT).await.unwrap().connecting.answer.await.unwrap();
     trusted.send_replace(Arc::new(World::new().bundles()));
-    tokio::time::timeout(PATIENCE, served).await.unwrap().unwrap();
+    tokio::time::timeout(TEST_TIMEOUT, served).await.unwrap().unwrap();
 }

@@ -10,7 +10,7 @@ use tokio::net::{TcpListener, TcpStream};
 use crate::world::*;
 
 /// Only a failing test waits this long.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An application, and every way to it.
 pub(crate) struct Topology {
@@ -35,7 +35,7 @@ impl Topology {
     /// The next connection to the application that is used, and the head of its request.
     pub(crate) async fn accept(&self) -> (TcpStream, String) {
         loop {
-            let (mut stream, _) = tokio::time::timeout(PATIENCE, self.app.accept()).await.unwrap().unwrap();
+            let (mut stream, _) = tokio::time::timeout(TEST_TIMEOUT, self.app.accept()).await.unwrap().unwrap();
             if stream.peek(&mut [0]).await.is_ok_and(|count| count > 0) {
                 let head = read_head(&mut stream).await;
                 return (stream, head);
@@ -58,7 +58,7 @@ pub(crate) async fn read_head(stream: &mut TcpStream) -> String {
 pub(crate) async fn read_through(stream: &mut TcpStream, end: &str) -> String {
     let mut text = String::new();
     while !text.ends_with(end) {
-        match tokio::time::timeout(PATIENCE, stream.read_u8()).await {
+        match tokio::time::timeout(TEST_TIMEOUT, stream.read_u8()).await {
             Ok(Ok(byte)) => text.push(char::from(byte)),
             failed => panic!("{failed:?} before {end:?}, after {text:?}"),
         }

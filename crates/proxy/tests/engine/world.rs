@@ -98,7 +98,7 @@ impl ViewBuilder {
             bundle_serial: 1,
             evacuation: None,
             host_names: Default::default(),
-            tenure: mesh::model::Tenure::Untracked,
+            holder_epoch: mesh::model::HolderEpoch::Untracked,
         };
         let other = if name == "east" { "west" } else { "east" };
         let clusters = BTreeMap::from([(ClusterName::new(other).unwrap(), Arc::new(member(other)))]);

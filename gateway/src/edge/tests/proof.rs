@@ -75,7 +75,7 @@ async fn a_connection_ends_with_its_peers_certificate() {
     let connector = tokio_rustls::TlsConnector::from(config);
     let name = tokio_rustls::rustls::pki_types::ServerName::try_from("a.example").unwrap();
     let mut open = connector.connect(name, stream).await.unwrap();
-    let ended = tokio::time::timeout(PATIENCE, open.read(&mut [0; 1])).await;
+    let ended = tokio::time::timeout(TEST_TIMEOUT, open.read(&mut [0; 1])).await;
     assert!(ended.is_ok(), "it is still open");
 }
 
@@ -94,7 +94,7 @@ async fn a_mesh_connection_outlives_a_certificate_that_its_peer_renews() {
         .map(|expiry| Renewable::new(&world.trust, &world.trust.east, WEB, expiry));
     let (kept, control) = (renewed.connect(address, EDGE).await, not_renewed.connect(address, EDGE).await);
     renewed.renew_until(expiry + Duration::from_secs(3600));
-    tokio::time::timeout(6 * PATIENCE, control.closed()).await.unwrap();
+    tokio::time::timeout(6 * TEST_TIMEOUT, control.closed()).await.unwrap();
     let connecting = kept.connect("egress.istio-system:80", Vec::new()).await.unwrap();
     assert_eq!(ask(connecting.io, "a.example").await.unwrap(), "200 plain");
 }

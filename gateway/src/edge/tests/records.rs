@@ -82,7 +82,7 @@ async fn a_client_is_asked_for_its_body_when_the_authorizer_needs_it() {
         "PUT / HTTP/1.1\r\nhost: a.example\r\nconnection: close\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n";
     client.write_all(head.as_bytes()).await.unwrap();
     let mut interim = [0; 25];
-    tokio::time::timeout(PATIENCE / 2, client.read_exact(&mut interim)).await.unwrap().unwrap();
+    tokio::time::timeout(TEST_TIMEOUT / 2, client.read_exact(&mut interim)).await.unwrap().unwrap();
     assert_eq!(&interim, b"HTTP/1.1 100 Continue\r\n\r\n");
     client.write_all(b"hi").await.unwrap();
     let (mut check, _) = accept_request(&authorizer).await;

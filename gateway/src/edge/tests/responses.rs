@@ -64,13 +64,13 @@ impl Site {
         let (response, _) = requests.send_request(request, true).unwrap();
         let (mut server, _) = accept_request(&self.app).await;
         server.write_all(answer.as_bytes()).await.unwrap();
-        (tokio::time::timeout(PATIENCE, response).await.unwrap().unwrap(), server)
+        (tokio::time::timeout(TEST_TIMEOUT, response).await.unwrap().unwrap(), server)
     }
 }
 
 /// Appends the next piece of a body; `None` at its end.
 async fn receive(body: &mut RecvStream, received: &mut Vec<u8>) -> Option<Result<(), h2::Error>> {
-    let data = tokio::time::timeout(PATIENCE, body.data()).await.unwrap()?;
+    let data = tokio::time::timeout(TEST_TIMEOUT, body.data()).await.unwrap()?;
     Some(data.and_then(|data| {
         received.extend_from_slice(&data);
         body.flow_control().release_capacity(data.len())
@@ -208,7 +208,7 @@ async fn head_of(stream: &mut (impl AsyncRead + AsyncWrite + Unpin), request: &s
     stream.write_all(request.as_bytes()).await.unwrap();
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
-        head.push(tokio::time::timeout(PATIENCE, stream.read_u8()).await.unwrap().unwrap().into());
+        head.push(tokio::time::timeout(TEST_TIMEOUT, stream.read_u8()).await.unwrap().unwrap().into());
     }
     head
 }

@@ -109,6 +109,6 @@ async fn lose_the_root(removes_server: bool) {
     let without_server = with_reviews(view(&[listener(443, &[])], &[]), app.local_addr().unwrap());
     world.views.send_replace(Arc::new(if removes_server { without_server } else { trusting(other.0.pem()) }));
     for mut client in [socket, idle] {
-        tokio::time::timeout(PATIENCE, client.read_u8()).await.unwrap().unwrap_err();
+        tokio::time::timeout(TEST_TIMEOUT, client.read_u8()).await.unwrap().unwrap_err();
     }
 }

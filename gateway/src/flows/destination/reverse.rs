@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use admin_api::gateway::ReverseRow;
-use mesh::model::Tenure;
+use mesh::model::HolderEpoch;
 use mesh::timers::TICK;
 use mesh::transport::{Transport, TransportChoice, TransportObservation, needs_reverse_connections};
 use tokio_util::task::AbortOnDropHandle;
@@ -33,13 +33,13 @@ impl ReverseConnections {
         let mut views = context.view.clone();
         let draining = context.shutdown.draining();
         views.mark_changed();
-        let mut tenure = Tenure::Untracked;
+        let mut holder_epoch = HolderEpoch::Untracked;
         while let Some(Ok(())) = draining.run_until_cancelled(views.changed()).await {
             let view = Arc::clone(&views.borrow_and_update());
             let targets = Target::all(&view, |cluster| needs_reverse_connections(&view, cluster));
             let mut diallers = self.diallers();
-            // A connection states the tenure only when it begins.
-            if std::mem::replace(&mut tenure, view.tenure()) != tenure {
+            // A connection states the holder epoch only when it begins.
+            if std::mem::replace(&mut holder_epoch, view.holder_epoch()) != holder_epoch {
                 diallers.clear();
             }
             diallers.retain(|target, _| targets.contains(target));

@@ -14,7 +14,7 @@ const HOLD_MAX: Duration = Duration::from_secs(5);
 /// The time between two questions about a held connection.
 const RETRY: Duration = Duration::from_millis(100);
 /// How long the agent may be silent before other connections continue without a pod.
-const PATIENCE: Duration = Duration::from_millis(100);
+const SILENCE_TIMEOUT: Duration = Duration::from_millis(100);
 /// The most connections that are held for one address, and for all together. Further ones get only one answer.
 const HELD_PER_ADDRESS: usize = 256;
 const HELD_MAX: usize = 8192;
@@ -33,7 +33,7 @@ impl Identifier {
 
     /// The pod of a connection whose access does not depend on it. The agent cannot hold up such a connection.
     pub(crate) async fn if_known(&self, address: IpAddr) -> ClientLookup {
-        self.pods.look_up_briefly(address, PATIENCE).await
+        self.pods.look_up_briefly(address, SILENCE_TIMEOUT).await
     }
 
     /// The pod of a connection whose access depends on it. It asks until the answer is final, for up to [`HOLD_MAX`].

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use mesh::model::Tenure;
+use mesh::model::HolderEpoch;
 use mesh::timers::{HEARTBEAT_INTERVAL, HOLDER_WAIT};
 use mesh::transport::{Greeting, Rivals};
 
@@ -19,26 +19,26 @@ pub(super) struct Connection {
 pub(super) struct Caller {
     started_at: Instant,
     rivals: Rivals,
-    pub(super) newest: Tenure,
+    pub(super) newest: HolderEpoch,
     connections: Vec<Connection>,
 }
 
 impl Caller {
     pub(super) fn new(now: Instant) -> Self {
-        Self { started_at: now, rivals: Rivals::default(), newest: Tenure::Untracked, connections: Vec::new() }
+        Self { started_at: now, rivals: Rivals::default(), newest: HolderEpoch::Untracked, connections: Vec::new() }
     }
 
-    /// Notes a heartbeat of a gateway. One that has no connection with its current tenure dials again.
+    /// Notes a heartbeat of a gateway. One that has no connection with its current holder epoch dials again.
     pub(super) fn hear(&mut self, greeting: Greeting, now: Instant) {
-        let Greeting { process, tenure, .. } = greeting;
+        let Greeting { process, holder_epoch, .. } = greeting;
         let is_current = |it: &Connection| {
             it.greeting.process == process
-                && it.greeting.tenure == tenure
+                && it.greeting.holder_epoch == holder_epoch
                 && now <= it.heard_at + 2 * HEARTBEAT_INTERVAL
         };
 
         if !self.connections.iter().any(is_current) {
-            self.newest = self.newest.max(tenure);
+            self.newest = self.newest.max(holder_epoch);
             self.rivals.arrive(greeting, now);
             self.close(|it| it.greeting.process == process);
             self.connections.push(Connection { greeting, opened_at: now, heard_at: now, is_offered: false });

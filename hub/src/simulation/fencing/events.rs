@@ -135,7 +135,7 @@ impl World {
         };
         new.reaches_hub_from = self.now + Duration::from_secs(self.dice.pick(&[0, 0, 0, 20]));
 
-        let is_behind = new.disk.lineage.mark_count < self.leader.state.mark(&member(), &new.id()).count;
+        let is_behind = new.disk.lineage.checkpoint_count < self.leader.state.checkpoint(&member(), &new.id()).count;
         let is_lost = matches!(event, Event::Restore | Event::Reinstall);
         let mut others = self.installations.iter().enumerate().filter(|(other, _)| !is_lost || *other != index);
         if others.any(|(_, it)| it.id() == new.id()) && !is_behind {
@@ -152,7 +152,7 @@ impl World {
     }
 
     fn restore_hub(&mut self, elected_at: Duration) {
-        // With older marks, the hub could not tell which of two installations with one ID is behind.
+        // With older checkpoints, the hub could not tell which of two installations with one ID is behind.
         let Some(backup) = self.hub_backup.clone().filter(|_| !self.has_twins()) else { return };
         let history = HistoryId(u128::from(self.dice.number(0..u64::MAX)).to_be_bytes());
         self.leader.restore(backup, history, elected_at);

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use api::hub::{Instance, InstanceClaim, RenewLeaseResponse, Standing};
 use hub_client::{Fence, Lineage, OwnInstance, Verdict};
-use mesh::model::Tenure;
+use mesh::model::HolderEpoch;
 use mesh::transport::Greeting;
 
 use super::leader::{EPOCH_MS, LEASE};
@@ -69,7 +69,7 @@ impl Installation {
             surroundings: surroundings.unwrap_or_else(|| new_surroundings(dice)),
             disk,
             agents: Vec::new(),
-            gateway: Greeting { process: 0, tenure: Tenure::Unconfirmed, place: number },
+            gateway: Greeting { process: 0, holder_epoch: HolderEpoch::Unconfirmed, place: number },
             fence: Fence::default(),
             clock: Duration::ZERO,
             clock_error_ms: 0,
@@ -108,7 +108,7 @@ impl Installation {
     pub(super) fn restart_gateway(&mut self) {
         self.gateway.process = self.dice.number(0..u64::MAX);
         if self.fence.is_open() {
-            self.fence = Fence::Open(Tenure::Unconfirmed);
+            self.fence = Fence::Open(HolderEpoch::Unconfirmed);
         }
     }
 
@@ -138,16 +138,16 @@ impl Installation {
         let now_ms = (EPOCH_MS + millis(now)).saturating_add_signed(self.clock_error_ms);
         let now_ns = now_ms * 1_000_000 + self.number % 1_000_000;
         let interval = match self.ground {
-            Ground::Machine => Lineage::MARK_INTERVAL_IN_DIRECTORY,
-            Ground::Kubernetes => Lineage::MARK_INTERVAL,
+            Ground::Machine => Lineage::CHECKPOINT_INTERVAL_IN_DIRECTORY,
+            Ground::Kubernetes => Lineage::CHECKPOINT_INTERVAL,
         };
 
         for (rank, agent) in self.agents.iter_mut().filter(|it| it.starts_at < self.clock).enumerate() {
-            // The store takes some time, and refuses an agent that has missed a mark.
+            // The store takes some time, and refuses an agent that has missed a checkpoint.
             let is_stored_now = rank == 0 && agent.own.lineage == self.disk.lineage && self.dice.percent(50);
             if is_stored_now {
-                let is_mark_old = self.clock - agent.lineage_changed_at >= interval;
-                self.disk.lineage = agent.own.next_lineage(is_mark_old, now_ns).unwrap_or(self.disk.lineage);
+                let is_checkpoint_old = self.clock - agent.lineage_changed_at >= interval;
+                self.disk.lineage = agent.own.next_lineage(is_checkpoint_old, now_ns).unwrap_or(self.disk.lineage);
                 self.disk.verdict = agent.own.verdict.clone().or(self.disk.verdict.take());
             }
             if (is_stored_now || self.dice.percent(50)) && agent.own.follow(self.disk.lineage) {
@@ -157,7 +157,7 @@ impl Installation {
                 self.fence = agent.own.fence(start + self.clock);
             }
         }
-        self.gateway.tenure = self.fence.tenure();
+        self.gateway.holder_epoch = self.fence.holder_epoch();
     }
 
     /// Lets each agent whose time has come claim the name. `call` returns the answer, if there is one.

@@ -35,15 +35,15 @@ pub(super) struct Leader {
     /// When it begins to lead.
     pub(super) elected_at: Duration,
     clock: LeaseClock,
-    /// The greatest tenure before the last restore.
-    pub(super) lost_tenure: u64,
+    /// The greatest holder epoch before the last restore.
+    pub(super) lost_epoch: u64,
 }
 
 impl Leader {
     pub(super) fn new() -> Self {
         let clock = LeaseClock::new(millis(LEASE), 0);
         let mut leader =
-            Self { state: State::default(), clock_error_ms: 0, elected_at: Duration::ZERO, clock, lost_tenure: 0 };
+            Self { state: State::default(), clock_error_ms: 0, elected_at: Duration::ZERO, clock, lost_epoch: 0 };
         let raise = Action::RaiseFeatureLevel { level: FeatureLevel::LATEST, history_id: HistoryId([1; 16]) };
         leader.commit(raise, Duration::ZERO);
 
@@ -94,7 +94,7 @@ impl Leader {
     }
 
     pub(super) fn restore(&mut self, backup: State, history: HistoryId, elected_at: Duration) {
-        self.lost_tenure = self.lost_tenure.max(self.instances().tenure);
+        self.lost_epoch = self.lost_epoch.max(self.instances().holder_epoch);
         self.state = backup.restored(history, self.unix_ms(elected_at), "operator", &BTreeMap::new());
         self.change(elected_at);
     }
@@ -114,14 +114,14 @@ impl Leader {
         self.clock.handle_reach(&claim.cluster, claim.reach, self.state.resources(), time.monotonic_ms);
 
         let (answer, last_action) = loop {
-            match self.clock.decide_claim(&self.state, &claim.cluster, &claim.claim, claim.mark, time) {
+            match self.clock.decide_claim(&self.state, &claim.cluster, &claim.claim, claim.checkpoint, time) {
                 ClaimDecision::Pending(action) => self.commit(action, now),
                 ClaimDecision::Outdated => break (NodeResponse::Outdated, None),
-                ClaimDecision::Refused { standing, tenure, change } => {
-                    break (NodeResponse::claimed(standing, tenure), change);
+                ClaimDecision::Refused { standing, holder_epoch, change } => {
+                    break (NodeResponse::claimed(standing, holder_epoch), change);
                 }
-                ClaimDecision::Held { tenure, new_mark } => {
-                    break (NodeResponse::claimed(Standing::Serving, tenure), new_mark);
+                ClaimDecision::Held { holder_epoch, new_checkpoint } => {
+                    break (NodeResponse::claimed(Standing::Serving, holder_epoch), new_checkpoint);
                 }
             }
         };

@@ -14,7 +14,7 @@ const SEEDS: u64 = 20;
 /// The installations are numbered in the order of their start.
 const ORIGINAL: usize = 0;
 const SECOND: usize = 1;
-/// Long enough for a mark, and for any decision of the hub.
+/// Long enough for a checkpoint, and for any decision of the hub.
 const A_WHILE: Duration = Duration::from_secs(70);
 
 impl World {

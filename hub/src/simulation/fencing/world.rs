@@ -7,7 +7,7 @@ use api::hub::{Instance, InstanceClaim};
 use api::traffic::Reached;
 use hub_client::Standing;
 use hub_state::State;
-use mesh::model::Tenure;
+use mesh::model::HolderEpoch;
 use mesh::timers::{HEARTBEAT_INTERVAL, VACANT_SILENCE};
 use mesh::transport::Greeting;
 
@@ -145,16 +145,16 @@ impl World {
         if let Some(winner) = self.caller.choose(self.start + self.now) {
             self.check_choice(winner);
         }
-        self.restart_caller_if_its_tenure_is_lost();
+        self.restart_caller_if_its_epoch_is_lost();
         self.check_flows();
     }
 
-    /// The manual's remedy for a tenure that neither the restored hub nor any gateway still has.
-    fn restart_caller_if_its_tenure_is_lost(&mut self) {
+    /// The manual's remedy for a holder epoch that neither the restored hub nor any gateway still has.
+    fn restart_caller_if_its_epoch_is_lost(&mut self) {
         let newest = self.caller.newest;
-        let is_lost = newest <= Tenure::Since(self.leader.lost_tenure)
-            && self.holder().is_some_and(|it| it.gateway.tenure < newest)
-            && self.installations.iter().all(|it| it.gateway.tenure < newest);
+        let is_lost = newest <= HolderEpoch::Since(self.leader.lost_epoch)
+            && self.holder().is_some_and(|it| it.gateway.holder_epoch < newest)
+            && self.installations.iter().all(|it| it.gateway.holder_epoch < newest);
         if is_lost {
             println!("{:.1?}: the caller is restarted", self.now);
             self.caller = Caller::new(self.start + self.now);
@@ -186,8 +186,10 @@ impl World {
         let mut claim = InstanceClaim::default();
         claim.instance.get_or_insert(Instance { id: "central".to_owned(), description: String::new() });
 
-        if let Some(Greeting { tenure: Tenure::Since(tenure), .. }) = self.caller.reached(self.start + self.now) {
-            claim.reached.insert(member().to_string(), Reached { tenure, ..Reached::default() });
+        if let Some(Greeting { holder_epoch: HolderEpoch::Since(holder_epoch), .. }) =
+            self.caller.reached(self.start + self.now)
+        {
+            claim.reached.insert(member().to_string(), Reached { tenure: holder_epoch, ..Reached::default() });
         }
         self.leader.answer(caller(), claim, self.now);
     }
@@ -232,14 +234,14 @@ impl World {
         }
 
         // A restored hub has the holder of its backup, until it learns of the later one.
-        let is_catching_up = self.has_had_copies && self.leader.instances().tenure <= self.leader.lost_tenure;
+        let is_catching_up = self.has_had_copies && self.leader.instances().holder_epoch <= self.leader.lost_epoch;
         if let Some(last) = self.writer.as_ref().filter(|_| !is_catching_up)
             && let Some(other) = self.installations.iter().find(|it| it.number == last.number)
         {
             let ids = format!("{} writes after {}", installation.id(), other.id());
             assert!(self.now >= last.heard_at + LEASE, "{ids}, whose lease is live");
             let is_reached =
-                |it: Greeting| it.process == other.gateway.process && matches!(it.tenure, Tenure::Since(_));
+                |it: Greeting| it.process == other.gateway.process && matches!(it.holder_epoch, HolderEpoch::Since(_));
             let is_witnessed = self.caller.reached(self.start + self.now).is_some_and(is_reached)
                 && self.connected_for(other) > LEASE
                 && self.now > self.hub_is_reached_from + LEASE;
@@ -253,7 +255,7 @@ impl World {
         let is_new = self
             .caller
             .connection_of(installation.gateway.process)
-            .is_none_or(|it| it.greeting.tenure != installation.gateway.tenure);
+            .is_none_or(|it| it.greeting.holder_epoch != installation.gateway.holder_epoch);
         if self.reaches_caller(installation) && (is_new || self.is_every(HEARTBEAT_INTERVAL)) {
             self.caller.hear(installation.gateway, self.start + self.now);
         }
@@ -277,16 +279,16 @@ impl World {
         let instances = self.leader.instances();
         let number = self.writer.as_ref()?.number;
         let holder = self.installations.iter().find(|it| it.number == number && instances.is_held_by(&it.id()))?;
-        (holder.gateway.tenure == Tenure::Since(instances.tenure)).then_some(holder)
+        (holder.gateway.holder_epoch == HolderEpoch::Since(instances.holder_epoch)).then_some(holder)
     }
 
     /// No other gateway takes the flows from the holder's, and a known copy does not get them when that pauses.
     fn check_choice(&self, winner: Greeting) {
         let is_known_copy = self.run_beside.get(&winner.process).is_some_and(|it| *it > 3 * HEARTBEAT_INTERVAL);
-        assert!(!(is_known_copy && winner.tenure == Tenure::Unconfirmed), "a copy gets the flows");
+        assert!(!(is_known_copy && winner.holder_epoch == HolderEpoch::Unconfirmed), "a copy gets the flows");
 
         if let Some(holder) = self.holder().filter(|it| it.gateway.process != winner.process) {
-            let is_later = winner.tenure > holder.gateway.tenure;
+            let is_later = winner.holder_epoch > holder.gateway.holder_epoch;
             assert!(is_later || self.connected_for(holder) <= VACANT_SILENCE, "{winner:?} displaces {}", holder.id());
         }
     }
@@ -298,8 +300,10 @@ impl World {
             reached.is_some_and(|reached| reached.process == it.gateway.process) && self.reaches_caller(it)
         };
         let has_server = self.installations.iter().any(is_serving);
-        let waiting =
-            self.installations.iter().filter(|it| !is_serving(it) && it.gateway.tenure == Tenure::Unconfirmed);
+        let waiting = self
+            .installations
+            .iter()
+            .filter(|it| !is_serving(it) && it.gateway.holder_epoch == HolderEpoch::Unconfirmed);
         let next = |it: &Installation| {
             let before = self.run_beside.get(&it.gateway.process).copied().unwrap_or_default();
             let connected_for = self.connected_for(it);
@@ -310,7 +314,8 @@ impl World {
         if let Some(holder) =
             self.holder().filter(|it| self.connected_for(it) > 2 * VACANT_SILENCE && !self.has_twins())
         {
-            let is_used = |it: Greeting| it.process == holder.gateway.process || it.tenure > holder.gateway.tenure;
+            let is_used =
+                |it: Greeting| it.process == holder.gateway.process || it.holder_epoch > holder.gateway.holder_epoch;
             assert!(reached.is_some_and(is_used), "{} holds the name, but {reached:?} gets the flows", holder.id());
         }
     }

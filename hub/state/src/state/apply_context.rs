@@ -203,7 +203,7 @@ impl<'a> ApplyContext<'a> {
     fn remember_audit(&mut self, command: &Command, action: String, rows: &mut BTreeMap<Vec<u8>, Option<Vec<u8>>>) {
         if matches!(
             command.action.requested(),
-            Action::Transact { role: crate::Role::Agent(_), .. } | Action::NoteMark { .. }
+            Action::Transact { role: crate::Role::Agent(_), .. } | Action::NoteCheckpoint { .. }
         ) {
             return;
         }

@@ -79,8 +79,8 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
             instances::claim(context, cluster, claim, sign.clone(), command.now_ms)
         }
         Action::NoteStoppedInstance { cluster, instance } => instances::note_stopped(context, cluster, instance),
-        Action::NoteMark { cluster, instance, mark, retired } => {
-            instances::note_mark(context, cluster, instance, *mark, *retired)
+        Action::NoteCheckpoint { cluster, instance, checkpoint, retired } => {
+            instances::note_checkpoint(context, cluster, instance, *checkpoint, *retired)
         }
         Action::DoubtScopes { count } => restrictions::doubt(context, *count),
         Action::ClaimPodRange { cluster, role } => pod_ranges::claim(context, role, cluster),

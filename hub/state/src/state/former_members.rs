@@ -74,7 +74,7 @@ pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
         if let Some(scope) = context.state().scope_of_name(cluster).cloned() {
             context.put_record(Record::FormerScope { cluster: cluster.clone(), scope });
         }
-        context.delete_record(RecordKey::Marks(cluster.clone()));
+        context.delete_record(RecordKey::Checkpoints(cluster.clone()));
         context.delete_record(RecordKey::Quota(cluster.clone()));
         serials::forget(context, |key| key.cluster() == Some(cluster));
         note_departures(context, vec![departure]);

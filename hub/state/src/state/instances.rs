@@ -5,14 +5,14 @@ use mesh::model::ClusterName;
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::leases;
 use crate::feature_level::FeatureLevel;
-use crate::instances::{Circumstances, Claim, HolderSign, Instance, Instances, Mark, Standing};
+use crate::instances::{Checkpoint, Circumstances, Claim, HolderSign, Instance, Instances, Standing};
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::retired::Retired;
 use crate::state::State;
 
-/// The most instances of a member whose marks are kept. A snapshot of an earlier one needs a handover.
-const MARKS_MAX: usize = 16;
+/// The most instances of a member whose checkpoints are kept. A snapshot of an earlier one needs a handover.
+const CHECKPOINTS_MAX: usize = 16;
 
 pub(super) fn claim(
     context: &mut ApplyContext<'_>,
@@ -55,20 +55,20 @@ pub(super) fn note_stopped(
     Ok(CommandEffect::Changed(format!("instance {id} of cluster {cluster} has stopped")))
 }
 
-pub(super) fn note_mark(
+pub(super) fn note_checkpoint(
     context: &mut ApplyContext<'_>,
     cluster: &ClusterName,
     id: &str,
-    mark: Mark,
+    checkpoint: Checkpoint,
     retired: Retired<(u64, u64)>,
 ) -> Result<CommandEffect, Refusal> {
     context.require_member(cluster)?;
-    if mark.count <= context.state().mark(cluster, id).count {
+    if checkpoint.count <= context.state().checkpoint(cluster, id).count {
         return Ok(CommandEffect::Replayed(context.revision() - 1));
     }
-    let others = context.state().marks(cluster).iter().filter(|(other, _)| other != id).cloned();
-    let marks = std::iter::once((id.to_owned(), mark)).chain(others).take(MARKS_MAX).collect();
-    context.put_record(Record::Marks { cluster: cluster.clone(), marks, retired });
+    let others = context.state().checkpoints(cluster).iter().filter(|(other, _)| other != id).cloned();
+    let checkpoints = std::iter::once((id.to_owned(), checkpoint)).chain(others).take(CHECKPOINTS_MAX).collect();
+    context.put_record(Record::Checkpoints { cluster: cluster.clone(), checkpoints, retired });
     Ok(CommandEffect::Changed(format!("instance {id} of cluster {cluster} has marked its state")))
 }
 
@@ -100,9 +100,13 @@ impl State {
         self.details(cluster).map(|details| details.instances.clone()).unwrap_or_default()
     }
 
-    /// The latest mark that an instance has shown while it held its member's name.
-    pub fn mark(&self, cluster: &ClusterName, id: &str) -> Mark {
-        self.marks(cluster).iter().find(|(known, _)| known == id).map(|(_, mark)| *mark).unwrap_or_default()
+    /// The latest checkpoint that an instance has shown while it held its member's name.
+    pub fn checkpoint(&self, cluster: &ClusterName, id: &str) -> Checkpoint {
+        self.checkpoints(cluster)
+            .iter()
+            .find(|(known, _)| known == id)
+            .map(|(_, checkpoint)| *checkpoint)
+            .unwrap_or_default()
     }
 
     /// What a claim of a member's name meets.
@@ -110,9 +114,9 @@ impl State {
         Circumstances { is_lease_live: self.is_live(cluster), sign, now_ms, level: self.feature_level() }
     }
 
-    fn marks(&self, cluster: &ClusterName) -> &[(String, Mark)] {
-        match self.records.get(&RecordKey::Marks(cluster.clone())) {
-            Some(Record::Marks { marks, .. }) => marks,
+    fn checkpoints(&self, cluster: &ClusterName) -> &[(String, Checkpoint)] {
+        match self.records.get(&RecordKey::Checkpoints(cluster.clone())) {
+            Some(Record::Checkpoints { checkpoints, .. }) => checkpoints,
             _ => &[],
         }
     }

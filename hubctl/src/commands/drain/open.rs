@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use serde::Serialize;
 
 use super::callers::{Caller, Counts, add, caller_name, is_for_application, rows};
-use super::times::{PATIENCE, WINDOW};
+use super::times::{ANSWER_TIMEOUT, WINDOW};
 use crate::installation::{Cluster, Installation, Listener};
 
 /// How many proxies are asked at a time.
@@ -45,7 +45,7 @@ pub(super) struct RelayedTunnel {
 /// The documents of the proxies that answer.
 async fn ask_all<R: Route>(proxies: Vec<&Listener>, route: &R, subject: &str) -> Survey<Vec<R::Document>> {
     let total = proxies.len();
-    let asked = futures_util::stream::iter(proxies).map(|it| it.get_document(route, PATIENCE));
+    let asked = futures_util::stream::iter(proxies).map(|it| it.get_document(route, ANSWER_TIMEOUT));
     let answers: Vec<_> = asked.buffer_unordered(SCRAPES_MAX).collect().await;
     let found: Vec<_> = answers.into_iter().flatten().collect();
 
@@ -107,8 +107,9 @@ pub(super) async fn relayed_tunnels(installation: &Installation, relay: &Cluster
 /// Asks the cluster's sidecars for the TCP connections to their applications.
 pub(super) async fn connections(cluster: &Cluster, all: bool) -> Survey<Vec<Caller>> {
     let sidecars = cluster.pods.iter().filter_map(|pod| pod.sidecar.as_ref());
-    let mut pages =
-        futures_util::stream::iter(sidecars).map(|it| it.admin.get("/metrics", PATIENCE)).buffer_unordered(SCRAPES_MAX);
+    let mut pages = futures_util::stream::iter(sidecars)
+        .map(|it| it.admin.get("/metrics", ANSWER_TIMEOUT))
+        .buffer_unordered(SCRAPES_MAX);
 
     let mut open = Counts::new();
     let mut unanswered = 0;

@@ -8,7 +8,7 @@ use anyhow::Result;
 use hint::Hint;
 use hub_client::HubClient;
 
-use super::times::PATIENCE;
+use super::times::ANSWER_TIMEOUT;
 use crate::context::Context;
 use crate::installation::Cluster;
 
@@ -22,7 +22,7 @@ pub(super) async fn check_other_site(context: &Context, hub: &HubClient, cluster
         let has_ingress = |it: &Cluster| (it.name.clone(), it.edges.iter().any(|edge| edge.role == "ingress"));
         evacuated_sites(cluster, &evacuated, &installation.clusters.iter().map(has_ingress).collect())
     };
-    let Ok(Some(others)) = tokio::time::timeout(2 * PATIENCE, Box::pin(asking)).await else { return Ok(()) };
+    let Ok(Some(others)) = tokio::time::timeout(2 * ANSWER_TIMEOUT, Box::pin(asking)).await else { return Ok(()) };
 
     let message = format!("{cluster} is the last cluster with an ingress gateway that is not evacuated");
     Err(Hint::error(message, format!("undrain {} first, or pass --force", others.join(" or "))))

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use super::callers::{callers, calls_between, denied_elsewhere, rows};
 use super::open;
 use super::remains::Remains;
-use super::times::{PATIENCE, WINDOW};
+use super::times::{ANSWER_TIMEOUT, WINDOW};
 use crate::cli::Drain;
 use crate::context::Context;
 use crate::installation::{Cluster, Installation};
@@ -90,7 +90,8 @@ async fn recent_traffic(installation: &Installation, cluster: &Cluster, all: boo
 
 /// The highest share that any agent of the cluster gives its proxies. `None` if one does not know of an evacuation.
 async fn confirmed_share(cluster: &Cluster) -> Option<u32> {
-    let shares = join_all(cluster.agents.iter().map(|agent| agent.admin.get_document(&GetEvacuation, PATIENCE))).await;
+    let shares =
+        join_all(cluster.agents.iter().map(|agent| agent.admin.get_document(&GetEvacuation, ANSWER_TIMEOUT))).await;
     shares.into_iter().map(|share| share.ok().flatten()).collect::<Option<Vec<u32>>>()?.into_iter().max()
 }
 
@@ -102,5 +103,5 @@ pub(super) async fn is_confirmed_soon(context: &Context, name: &str) -> bool {
         }
         anyhow::Ok(())
     };
-    tokio::time::timeout(2 * PATIENCE, Box::pin(confirmed)).await.is_ok_and(|it| it.is_ok())
+    tokio::time::timeout(2 * ANSWER_TIMEOUT, Box::pin(confirmed)).await.is_ok_and(|it| it.is_ok())
 }

@@ -30,8 +30,8 @@ pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
     let timeout = options.timeout.duration();
     let places = Places::find(context, NodeDirectories::default(), timeout)?;
     let admin = Admin::new(context)?;
-    let patient = admin.hub.clone().with_deadline(QUORUM_TIMEOUT);
-    let (survey, confirmed) = tokio::join!(admin.survey(), patient.linearizable_status());
+    let quorum_client = admin.hub.clone().with_deadline(QUORUM_TIMEOUT);
+    let (survey, confirmed) = tokio::join!(admin.survey(), quorum_client.linearizable_status());
     let membership = survey.accepted()?.membership();
 
     let has_nodes =

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::cluster::{CALLED, Object};
 use super::subscribers::Subscribers;
-use super::{PATIENCE, ads};
+use super::{TEST_TIMEOUT, ads};
 use crate::api_server::{ApiServer, Connection, create};
 use crate::usage::{self, Proxy};
 
@@ -71,7 +71,7 @@ impl ControlPlane {
         until_ready(&server, http, "/ready").await;
         let start_time = began.elapsed();
         let arrivals = scenario.test_file("istiod-arrivals");
-        let clients = tokio::time::timeout(PATIENCE, ads::subscribe(xds, proxies, &arrivals)).await;
+        let clients = tokio::time::timeout(TEST_TIMEOUT, ads::subscribe(xds, proxies, &arrivals)).await;
         Self {
             process: ("istiod".to_owned(), server.pid()),
             start_time,
@@ -90,7 +90,7 @@ impl ControlPlane {
     pub(super) async fn until_arrived(&mut self, marker: &str, proxies: usize) {
         let mut line = String::new();
         let mut arrived = 0;
-        eventually(&format!("{} delivers {marker}", self.process.0), PATIENCE, async || {
+        eventually(&format!("{} delivers {marker}", self.process.0), TEST_TIMEOUT, async || {
             while self.arrivals.read_line(&mut line).expect("the arrivals") > 0 && line.ends_with('\n') {
                 arrived += usize::from(line.split(' ').next() == Some(marker));
                 line.clear();
@@ -102,7 +102,7 @@ impl ControlPlane {
 
     /// Waits for two seconds in which the process uses less than a tenth of a core.
     pub(super) async fn until_idle(&self) {
-        eventually(&format!("{} is idle", self.process.0), PATIENCE, async || {
+        eventually(&format!("{} is idle", self.process.0), TEST_TIMEOUT, async || {
             let before = self.cpu_ms();
             tokio::time::sleep(Duration::from_secs(2)).await;
             let used = self.cpu_ms() - before;
@@ -122,7 +122,7 @@ impl ControlPlane {
 }
 
 async fn until_ready(server: &ExternalServer, admin: SocketAddr, path: &str) {
-    eventually("the control plane is ready", PATIENCE, async || {
+    eventually("the control plane is ready", TEST_TIMEOUT, async || {
         let response = fleet::http::get(admin, path, Duration::from_secs(5)).await;
         response.is_ok_and(|(status, _)| status.is_success()).then_some(()).ok_or_else(|| server.log())
     })

@@ -30,7 +30,7 @@ impl Subscribers {
         command.args(Pod::callers().take(clients).map(|pod| credential(scenario, server, &pod.name())));
         command.stdin(Stdio::piped()).stdout(std::fs::File::create(&arrivals).expect("a file"));
         let mut process = KilledOnDrop(command.spawn().expect("it starts"));
-        eventually("all have subscribed", super::PATIENCE, async || {
+        eventually("all have subscribed", super::TEST_TIMEOUT, async || {
             assert!(process.0.try_wait().is_ok_and(|ended| ended.is_none()), "the clients ended");
             let printed = std::fs::read_to_string(&arrivals).unwrap_or_default();
             if printed.starts_with("ready") { Ok(()) } else { Err(printed) }

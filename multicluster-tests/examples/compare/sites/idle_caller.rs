@@ -5,7 +5,7 @@ use fleet::plan::port;
 use futures_util::future::join_all;
 use identity::PeerPolicy;
 use multicluster_tests::Scenario;
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use proxy::transport::tunnel;
 
 use crate::report::Table;
@@ -26,7 +26,7 @@ pub(super) async fn measure(rounds: u32) -> Table {
     identity::install_crypto();
     let scenario = Scenario::up(FLEET).await;
     scenario.ok(&["fleet", "kill", GATEWAY]).await;
-    let gateway = (GATEWAY.to_owned(), scenario.fleet.start(GATEWAY, PATIENCE).await.expect("it starts").pid);
+    let gateway = (GATEWAY.to_owned(), scenario.fleet.start(GATEWAY, TEST_TIMEOUT).await.expect("it starts").pid);
     let mut table = Table::new("growth of a gateway");
     // The first connection also pays for what all connections share.
     let mut open = vec![probed_connection(&scenario).await];

@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Barrier;
 use tokio::time::{sleep, timeout};
 
-use multicluster_tests::application::{Dial, PATIENCE, listen, read_head, replace_application};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, listen, read_head, replace_application};
 use multicluster_tests::lanes::exchange_until_on_lanes;
 
 const CONVERSATIONS: u64 = 30;
@@ -283,7 +283,7 @@ impl Path<'_> {
             let ([client, server], barrier) = (self.open().await, Barrier::new(2));
             tokio::join!(of_client.play(client, of_server, &barrier), of_server.play(server, of_client, &barrier))
         };
-        timeout(PATIENCE, playing).await.ok()
+        timeout(TEST_TIMEOUT, playing).await.ok()
     }
 }
 
@@ -305,15 +305,16 @@ async fn block_udp(scenario: &Scenario) {
     });
     scenario.ok(&["fleet", "start", "west/gateway-1"]).await;
     let admin = SocketAddr::from((scenario.fleet.cluster("east").unwrap().gateways[0].ip, 15020));
-    eventually("the path uses TCP", PATIENCE, async || {
-        let paths = fleet::http::get_json(admin, "/debug/paths", PATIENCE).await.map_err(|error| error.to_string())?;
+    eventually("the path uses TCP", TEST_TIMEOUT, async || {
+        let paths =
+            fleet::http::get_json(admin, "/debug/paths", TEST_TIMEOUT).await.map_err(|error| error.to_string())?;
         (paths[0]["transport"] == "tcp" && paths[0]["usable"] == true).then_some(()).ok_or_else(|| paths.to_string())
     })
     .await;
 }
 
 async fn listener_for_unmeshed_clients(scenario: &Scenario) -> SocketAddr {
-    eventually("the listener", PATIENCE, async || {
+    eventually("the listener", TEST_TIMEOUT, async || {
         let rows = scenario.json(&["gateways", "--listeners", "-o", "json"]).await;
         let row = rows.as_array().unwrap().iter().find(|row| row["state"] == "open" && row["port"] == 9000);
         row.map(|row| row["listener"].as_str().unwrap().parse().unwrap()).ok_or_else(|| rows.to_string())

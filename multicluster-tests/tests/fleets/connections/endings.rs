@@ -5,7 +5,7 @@ mod ends;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
-use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, read_head, replace_application};
 use multicluster_tests::{Certificates, Scenario, binaries, curl, eventually, step};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -190,7 +190,7 @@ async fn begin_through(routes: &[Route<'_>], proxies: &[&str]) -> Vec<Transfer> 
     let mut transfers = Vec::new();
     for route in routes.iter().filter(|route| route.proxies.iter().any(|proxy| proxies.contains(proxy))) {
         for kind in KINDS {
-            let begun = timeout(PATIENCE, route.begin(kind)).await;
+            let begun = timeout(TEST_TIMEOUT, route.begin(kind)).await;
             transfers.push(begun.unwrap_or_else(|_| panic!("{kind:?} through {:?} did not begin", route.proxies)));
         }
     }
@@ -199,7 +199,7 @@ async fn begin_through(routes: &[Route<'_>], proxies: &[&str]) -> Vec<Transfer> 
 
 /// The number of bytes until a normal end; `None` after an error.
 async fn read_rest(receiver: End, name: &str) -> Option<usize> {
-    let read = timeout(PATIENCE, receiver.read_rest()).await;
+    let read = timeout(TEST_TIMEOUT, receiver.read_rest()).await;
     read.unwrap_or_else(|_| panic!("{name} did not end"))
 }
 
@@ -255,7 +255,7 @@ async fn only_a_completed_transfer_ends_without_an_error() {
     scenario.apply("east", TIMEOUTS).await;
     let mut transfers = Vec::new();
     for kind in KINDS_WITH_TIMEOUTS {
-        transfers.push(timeout(PATIENCE, routes[1].begin(kind)).await.unwrap());
+        transfers.push(timeout(TEST_TIMEOUT, routes[1].begin(kind)).await.unwrap());
     }
     assert_broken(transfers).await;
     scenario.delete("east", TIMEOUTS).await;
@@ -269,7 +269,7 @@ async fn only_a_completed_transfer_ends_without_an_error() {
             let restart = async |proxy: &&str| {
                 scenario.ok(&["fleet", "kill", proxy, "--signal", signal]).await;
                 let process = scenario.fleet.record(proxy).unwrap();
-                eventually("the proxy exits", PATIENCE, async || {
+                eventually("the proxy exits", TEST_TIMEOUT, async || {
                     (!process.is_alive()).then_some(()).ok_or_else(String::new)
                 })
                 .await;
@@ -331,7 +331,7 @@ async fn a_transfer_that_is_shed_ends_with_an_error() {
             // The transfer that was about to begin.
             while server.accept().now_or_never().is_some() {}
         }
-        let shed = timeout(PATIENCE, flood_until_shed(&route, kind)).await.expect("a transfer is shed");
+        let shed = timeout(TEST_TIMEOUT, flood_until_shed(&route, kind)).await.expect("a transfer is shed");
         assert_broken(vec![shed]).await;
     }
 }

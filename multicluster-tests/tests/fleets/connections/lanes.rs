@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use multicluster_tests::application::{Dial, PATIENCE, replace_application};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, replace_application};
 use multicluster_tests::lanes::{exchange_until_on_lanes, open_lanes};
 use multicluster_tests::{Scenario, eventually, step};
 use tokio::io::AsyncReadExt;
@@ -43,7 +43,7 @@ async fn a_flow_on_lanes_is_shown_and_ends_within_five_seconds_of_a_denial_or_a_
     let ends = open().await;
     scenario.apply("west", DENY).await;
     assert_reset(&scenario, ends).await;
-    eventually("the log and the links show lanes", PATIENCE, async || {
+    eventually("the log and the links show lanes", TEST_TIMEOUT, async || {
         let links = scenario.ok(&["links"]).await;
         let log = scenario.ok(&["fleet", "logs", "east/gateway-1"]).await;
         let is_shown = links.contains("quic+lanes") && log.contains(r#""lanes":["sidecar","gateway"]"#);
@@ -61,10 +61,10 @@ async fn a_flow_on_lanes_is_shown_and_ends_within_five_seconds_of_a_denial_or_a_
 async fn assert_reset(scenario: &Scenario, ends: [TcpStream; 2]) {
     let begun = Instant::now();
     for mut end in ends {
-        assert!(timeout(PATIENCE, end.read(&mut [0])).await.unwrap().is_err(), "not a reset");
+        assert!(timeout(TEST_TIMEOUT, end.read(&mut [0])).await.unwrap().is_err(), "not a reset");
     }
     assert!(begun.elapsed() < Duration::from_secs(5), "{:?}", begun.elapsed());
-    eventually("the lanes close", PATIENCE, async || {
+    eventually("the lanes close", TEST_TIMEOUT, async || {
         let open = [open_lanes(scenario, "sidecar").await, open_lanes(scenario, "gateway").await];
         (open == [0, 0]).then_some(()).ok_or_else(|| format!("{open:?}"))
     })

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fleet::forward::Forward;
 use futures_util::{SinkExt, StreamExt};
-use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application, set_readiness};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, read_head, replace_application, set_readiness};
 use multicluster_tests::{Association, LongFlow, Scenario, check_latency, eventually, require_postgresql, step};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
@@ -83,7 +83,7 @@ fn postgres_client(database: &Forward, line: &[&str]) -> Command {
 }
 
 async fn until_query_returns(database: &Forward, query: &str, is_expected: impl Fn(&str) -> bool) -> String {
-    eventually(query, PATIENCE, async || {
+    eventually(query, TEST_TIMEOUT, async || {
         let output = postgres_client(database, &["psql", "-XAtc", query]).output().await.unwrap();
         let text = String::from_utf8_lossy(&output.stdout).trim().to_owned();
         if output.status.success() && is_expected(&text) { Ok(text) } else { Err(format!("{output:?}")) }
@@ -202,10 +202,11 @@ async fn restart_every_gateway(file: &str) {
             restart,
         )
     };
-    timeout(3 * PATIENCE, Box::pin(all)).await.expect("nothing hangs");
+    timeout(3 * TEST_TIMEOUT, Box::pin(all)).await.expect("nothing hangs");
 
     let ended = Instant::now();
-    eventually("gRPC goes on", PATIENCE, async || grpc.first_after(ended).ok_or(format!("{:?}", grpc.ended()))).await;
+    eventually("gRPC goes on", TEST_TIMEOUT, async || grpc.first_after(ended).ok_or(format!("{:?}", grpc.ended())))
+        .await;
     let position = until_query_returns(&database, "select pg_current_wal_lsn()", |_| true).await;
     until_query_returns(&database, &format!("select flush_lsn > '{position}' from pg_stat_replication"), |it| {
         it == "t"
@@ -215,7 +216,7 @@ async fn restart_every_gateway(file: &str) {
     assert_eq!(scenario.moves("failed").await, 0);
     for (process, field) in [("east/web-1/sidecar", r#""moves":"#), ("west/gateway-2", r#""moved":true"#)] {
         let log = || std::fs::read_to_string(scenario.fleet.layout.log(process)).unwrap();
-        eventually(field, PATIENCE, async || log().contains(field).then_some(()).ok_or_else(String::new)).await;
+        eventually(field, TEST_TIMEOUT, async || log().contains(field).then_some(()).ok_or_else(String::new)).await;
     }
 }
 
@@ -225,7 +226,7 @@ async fn a_connection_moves_with_a_paused_reader_and_an_unready_pod_and_still_fo
     let [listener] = replace_application(&scenario, "west/far-1").await;
     let connect = async || (Dial::service(&scenario, FAR, 9000).connect().await, listener.accept().await.unwrap().0);
     let assert_reset =
-        async |stream: &mut TcpStream| timeout(PATIENCE, stream.read(&mut [0])).await.unwrap().unwrap_err();
+        async |stream: &mut TcpStream| timeout(TEST_TIMEOUT, stream.read(&mut [0])).await.unwrap().unwrap_err();
 
     step("nobody reads, and the pod is not ready");
     let (mut client, mut server) = connect().await;
@@ -280,7 +281,7 @@ async fn a_request_that_awaits_its_response_outlasts_the_only_remote_gateway() {
     scenario.drain_gateways(&["west/gateway-1"]).await;
     server.write_all(b"HTTP/1.1 204 No Content\r\n\r\n").await.unwrap();
     scenario.fleet.start_again(&["west/gateway-1"]).await.unwrap();
-    let head = timeout(PATIENCE, read_head(&mut client)).await.unwrap().unwrap();
+    let head = timeout(TEST_TIMEOUT, read_head(&mut client)).await.unwrap().unwrap();
     assert!(head.starts_with("HTTP/1.1 204"), "{head}");
 }
 
@@ -302,7 +303,7 @@ async fn the_only_gateways_accept_connections_while_they_wait_for_an_old_one() {
     let meanwhile = async {
         let are_stopping =
             async || (gateways.map(drains) == before.map(|it| it + 1)).then_some(()).ok_or_else(String::new);
-        eventually("the gateways get the signal", PATIENCE, are_stopping).await;
+        eventually("the gateways get the signal", TEST_TIMEOUT, are_stopping).await;
         let new = connect().await;
         drop(old);
         new
@@ -310,5 +311,5 @@ async fn the_only_gateways_accept_connections_while_they_wait_for_an_old_one() {
     let (_, mut new) = tokio::join!(scenario.drain_gateways(&gateways), meanwhile);
     scenario.fleet.start_again(&gateways).await.unwrap();
     new.write_u8(8).await.unwrap();
-    assert_eq!(timeout(PATIENCE, new.read_u8()).await.unwrap().unwrap(), 8);
+    assert_eq!(timeout(TEST_TIMEOUT, new.read_u8()).await.unwrap().unwrap(), 8);
 }

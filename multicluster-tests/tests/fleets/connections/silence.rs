@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use multicluster_tests::application::{Dial, PATIENCE, replace_application, set_readiness};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, replace_application, set_readiness};
 
 const FLEET: &str = "
 name: silence
@@ -48,7 +48,7 @@ impl Session {
     async fn assert_open(&mut self) {
         for (from, to) in [(0, 1), (1, 0)] {
             self.0[from].write_u8(7).await.unwrap();
-            assert_eq!(timeout(PATIENCE, self.0[to].read_u8()).await.unwrap().unwrap(), 7);
+            assert_eq!(timeout(TEST_TIMEOUT, self.0[to].read_u8()).await.unwrap().unwrap(), 7);
         }
     }
 

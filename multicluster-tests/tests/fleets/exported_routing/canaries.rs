@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use fleet::call::{Call, CallProtocol};
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{CallOutcome, Scenario, assert_share, call_many, call_once, check_latency, eventually, step};
 use serde_json::json;
 
@@ -117,7 +117,7 @@ async fn replay(scenario: &Scenario) {
     roll_out(scenario, "west", ["old", "bad"], 0).await;
     scenario.delete("west", BAD_PODS).await;
     for call in calls(scenario) {
-        eventually("the pooled connections leave the canary", PATIENCE, async || {
+        eventually("the pooled connections leave the canary", TEST_TIMEOUT, async || {
             let outcomes = call_many(&call, 40, 4).await;
             outcomes.iter().all(|outcome| replica_set(outcome) != "bad").then_some(()).ok_or_else(String::new)
         })

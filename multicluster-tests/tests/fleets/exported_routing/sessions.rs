@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use multicluster_tests::application::{PATIENCE, set_readiness};
+use multicluster_tests::application::{TEST_TIMEOUT, set_readiness};
 use multicluster_tests::{CallOutcome, Scenario, call_once, eventually, step};
 use serde_json::{Value, json};
 
@@ -79,7 +79,7 @@ async fn remove(scenario: &Scenario, gone: &[&str], sessions: &[String]) {
         set_readiness(scenario, pod, Some(false)).await;
     }
     let is_gone = |pod: &String| gone.iter().any(|gone| gone.ends_with(pod));
-    eventually("the sessions leave those pods", PATIENCE, async || {
+    eventually("the sessions leave those pods", TEST_TIMEOUT, async || {
         let after = pods(scenario, 0, sessions).await;
         assert!(before.iter().zip(&after).all(|(old, new)| old == new || is_gone(old)), "{before:?}\n{after:?}");
         after.into_iter().find(is_gone).map_or(Ok(()), Err)

@@ -1,7 +1,7 @@
 //! Pods with only Kubernetes' recommended labels, in selectors and in the standard metrics.
 
 use fleet::plan::port;
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{Scenario, eventually};
 
 const FLEET: &str = "
@@ -62,8 +62,8 @@ async fn recommended_labels_reach_selectors_and_metrics_whose_sizes_include_head
 async fn sample(scenario: &Scenario, pod: &str, name: &str, status: u16) -> (String, usize) {
     let admin = (scenario.fleet.pod(pod).unwrap().1.ip, port::ADMIN).into();
     let code = format!("response_code=\"{status}\"");
-    eventually(&format!("{pod} has {name} with {code}"), PATIENCE, async || {
-        let (_, page) = fleet::http::get(admin, "/metrics", PATIENCE).await.unwrap();
+    eventually(&format!("{pod} has {name} with {code}"), TEST_TIMEOUT, async || {
+        let (_, page) = fleet::http::get(admin, "/metrics", TEST_TIMEOUT).await.unwrap();
         let page = String::from_utf8_lossy(&page);
         let line = page.lines().find(|line| line.starts_with(name) && line.contains(&code) && !line.ends_with(" 0.0"));
         let (labels, value) = line.and_then(|line| line.rsplit_once(' ')).ok_or_else(|| page.to_string())?;

@@ -10,7 +10,7 @@ use http::{Request, Response};
 use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
-use multicluster_tests::application::{PATIENCE, replace_application};
+use multicluster_tests::application::{TEST_TIMEOUT, replace_application};
 use multicluster_tests::{CallOutcome, Scenario, call_many, eventually, metric, step};
 use serde_json::Value;
 use tokio::net::TcpListener;
@@ -134,7 +134,7 @@ async fn both_sidecars_report(scenario: &Scenario, collector: &Collector) {
 
     step("the access log has the trace id");
     let logged = format!(r#""trace_id":"{}","trace_sampled":true"#, outcome.request_header("x-b3-traceid"));
-    eventually("the client's sidecar logs it", PATIENCE, async || {
+    eventually("the client's sidecar logs it", TEST_TIMEOUT, async || {
         let log = std::fs::read_to_string(scenario.fleet.layout.log("east/web-1/sidecar")).unwrap();
         if log.contains(&logged) { Ok(()) } else { Err(log) }
     })
@@ -152,7 +152,7 @@ async fn a_busy_collector_gets_the_spans_later(scenario: &Scenario, collector: &
     step("a collector that is busy for a moment");
     collector.is_busy.store(true, Ordering::Relaxed);
     let outcome = scenario.get_from("east/web", URL, &[]).await;
-    eventually("the client's sidecar logs the collector's error", PATIENCE, async || {
+    eventually("the client's sidecar logs the collector's error", TEST_TIMEOUT, async || {
         let log = std::fs::read_to_string(scenario.fleet.layout.log("east/web-1/sidecar")).unwrap();
         if log.contains(r"the response has status 429: too busy\\u{202e}") { Ok(()) } else { Err(log) }
     })
@@ -217,7 +217,7 @@ impl Collector {
     /// The client's and the server's span of a request.
     async fn spans_of(&self, outcome: &CallOutcome) -> [Value; 2] {
         let trace = outcome.request_header("x-b3-traceid");
-        eventually(&format!("both spans of the trace {trace:?}"), PATIENCE, async || {
+        eventually(&format!("both spans of the trace {trace:?}"), TEST_TIMEOUT, async || {
             let spans = self.spans.borrow();
             let find = |kind| spans.iter().find(|span| span["traceId"] == trace && span["kind"] == kind).cloned();
             find("CLIENT").zip(find("SERVER")).map(<[Value; 2]>::from).ok_or_else(|| format!("{:?}", *spans))

@@ -8,7 +8,7 @@ use multicluster_tests::{CallOutcome, Scenario, call_once, metric, step};
 use rustix::process::Signal;
 use serde_json::json;
 
-use crate::security::support::{FAR, PATIENCE, until};
+use crate::security::support::{FAR, TEST_TIMEOUT, until};
 
 const FLEET: &str = "
 name: agent-outage
@@ -106,7 +106,8 @@ async fn first_calls_keep_mtls_and_routes(scenario: &Scenario, client: &str) {
 /// `example.com` could be the Service `example` of a namespace `com`. Nothing is sent to it.
 async fn hosts_outside_the_mesh_pass_through(scenario: &Scenario, client: &str) {
     let admin = scenario.fleet.pod(client).unwrap().1.admin();
-    let explained = fleet::http::get_json(admin, "/debug/explain?host=example.com&port=80", PATIENCE).await.unwrap();
+    let explained =
+        fleet::http::get_json(admin, "/debug/explain?host=example.com&port=80", TEST_TIMEOUT).await.unwrap();
     assert!(explained.to_string().contains(r#""outcome":"passthrough""#), "{explained}");
 }
 
@@ -136,14 +137,14 @@ async fn first_calls_keep_mtls_and_routes_while_the_agent_is_down() {
     scenario.fleet.signal("east/other-1/sidecar", Signal::KILL).await.unwrap();
     scenario.fleet.spawn(&scenario.fleet.process("east/other-1/sidecar").unwrap()).unwrap();
     let admin = scenario.fleet.pod("east/other").unwrap().1.admin();
-    until("it listens", async || fleet::http::get(admin, "/healthz", PATIENCE).await.is_ok()).await;
+    until("it listens", async || fleet::http::get(admin, "/healthz", TEST_TIMEOUT).await.is_ok()).await;
     hosts_outside_the_mesh_pass_through(&scenario, "east/other").await;
     assert_eq!(scenario.get_from("east/other", "http://legacy:9080/", &[]).await.status, 200);
     let meshed = scenario.get_from("east/other", "http://alias:9080/", &[]).await;
     assert!(meshed.status == 503 && meshed.body.contains("certificate"), "{meshed:?}");
 
     step("the agent's changes apply again when it returns");
-    scenario.fleet.start("east/agent", PATIENCE).await.unwrap();
+    scenario.fleet.start("east/agent", TEST_TIMEOUT).await.unwrap();
     scenario.apply("east", &ROUTES.replace("{host: near}", "{host: legacy}")).await;
     until("the new route applies", async || {
         scenario.get_from("east/web", "http://alias:9080/", &[]).await.answer.whoami.pod == "legacy-1"
@@ -201,7 +202,7 @@ async fn the_standby_copy_of_many_services_is_small() {
     let admin = scenario.fleet.pod("east/web").unwrap().1.admin();
     let explain = async |host: &str| {
         let (path, began) = (format!("/debug/explain?host={host}&port=80"), std::time::Instant::now());
-        let explained = fleet::http::get_json(admin, &path, PATIENCE).await.unwrap().to_string();
+        let explained = fleet::http::get_json(admin, &path, TEST_TIMEOUT).await.unwrap().to_string();
         (explained, began.elapsed())
     };
     let resident_kib = || scenario.memory("east/web-1/sidecar").resident >> 10;

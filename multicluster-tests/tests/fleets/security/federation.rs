@@ -11,7 +11,7 @@ use multicluster_tests::{Certificates, Scenario, curl, step};
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 
-use crate::security::support::{PATIENCE, gets_in, restart, sidecar, until};
+use crate::security::support::{TEST_TIMEOUT, gets_in, restart, sidecar, until};
 
 const OURS: &str = "
 name: ours
@@ -137,7 +137,7 @@ async fn imported(scenario: &Scenario) -> Value {
 /// A request as a workload without a sidecar makes it.
 async fn get(sidecar: SocketAddr, credentials: &Credentials) -> (u16, String) {
     let config = credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
-    let (tls, _) = connect_tls(config, TcpStream::connect(sidecar).await.unwrap(), PATIENCE).await.unwrap();
+    let (tls, _) = connect_tls(config, TcpStream::connect(sidecar).await.unwrap(), TEST_TIMEOUT).await.unwrap();
     let (mut sender, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls)).await.unwrap();
     tokio::spawn(connection);

@@ -9,7 +9,7 @@ use multicluster_tests::{Machine, SMALL, Scenario, eventually, step, texts};
 use rustix::process::{Pid, Signal, kill_process};
 use tokio::time::Instant;
 
-use crate::security::support::{PATIENCE, restart, status, until};
+use crate::security::support::{TEST_TIMEOUT, restart, status, until};
 
 const HOST: &str = "app.default.svc.clusterset.local";
 const URL: &str = "http://app.default.svc.clusterset.local:9080/";
@@ -57,7 +57,7 @@ async fn a_copy_gets_no_call_until_a_handover_which_fences_the_original() {
     assert_only_served_by(scenario, ORIGINAL).await;
 
     step("the hub returns, and the tools name the copy");
-    scenario.fleet.start("hub-1", PATIENCE).await.unwrap();
+    scenario.fleet.start("hub-1", TEST_TIMEOUT).await.unwrap();
     assert!(!copy.until_status_shows("is fenced").await);
     original.until_status_shows("cluster handover").await;
     let checked = String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
@@ -101,7 +101,7 @@ async fn a_machine_returns_after_a_power_cut_has_emptied_the_files_about_its_ins
         fs::write(rebooted.directory.join("agent/state").join(file), "").unwrap();
     }
     rebooted.start(&["run"]);
-    eventually("it has the name", 2 * PATIENCE, async || rebooted.hubctl(&["status"]).await).await;
+    eventually("it has the name", 2 * TEST_TIMEOUT, async || rebooted.hubctl(&["status"]).await).await;
     until_served_by(scenario, ORIGINAL).await;
 }
 
@@ -206,7 +206,7 @@ async fn an_original_without_its_agent_keeps_the_name_while_its_gateway_serves()
     until("it is gone", async || status(scenario, "east/web", HOST).await != 200).await;
     let mut rebooted = copy.copy("rebooted", |settings| settings);
     rebooted.start(&["run"]);
-    eventually("it has the name", 2 * PATIENCE, async || rebooted.hubctl(&["status"]).await).await;
+    eventually("it has the name", 2 * TEST_TIMEOUT, async || rebooted.hubctl(&["status"]).await).await;
     until_served_by(scenario, COPY).await;
 }
 
@@ -217,7 +217,7 @@ async fn a_machine_says_why_the_hub_turns_it_away_and_a_new_token_repairs_it() {
     let repair = async |machine: &Machine| {
         let line = scenario.ok(&["token", "create", "--cluster", "vm", "--machine"]).await;
         machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
-        eventually("it is well", PATIENCE, async || machine.hubctl(&["status"]).await).await;
+        eventually("it is well", TEST_TIMEOUT, async || machine.hubctl(&["status"]).await).await;
         until_served_by(scenario, ORIGINAL).await;
     };
 

@@ -10,7 +10,7 @@ use serde_json::json;
 use tokio::net::TcpStream;
 
 use crate::security::policy_changes::{Flow, Flows, SERVE_UNMESHED};
-use crate::security::support::{FAR, PATIENCE, status, until};
+use crate::security::support::{FAR, TEST_TIMEOUT, status, until};
 
 const FLEET: &str = "
 name: moved-calls
@@ -61,8 +61,10 @@ async fn apply_in_both(scenario: &Scenario, manifests: &str) {
 async fn evacuate(scenario: &Scenario) {
     scenario.ok(&["drain", "east", "--all", "--over", "1s"]).await;
     let agent = (scenario.fleet.cluster("east").unwrap().agent, 15020).into();
-    until("the ramp ends", async || fleet::http::get_json(agent, "/debug/evacuation", PATIENCE).await.unwrap() == 0)
-        .await;
+    until("the ramp ends", async || {
+        fleet::http::get_json(agent, "/debug/evacuation", TEST_TIMEOUT).await.unwrap() == 0
+    })
+    .await;
     scenario.wait_until_acknowledged("east").await;
     until("west serves", async || scenario.get_from("east/web", API_URL, &[]).await.answer.whoami.cluster == "west")
         .await;
@@ -173,7 +175,7 @@ async fn restrictions_hold_for_gateways_as_clients_and_as_servers() {
     let site = (scenario.fleet.cluster("east").unwrap().edges[0].ip, 8080).into();
     let visitor = Call::get(site, "http://site.test/").unwrap();
     until("west serves visitors", async || call_once(&visitor).await.answer.whoami.cluster == "west").await;
-    let listener: SocketAddr = eventually("the listener", PATIENCE, async || {
+    let listener: SocketAddr = eventually("the listener", TEST_TIMEOUT, async || {
         let rows = scenario.json(&["gateways", "--listeners", "-o", "json"]).await;
         let row = rows.as_array().unwrap().iter().find(|row| row["state"] == "open" && row["port"] == 9000);
         row.and_then(|row| row["listener"].as_str()?.parse().ok()).ok_or_else(|| rows.to_string())

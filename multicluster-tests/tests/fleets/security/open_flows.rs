@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::security::support::PATIENCE;
+use crate::security::support::TEST_TIMEOUT;
 
 /// From the start of the command.
 const PROMISED: Duration = Duration::from_secs(5);
@@ -47,7 +47,7 @@ impl OpenFlows {
         assert!(self.0.try_join_next().is_none(), "a flow ended by itself");
         let started = Instant::now();
         print!("{}", scenario.ok(command).await);
-        for (name, ended) in timeout(PATIENCE, self.0.join_all()).await.unwrap() {
+        for (name, ended) in timeout(TEST_TIMEOUT, self.0.join_all()).await.unwrap() {
             let took = ended.saturating_duration_since(started);
             println!("{name}: {} ms", took.as_millis());
             assert!(took < PROMISED, "{name} went on for {took:?}");

@@ -11,7 +11,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 use tokio_tungstenite::WebSocketStream;
 
-use crate::security::support::{FAR, NEAR, PATIENCE, until};
+use crate::security::support::{FAR, NEAR, TEST_TIMEOUT, until};
 
 const PROMISED: Duration = Duration::from_secs(5);
 const LEGACY: &str = "legacy.default.svc.clusterset.local";
@@ -58,8 +58,8 @@ impl Flow {
         Self::WebSocket(Box::new(socket))
     }
 
-    /// A datagram has no end to see, so one that gets no echo within `patience` counts as denied.
-    async fn echoes(&mut self, patience: Duration) -> bool {
+    /// A datagram has no end to see, so one that gets no echo within `limit` counts as denied.
+    async fn echoes(&mut self, limit: Duration) -> bool {
         match self {
             Self::Tcp(stream) => stream.write_all(b"x").await.is_ok() && stream.read_u8().await.is_ok(),
             Self::WebSocket(socket) => {
@@ -67,7 +67,7 @@ impl Flow {
             }
             Self::Udp(association, host) => {
                 association.send(host, 7, b"x").await;
-                association.receive(host, patience).await.is_some()
+                association.receive(host, limit).await.is_some()
             }
         }
     }
@@ -97,7 +97,7 @@ impl Flows {
 
     pub(super) async fn assert_open(&mut self) {
         for (name, flow) in &mut self.0 {
-            assert!(flow.echoes(PATIENCE).await, "{name} has ended");
+            assert!(flow.echoes(TEST_TIMEOUT).await, "{name} has ended");
         }
     }
 
@@ -189,7 +189,7 @@ async fn a_withdrawn_export_or_permission_ends_open_flows_between_clusters() {
     let clients = "apiVersion: isthmus.dev/v1alpha1\nkind: ClusterTrafficPolicy\nmetadata: {name: far}\n\
                    spec: {services: [far], unmeshedClients: allow}\n";
     scenario.apply("east", clients).await;
-    let listener: SocketAddr = eventually("the listener", PATIENCE, async || {
+    let listener: SocketAddr = eventually("the listener", TEST_TIMEOUT, async || {
         let rows = scenario.json(&["gateways", "--listeners", "-o", "json"]).await;
         let row = rows.as_array().unwrap().iter().find(|row| row["state"] == "open" && row["port"] == 9000);
         row.and_then(|row| row["listener"].as_str()?.parse().ok()).ok_or_else(|| rows.to_string())
@@ -243,7 +243,7 @@ async fn a_policy_of_an_ingress_or_egress_gateway_ends_its_open_flows() {
     let ingress = edges.iter().find(|edge| edge.name.contains("ingress")).unwrap().ip;
     let at_ingress = async |port: u16| {
         let connect = async || TcpStream::connect((ingress, port)).await.map_err(|error| error.to_string());
-        eventually("the port is open", PATIENCE, connect).await
+        eventually("the port is open", TEST_TIMEOUT, connect).await
     };
     let through_egress = async |from: &str| {
         let open = async |port| connect(scenario.proxy(from), "istio-egressgateway.istio-system", port).await.unwrap();

@@ -9,7 +9,7 @@ use tokio::net::TcpListener;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
-use crate::security::support::{PATIENCE, until};
+use crate::security::support::{TEST_TIMEOUT, until};
 
 pub(crate) const POSTGRES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/postgres.sh");
 
@@ -34,5 +34,5 @@ fn psql(server: SocketAddr) -> Command {
 pub(crate) async fn query(session: &mut Child, statements: &str) -> String {
     session.stdin.as_mut().unwrap().write_all(format!("{statements}\n").as_bytes()).await.unwrap();
     let mut lines = BufReader::new(session.stdout.as_mut().unwrap()).lines();
-    timeout(PATIENCE, lines.next_line()).await.unwrap().unwrap().unwrap_or_else(|| "the session ended".to_owned())
+    timeout(TEST_TIMEOUT, lines.next_line()).await.unwrap().unwrap().unwrap_or_else(|| "the session ended".to_owned())
 }

@@ -9,7 +9,7 @@ use multicluster_tests::{Scenario, eventually, metric, require_postgresql, step}
 use tokio::time::timeout;
 
 use crate::security::psql::{POSTGRES, open_session, query};
-use crate::security::support::{FAR, PATIENCE, restart, status, until};
+use crate::security::support::{FAR, TEST_TIMEOUT, restart, status, until};
 
 const LEGACY: &str = "legacy.default.svc.clusterset.local";
 /// The lifetime of certificates in seconds.
@@ -90,10 +90,10 @@ async fn a_postgresql_session_and_a_websocket_outlive_their_certificates() {
 
     step("renew");
     let mut certificates = vec![BTreeSet::new(); proxies.len()];
-    eventually("every proxy renews", 2 * PATIENCE, async || {
+    eventually("every proxy renews", 2 * TEST_TIMEOUT, async || {
         for (host, socket) in &mut sockets {
             socket.send("x".into()).await.unwrap();
-            let echo = timeout(PATIENCE, socket.next()).await.unwrap();
+            let echo = timeout(TEST_TIMEOUT, socket.next()).await.unwrap();
             assert!(echo.is_some_and(|echo| echo.is_ok_and(|echo| echo.is_text())), "the WebSocket to {host} ended");
         }
         for (seen, admin) in certificates.iter_mut().zip(&proxies) {

@@ -6,7 +6,7 @@ use serde_json::json;
 
 use crate::security::open_flows::OpenFlows;
 use crate::security::support::{
-    FAR, FLEET, NEAR, PATIENCE, credential, gets_in, issue, restart, sidecar, status, until,
+    FAR, FLEET, NEAR, TEST_TIMEOUT, credential, gets_in, issue, restart, sidecar, status, until,
 };
 
 const WEB: &str = "spiffe://east.demo/ns/default/sa/web";
@@ -70,7 +70,7 @@ async fn a_revoked_cluster_is_cut_off_within_five_seconds_also_without_the_hub()
     assert_eq!(status(&scenario, "east/web", NEAR).await, 200, "the cluster itself goes on");
 
     step("after restarts, with a hub that still has it as a member");
-    scenario.fleet.start("hub-1", PATIENCE).await.unwrap();
+    scenario.fleet.start("hub-1", TEST_TIMEOUT).await.unwrap();
     restart(&scenario, "east/agent").await;
     restart(&scenario, "east/gateway-1").await;
     let gateway = scenario.test_credentials("spiffe://west.demo/ns/isthmus-system/sa/gateway".parse().unwrap()).good();

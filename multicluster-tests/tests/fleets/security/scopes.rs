@@ -9,7 +9,7 @@ use multicluster_tests::{Machine, REVIEWS, SMALL, Scenario, check_latency, requi
 use rustix::process::Signal;
 
 use crate::security::psql::{POSTGRES, open_session, query};
-use crate::security::support::{FAR, PATIENCE, status, until};
+use crate::security::support::{FAR, TEST_TIMEOUT, status, until};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_other_members_enforce_a_scope() {
@@ -29,7 +29,7 @@ async fn a_relay_does_not_lift_a_scope() {
 async fn enforce(fleet: &str) {
     let scenario = Scenario::up(fleet).await;
     assert_enforced(&scenario, async |process| {
-        scenario.fleet.start(process, PATIENCE).await.unwrap();
+        scenario.fleet.start(process, TEST_TIMEOUT).await.unwrap();
     })
     .await;
 }
@@ -78,7 +78,7 @@ clusters:
         };
         tokio::join!(ends, scenario.ok(&narrow));
         scenario.ok(&["cluster", "scope", member, "--unrestricted"]).await;
-        scenario.fleet.start(&agent, PATIENCE).await.unwrap();
+        scenario.fleet.start(&agent, TEST_TIMEOUT).await.unwrap();
     }
     let summary = summarize(&others.stop().await.unwrap());
     assert!(summary.requests > 0 && summary.failed == 0, "{summary:?}");
@@ -114,7 +114,7 @@ async fn hubctl_shows_what_a_scope_stops_and_a_restored_hub_returns_no_right() {
         assert!(printed.contains(expected), "{printed}");
     }
     for agent in ["east/agent", "west/agent"] {
-        scenario.fleet.start(agent, PATIENCE).await.unwrap();
+        scenario.fleet.start(agent, TEST_TIMEOUT).await.unwrap();
     }
     until("check reports it", async || run("check").await.contains("older and wider")).await;
     assert!(scenario.fails(&["cluster", "scope", "west", "--may-import=shop"]).await.contains("from a backup"));
@@ -141,7 +141,7 @@ async fn a_customer_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_
     let knows_scope = async || {
         let address =
             SocketAddr::new(scenario.fleet.process("west/agent").unwrap().address.ip(), fleet::plan::port::ADMIN);
-        let membership = fleet::http::get_json(address, "/debug/membership", PATIENCE).await;
+        let membership = fleet::http::get_json(address, "/debug/membership", TEST_TIMEOUT).await;
         membership.is_ok_and(|it| it["scopesInEffect"].get("acme").is_some())
     };
     until("its peer knows the scope", knows_scope).await;
@@ -155,7 +155,7 @@ async fn a_customer_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_
         let printed = multicluster_tests::texts(&scenario.hubctl(&["hub", "restore", &backup]).await).1;
         assert_eq!(printed.contains("acme keeps the narrower scope"), !is_peer_away, "{printed}");
         if is_peer_away {
-            scenario.fleet.start("west/agent", PATIENCE).await.unwrap();
+            scenario.fleet.start("west/agent", TEST_TIMEOUT).await.unwrap();
         }
 
         step("it joins with a token for which nobody has named a scope");
@@ -212,7 +212,7 @@ async fn a_restore_returns_no_right_even_if_only_an_absent_member_has_seen_the_s
     }
     scenario.ok(&["hub", "restore", &backup]).await;
     for agent in ["acme/agent", "partner/agent"] {
-        scenario.fleet.start(agent, PATIENCE).await.unwrap();
+        scenario.fleet.start(agent, TEST_TIMEOUT).await.unwrap();
     }
     let checked = async || String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
     until("partner withholds the rights", async || checked().await.contains("has no rights here")).await;

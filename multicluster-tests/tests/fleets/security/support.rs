@@ -38,7 +38,7 @@ clusters:
 ";
 pub(crate) const NEAR: &str = "near.default.svc.clusterset.local";
 pub(crate) const FAR: &str = "far.default.svc.clusterset.local";
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub(crate) const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The mTLS port of a workload's sidecar.
 pub(crate) fn sidecar(scenario: &Scenario, workload: &str) -> SocketAddr {
@@ -50,18 +50,18 @@ pub(crate) async fn status(scenario: &Scenario, from: &str, host: &str) -> u16 {
 }
 
 pub(crate) async fn until(what: &str, holds: impl AsyncFn() -> bool) {
-    eventually(what, PATIENCE, async || holds().await.then_some(()).ok_or_else(String::new)).await;
+    eventually(what, TEST_TIMEOUT, async || holds().await.then_some(()).ok_or_else(String::new)).await;
 }
 
 pub(crate) async fn restart(scenario: &Scenario, process: &str) {
     scenario.fleet.signal(process, Signal::KILL).await.unwrap();
-    scenario.fleet.start(process, PATIENCE).await.unwrap();
+    scenario.fleet.start(process, TEST_TIMEOUT).await.unwrap();
 }
 
 /// Whether a listener accepts the credentials: its HTTP/2 SETTINGS come only after the client was verified.
 pub(crate) async fn gets_in(address: SocketAddr, alpn: &[u8], credentials: &Credentials) -> bool {
     let config = credentials.client_config(PeerPolicy::AnyKnown, &[alpn]).unwrap();
-    let (mut stream, _) = connect_tls(config, TcpStream::connect(address).await.unwrap(), PATIENCE).await.unwrap();
+    let (mut stream, _) = connect_tls(config, TcpStream::connect(address).await.unwrap(), TEST_TIMEOUT).await.unwrap();
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
     stream.write_all(preface).await.is_ok() && stream.read_u8().await.is_ok()
 }
@@ -77,7 +77,7 @@ pub(crate) async fn issue(credential: &Credential, stand_in: &str) -> Result<Str
     let anonymous = Credentials::anonymous(credential.bundle().unwrap().into());
     let config = anonymous.client_config_without_client_cert(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
     let address = &credential.ca_addresses[0];
-    let (tls, _) = connect_tls(config, TcpStream::connect(address).await.unwrap(), PATIENCE).await.unwrap();
+    let (tls, _) = connect_tls(config, TcpStream::connect(address).await.unwrap(), TEST_TIMEOUT).await.unwrap();
     let (mut sender, connection) =
         hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls)).await.unwrap();
     tokio::spawn(connection);

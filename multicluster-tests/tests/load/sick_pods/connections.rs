@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use multicluster_tests::application::{Dial, PATIENCE, replace_application};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, replace_application};
 use multicluster_tests::{Scenario, call_once, eventually};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::watch;
@@ -61,7 +61,7 @@ async fn a_database_that_closes_each_connection_attracts_none() {
                 scenario.apply(cluster, &rule).await;
                 let dial = Dial::Service(scenario.proxy(&format!("{cluster}/web")), HOST.to_owned(), 9080);
                 let answers = async || (failures(&dial, 1).await == 0).then_some(()).ok_or_else(String::new);
-                eventually("the service answers", PATIENCE, answers).await;
+                eventually("the service answers", TEST_TIMEOUT, answers).await;
                 let failed = failures(&dial, connections).await;
                 let line = format!("from {cluster}, {balancer}, sharing {is_sharing}: {failed} of {connections}");
                 println!("{line}");

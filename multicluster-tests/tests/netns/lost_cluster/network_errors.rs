@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use multicluster_tests::application::{PATIENCE, read_head};
+use multicluster_tests::application::{TEST_TIMEOUT, read_head};
 use multicluster_tests::{NamespaceRuntime, Scenario, eventually, require_tool, step, texts, with_netns_fleet};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -59,7 +59,7 @@ impl<'a> Client<'a> {
 
     /// A connection on which the pod in `west` has answered a request.
     async fn served(&self) -> TcpStream {
-        eventually("the pod in west answers", PATIENCE, async || {
+        eventually("the pod in west answers", TEST_TIMEOUT, async || {
             let mut stream = self.get(&pod_name("west")).await;
             let head = read_head(&mut stream).await.map_err(|error| error.to_string())?;
             if head.starts_with("HTTP/1.1 200") { Ok(stream) } else { Err(head) }
@@ -83,7 +83,7 @@ impl<'a> Client<'a> {
 }
 
 async fn wait_for_addresses(scenario: &Scenario, name: &str, count: usize) -> Vec<IpAddr> {
-    eventually(&format!("{name} has {count} addresses"), PATIENCE, async || {
+    eventually(&format!("{name} has {count} addresses"), TEST_TIMEOUT, async || {
         let (printed, _) = texts(&scenario.hubctl(&["fleet", "exec", "east/web", "--", "dig", "+short", name]).await);
         let addresses: Vec<IpAddr> =
             printed.lines().map(|line| line.parse()).collect::<Result<_, _>>().map_err(|_| printed.clone())?;
@@ -100,7 +100,7 @@ async fn ends_within(mut stream: TcpStream, time: Duration) -> bool {
 /// Sends a byte to the echo server, and reads up to it.
 async fn assert_echoes(stream: &mut TcpStream) {
     stream.write_u8(0xff).await.unwrap();
-    while timeout(PATIENCE, stream.read_u8()).await.unwrap().unwrap() != 0xff {}
+    while timeout(TEST_TIMEOUT, stream.read_u8()).await.unwrap().unwrap() != 0xff {}
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn a_short_outage_is_waited_out_and_a_dead_pod_gives_network_errors_until_it_ret
         assert!(timeout(Duration::from_secs(12), postgres.read_u8()).await.is_err());
         scenario.remove_partition("west/fabric").await;
         let mut echoed = [0; 8];
-        timeout(PATIENCE, postgres.read_exact(&mut echoed)).await.unwrap().unwrap();
+        timeout(TEST_TIMEOUT, postgres.read_exact(&mut echoed)).await.unwrap().unwrap();
         assert_eq!(echoed, POSTGRES_SSL_REQUEST);
 
         wait_for_addresses(scenario, SERVICE, 3).await;
@@ -164,7 +164,7 @@ fn a_frozen_gateway_hides_no_loss_and_http2_clients_resolve_again_after_it() {
 
         step("west returns");
         scenario.remove_partition("west/fabric").await;
-        timeout(PATIENCE, connection).await.expect("GOAWAY").unwrap().unwrap();
+        timeout(TEST_TIMEOUT, connection).await.expect("GOAWAY").unwrap().unwrap();
         let resolved = scenario.ok(&["fleet", "exec", "east/web", "--", "dig", "+short", SERVICE]).await;
         assert_eq!(resolved.lines().count(), 3, "{resolved}");
         scenario.ok(&["fleet", "kill", "east/gateway-2", "--signal", "CONT"]).await;
@@ -181,7 +181,7 @@ fn a_loss_needs_no_hub_and_is_more_than_one_broken_gateway_or_agent() {
         scenario.ok(&["fleet", "kill", "west/agent"]).await;
         scenario.partition("east/gateway-1", &["meta l4proto { tcp, udp } th dport 15443"]).await;
         let log = scenario.fleet.layout.log("east/gateway-1");
-        eventually("that gateway takes west for dead", PATIENCE, async || {
+        eventually("that gateway takes west for dead", TEST_TIMEOUT, async || {
             let text = std::fs::read_to_string(&log).unwrap();
             text.lines().any(|line| line.contains("west") && line.contains("dead")).then_some(()).ok_or(text)
         })

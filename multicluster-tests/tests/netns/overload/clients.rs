@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use h2::client::SendRequest;
 use h2::{RecvStream, SendStream};
 use http::{Method, Request};
-use multicluster_tests::application::{Dial, PATIENCE, read_head};
+use multicluster_tests::application::{Dial, TEST_TIMEOUT, read_head};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio::time::timeout;
@@ -56,7 +56,7 @@ impl Visitor {
         for index in [0, self.streams.len() - 1] {
             let (received, sent) = &mut self.streams[index];
             sent.send_data(Bytes::from_static(b"\x81\x82\0\0\0\0hi"), false).unwrap();
-            assert_eq!(timeout(PATIENCE, received.data()).await.unwrap().unwrap().unwrap(), &b"\x81\x02hi"[..]);
+            assert_eq!(timeout(TEST_TIMEOUT, received.data()).await.unwrap().unwrap().unwrap(), &b"\x81\x02hi"[..]);
         }
     }
 
@@ -72,7 +72,7 @@ impl Visitor {
                 let request = request();
                 let has_ended = request.method() == Method::GET;
                 let (response, stream) = requests.clone().ready().await.ok()?.send_request(request, has_ended).ok()?;
-                let response = timeout(PATIENCE, response).await.expect("a response or a refusal").ok()?;
+                let response = timeout(TEST_TIMEOUT, response).await.expect("a response or a refusal").ok()?;
                 response.status().is_success().then(|| (response.into_body(), stream))
             };
             let accepted: Vec<_> =
@@ -163,7 +163,7 @@ impl Neighbour {
                 }
             }
         };
-        let called = timeout(PATIENCE, calls).await.unwrap_or_else(|late| Err(late.into()));
+        let called = timeout(TEST_TIMEOUT, calls).await.unwrap_or_else(|late| Err(late.into()));
         called.map_err(|error| format!("{host}: {error}"))
     }
 }

@@ -129,7 +129,9 @@ async fn delay(scenario: &Scenario, from: &Host, to: &Host, index: usize) -> Chi
         emulator.args([format!("--{side}-address={}/32", host.ip), format!("--{side}-device=delay{index}")]);
     }
     let emulator = emulator.kill_on_drop(true).spawn().unwrap();
-    eventually("the emulator is up", super::PATIENCE, async || control.exists().then_some(()).ok_or_else(String::new))
-        .await;
+    eventually("the emulator is up", super::TEST_TIMEOUT, async || {
+        control.exists().then_some(()).ok_or_else(String::new)
+    })
+    .await;
     emulator
 }

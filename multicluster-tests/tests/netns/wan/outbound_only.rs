@@ -2,7 +2,7 @@
 
 use admin_api::gateway::GetPaths;
 use fleet::plan::{at, port};
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{Scenario, check_latency, eventually, step, with_netns_fleet};
 use tokio::time::{Instant, sleep};
 
@@ -25,9 +25,10 @@ fn on_site(test: impl AsyncFnOnce(&Scenario) + Send) {
 /// Waits until all four paths from `east` are usable over a transport, or with `None` until none is usable.
 async fn until_paths(scenario: &Scenario, transport: Option<&str>) {
     for gateway in &scenario.fleet.cluster("east").unwrap().gateways {
-        eventually(&format!("paths over {transport:?}"), PATIENCE, async || {
-            let paths =
-                fleet::http::get_document(at(gateway.ip, port::ADMIN), &GetPaths::default(), PATIENCE).await.unwrap();
+        eventually(&format!("paths over {transport:?}"), TEST_TIMEOUT, async || {
+            let paths = fleet::http::get_document(at(gateway.ip, port::ADMIN), &GetPaths::default(), TEST_TIMEOUT)
+                .await
+                .unwrap();
             let is_wanted = |it: &&admin_api::gateway::PathRow| match transport {
                 Some("any") => it.usable,
                 Some(name) => it.usable && it.transport.to_string() == name,
@@ -53,7 +54,7 @@ fn quick_flows_into_a_site_outlive_an_outage_and_a_rollout() {
         scenario
             .apply("west", &objects.replace("ADDRESS", &scenario.fleet.pod("west/reviews").unwrap().1.ip.to_string()))
             .await;
-        eventually("the pod answers", PATIENCE, async || {
+        eventually("the pod answers", TEST_TIMEOUT, async || {
             let url = "http://reviews-1.west.peers.default.svc.clusterset.local:9080/";
             let output = scenario.hubctl(&["fleet", "exec", "east/web", "--", "curl", "-fsSm5", url]).await;
             output.status.success().then_some(()).ok_or_else(|| format!("{output:?}"))
@@ -116,7 +117,7 @@ fn check_suggests_the_option_for_a_cluster_that_can_only_call_out() {
         scenario.partition("west/fabric", &[&to_gateways]).await;
         until_paths(scenario, None).await;
         // The packets of `west` can bring each path back once.
-        eventually("the paths stay ejected", PATIENCE, async || {
+        eventually("the paths stay ejected", TEST_TIMEOUT, async || {
             let checked = String::from_utf8(scenario.hubctl(&["check"]).await.stdout).unwrap();
             let hints = checked.matches("if west can only call out").count();
             (hints == 2 && checked.contains("--outbound-only")).then_some(()).ok_or(checked)

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use fleet::call::{Tunnel, connect};
 use futures_util::{StreamExt, stream};
-use multicluster_tests::application::PATIENCE;
+use multicluster_tests::application::TEST_TIMEOUT;
 use multicluster_tests::{LongFlow, NamespaceRuntime, REVIEWS, Scenario, check_latency, eventually, with_netns_fleet};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, timeout};
@@ -37,7 +37,7 @@ async fn echo(connection: &mut Tunnel) -> Duration {
     let began = Instant::now();
     let message = rand::random();
     connection.write_u64(message).await.unwrap();
-    assert_eq!(timeout(PATIENCE, connection.read_u64()).await.unwrap().unwrap(), message);
+    assert_eq!(timeout(TEST_TIMEOUT, connection.read_u64()).await.unwrap().unwrap(), message);
     began.elapsed()
 }
 
@@ -93,7 +93,7 @@ fn downloads_move_on_a_full_link_and_one_that_is_cut_is_reported() {
         let until_all_progress = async || {
             let now = Instant::now();
             for download in &downloads {
-                eventually("data arrives", PATIENCE, async || {
+                eventually("data arrives", TEST_TIMEOUT, async || {
                     download.first_after(now).ok_or(format!("{:?}", download.ended()))
                 })
                 .await;
@@ -105,7 +105,7 @@ fn downloads_move_on_a_full_link_and_one_that_is_cut_is_reported() {
         assert_eq!(scenario.moves("failed").await, 0);
 
         let until_more = async |outcome, before| {
-            eventually(outcome, PATIENCE, async || {
+            eventually(outcome, TEST_TIMEOUT, async || {
                 (scenario.moves(outcome).await > before).then_some(()).ok_or_else(String::new)
             })
             .await;

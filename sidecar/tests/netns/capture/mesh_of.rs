@@ -134,7 +134,7 @@ fn view(workload: Workload) -> View {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let pods = addresses(["10.77.0.2", "fd77::2"]).into_iter().map(|address| {
         let services = services.iter().map(|service| service.name.clone()).collect();

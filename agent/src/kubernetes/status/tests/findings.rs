@@ -23,7 +23,7 @@ fn cluster(text: &str, app: &str) -> InForce {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let mut inventory = Inventory::from_manifests(parse_manifests(text, "test.yaml").expect("valid"));
     let labels = [("app".to_owned(), app.to_owned())].into();

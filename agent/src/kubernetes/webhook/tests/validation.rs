@@ -25,7 +25,7 @@ fn cluster_with(more: &str) -> InForce {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     });
     InForce { inventory: Arc::new(inventory.into()), local, mesh, ..InForce::default() }
 }

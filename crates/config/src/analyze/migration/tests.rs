@@ -52,7 +52,7 @@ fn expect(snapshot: &Snapshot, verdict: Verdict, names: &str) -> Report {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let report = assess(snapshot, &mesh, |name| name != "istio-system");
     let found: Vec<_> =

@@ -48,7 +48,7 @@ fn routing(objects: &[&str]) -> ExportedRouting {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let local = local::build(&Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     let mut compiled = compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &[].into() });

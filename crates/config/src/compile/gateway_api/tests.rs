@@ -97,7 +97,7 @@ impl Cluster {
             bundle_serial: 1,
             evacuation: None,
             host_names: Default::default(),
-            tenure: mesh::model::Tenure::Untracked,
+            holder_epoch: mesh::model::HolderEpoch::Untracked,
         };
         let local = local::build(&inventory, &mesh.trust_domain);
         let imported =

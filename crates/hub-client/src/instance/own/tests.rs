@@ -4,8 +4,8 @@ fn start(id: &str, from: &OwnInstance) -> OwnInstance {
     OwnInstance::new(Instance { id: id.to_owned(), ..Instance::default() }, from.lineage, from.verdict.clone())
 }
 
-fn answer(standing: hub::Standing, tenure: u64) -> RenewLeaseResponse {
-    RenewLeaseResponse { standing: standing.into(), held_since_ms: tenure, ..Default::default() }
+fn answer(standing: hub::Standing, holder_epoch: u64) -> RenewLeaseResponse {
+    RenewLeaseResponse { standing: standing.into(), held_since_ms: holder_epoch, ..Default::default() }
 }
 
 fn serving() -> OwnInstance {
@@ -15,7 +15,7 @@ fn serving() -> OwnInstance {
 }
 
 #[test]
-fn a_mark_follows_only_one_that_the_hub_has_seen() {
+fn a_checkpoint_follows_only_one_that_the_hub_has_seen() {
     let mut own = serving();
     assert!(own.follow(own.next_lineage(false, 1).unwrap()));
     assert_eq!(own.next_lineage(true, 2), None);
@@ -25,7 +25,7 @@ fn a_mark_follows_only_one_that_the_hub_has_seen() {
     assert!(own.follow(own.next_lineage(true, 2).unwrap()));
 
     assert!(!own.follow(Lineage::default()), "etcd is restored beneath it");
-    assert_eq!((own.instance.id.as_str(), own.lineage.mark_count, own.may_publish()), ("a", 2, true));
+    assert_eq!((own.instance.id.as_str(), own.lineage.checkpoint_count, own.may_publish()), ("a", 2, true));
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn the_agents_of_a_snapshot_become_one_new_instance() {
     let branch = leader.next_lineage(false, 5).unwrap();
     assert!(leader.follow(branch) && replica.follow(branch));
     assert_ne!(leader.instance.id, "a");
-    assert_eq!(leader.fence(now), Fence::Open(Tenure::Unconfirmed));
+    assert_eq!(leader.fence(now), Fence::Open(HolderEpoch::Unconfirmed));
     assert_eq!([&replica, &start("a", &leader)], [&leader; 2]);
 }
 
@@ -68,17 +68,20 @@ fn a_copy_calls_nobody_but_both_sides_of_a_replacement_do() {
             assert_eq!(own.fence(now + HANDOVER_GRACE), expected, "{name}");
         }
         own.handle_answer(&answer(hub::Standing::Serving, 11), now);
-        assert_eq!(own.fence(now), Fence::Open(Tenure::Since(11)), "{name}");
+        assert_eq!(own.fence(now), Fence::Open(HolderEpoch::Since(11)), "{name}");
     }
 }
 
 #[test]
-fn a_copy_inherits_a_fence_but_no_tenure() {
+fn a_copy_inherits_a_fence_but_no_holder_epoch() {
     let now = Instant::now();
     let mut own = start("a", &OwnInstance::default());
     assert!(!own.may_publish());
     own.handle_answer(&answer(hub::Standing::Serving, 7), now);
-    assert_eq!(["a", "b"].map(|id| start(id, &own).fence(now).tenure()), [Tenure::Since(7), Tenure::Unconfirmed]);
+    assert_eq!(
+        ["a", "b"].map(|id| start(id, &own).fence(now).holder_epoch()),
+        [HolderEpoch::Since(7), HolderEpoch::Unconfirmed]
+    );
 
     own.handle_answer(&answer(hub::Standing::Fenced, 9), now);
     own.handle_answer(&answer(hub::Standing::Unspecified, 0), now);

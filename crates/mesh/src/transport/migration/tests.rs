@@ -1,6 +1,6 @@
 //! Two ends and a series of flows, with every order of writes, reads, ends, moves and failures.
 //!
-//! To its ends, a flow is the same byte stream before and after it takes a lane. The tests of `Handover` check that.
+//! To its ends, a flow is the same byte stream before and after it takes a lane. The tests of `LaneSwitch` check that.
 
 use std::collections::VecDeque;
 

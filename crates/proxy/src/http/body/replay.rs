@@ -169,12 +169,12 @@ impl Replay {
     }
 
     /// Reads the body before the first attempt, for at most this time. Returns whether all of it is kept.
-    pub(crate) async fn buffer_whole(&self, patience: Duration) -> bool {
+    pub(crate) async fn buffer_whole(&self, timeout: Duration) -> bool {
         let Some(shared) = &self.0 else { return true };
         if lock(shared).declared.is_some_and(|length| length > REPLAY_MAX as u64) {
             return false;
         }
-        let _elapsed = tokio::time::timeout(patience, poll_fn(|cx| lock(shared).poll_read_ahead(cx))).await;
+        let _elapsed = tokio::time::timeout(timeout, poll_fn(|cx| lock(shared).poll_read_ahead(cx))).await;
         let state = lock(shared);
         state.ended && state.keep && !state.lost
     }

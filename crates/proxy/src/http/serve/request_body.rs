@@ -37,7 +37,7 @@ struct State {
     /// The client wants to use the connection again.
     keeps_alive: bool,
     /// The longest pause while the rest is discarded; `None`: it is not read.
-    patience: Option<Duration>,
+    discard_timeout: Option<Duration>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -58,8 +58,13 @@ impl RequestBody {
         let length = request.headers().get(CONTENT_LENGTH).and_then(parse_value);
         let outstanding = length.filter(|_| !request.headers().contains_key(TRANSFER_ENCODING));
         let body = std::mem::take(request.body_mut());
-        let state =
-            Arc::new(Mutex::new(State { body, progress: Progress::Unread, outstanding, keeps_alive, patience: None }));
+        let state = Arc::new(Mutex::new(State {
+            body,
+            progress: Progress::Unread,
+            outstanding,
+            keeps_alive,
+            discard_timeout: None,
+        }));
         *request.body_mut() = Self(Arc::clone(&state)).boxed_unsync();
         Some(Self(state))
     }
@@ -75,9 +80,9 @@ impl RequestBody {
         let is_coming = !is_withheld && state.progress != Progress::Failed;
         let is_short = state.outstanding.is_some_and(|outstanding| outstanding <= OUTSTANDING_MAX);
         if is_coming && is_short && state.keeps_alive && !says_close(response) {
-            state.patience = Some(DISCARD_TIMEOUT);
+            state.discard_timeout = Some(DISCARD_TIMEOUT);
         } else {
-            state.patience = is_coming.then_some(LINGER);
+            state.discard_timeout = is_coming.then_some(LINGER);
             response.insert(CONNECTION, HeaderValue::from_static("close"));
         }
     }
@@ -126,15 +131,15 @@ impl State {
 
 impl Drop for State {
     fn drop(&mut self) {
-        if let Some(patience) = self.patience.filter(|_| !self.has_ended())
+        if let Some(discard_timeout) = self.discard_timeout.filter(|_| !self.has_ended())
             && let Ok(runtime) = Handle::try_current()
         {
-            runtime.spawn(discard(std::mem::take(&mut self.body), patience));
+            runtime.spawn(discard(std::mem::take(&mut self.body), discard_timeout));
         }
     }
 }
 
-async fn discard(mut body: Body, patience: Duration) {
-    let read = async { while let Ok(Some(Ok(_))) = timeout(patience, body.frame()).await {} };
+async fn discard(mut body: Body, discard_timeout: Duration) {
+    let read = async { while let Ok(Some(Ok(_))) = timeout(discard_timeout, body.frame()).await {} };
     let _late = timeout(DISCARD_TIMEOUT, read).await;
 }

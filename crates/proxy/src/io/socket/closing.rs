@@ -19,23 +19,23 @@ use crate::overload::Share;
 use crate::overload::send_queue::unacknowledged;
 
 /// How long a peer may take none of the last bytes.
-pub(super) const PATIENCE: Duration = Duration::from_secs(300);
-/// The same after a failure, and for a client that still sends. That client may never read before its write has failed.
-pub(super) const SHORT_PATIENCE: Duration = Duration::from_secs(1);
+pub(super) const DELIVERY_TIMEOUT: Duration = Duration::from_secs(300);
+/// The shorter limit after a failure, and for a client that still sends. That client may never read before its write has failed.
+pub(super) const SHORT_DELIVERY_TIMEOUT: Duration = Duration::from_secs(1);
 /// The kernel signals no empty queue. The time between two checks doubles from this value.
 const INTERVAL_MIN: Duration = Duration::from_millis(5);
 const INTERVAL_MAX: Duration = Duration::from_secs(1);
 
 /// Keeps the connection of a stream that was shut down open, if it has bytes to deliver. If the process exits meanwhile or
 /// has no descriptor left, the kernel delivers them.
-pub(super) fn keep_until_delivered(stream: &TcpStream, share: Share, patience: Duration) {
+pub(super) fn keep_until_delivered(stream: &TcpStream, share: Share, stall_timeout: Duration) {
     let socket = SockRef::from(stream);
     if undelivered(&socket).is_some()
         && let Ok(runtime) = Handle::try_current()
         && let Ok(socket) = socket.try_clone()
     {
         share.set_socket(Some(socket.as_raw_fd()));
-        runtime.spawn(Closing { socket, share }.run(patience));
+        runtime.spawn(Closing { socket, share }.run(stall_timeout));
     }
 }
 
@@ -52,13 +52,13 @@ struct Closing {
 }
 
 impl Closing {
-    async fn run(self, patience: Duration) {
-        let patience = || match self.socket.peek(&mut [MaybeUninit::uninit()]) {
-            Ok(1..) => SHORT_PATIENCE,
-            _ => patience,
+    async fn run(self, stall_timeout: Duration) {
+        let stall_timeout = || match self.socket.peek(&mut [MaybeUninit::uninit()]) {
+            Ok(1..) => SHORT_DELIVERY_TIMEOUT,
+            _ => stall_timeout,
         };
         let mut delivery = Delivery::default();
-        let delivered = pin!(poll_fn(|cx| delivery.poll(cx, &self.socket, patience)));
+        let delivered = pin!(poll_fn(|cx| delivery.poll(cx, &self.socket, stall_timeout)));
         if self.share.unless_shed(delivered).await != Some(true) {
             let _ = self.socket.set_linger(Some(Duration::ZERO));
         }
@@ -87,12 +87,12 @@ impl Default for Delivery {
 }
 
 impl Delivery {
-    /// Ready when nothing is left to deliver; false if the peer stalls for `patience` before that.
+    /// Ready when nothing is left to deliver; false if the peer stalls for `stall_timeout` before that.
     pub(super) fn poll(
         &mut self,
         cx: &mut Context<'_>,
         socket: &socket2::Socket,
-        patience: impl Fn() -> Duration,
+        stall_timeout: impl Fn() -> Duration,
     ) -> Poll<bool> {
         while let Some(left) = undelivered(socket) {
             if let Some(next_check) = &mut self.next_check {
@@ -102,7 +102,7 @@ impl Delivery {
                 self.least = left;
                 self.moved_at = Instant::now();
             }
-            if self.moved_at.elapsed() >= patience() {
+            if self.moved_at.elapsed() >= stall_timeout() {
                 return Poll::Ready(false);
             }
             self.next_check = Some(Box::pin(sleep(self.interval)));

@@ -75,7 +75,7 @@ async fn a_completed_connection_is_charged_until_its_client_has_all_bytes() {
     tokio::task::yield_now().await;
     assert!(client.is_charged());
     assert_eq!(client.read().await, Ok(client.sent));
-    assert!(client.until_released().await < closing::PATIENCE / 2);
+    assert!(client.until_released().await < closing::DELIVERY_TIMEOUT / 2);
 }
 
 #[tokio::test]
@@ -83,7 +83,7 @@ async fn a_client_that_leaves_ends_its_charge() {
     let mut client = completed().await;
     // Closes the first connection with unread bytes.
     client.stream = completed().await.stream;
-    assert!(client.until_released().await < closing::PATIENCE / 2);
+    assert!(client.until_released().await < closing::DELIVERY_TIMEOUT / 2);
 }
 
 #[tokio::test(start_paused = true)]
@@ -91,7 +91,7 @@ async fn a_client_that_never_reads_is_reset_and_sooner_if_it_still_sends() {
     for sent in ["", "more"] {
         let mut client = completed().await;
         client.stream.write_all(sent.as_bytes()).await.unwrap();
-        assert_eq!(client.until_released().await >= closing::PATIENCE, sent.is_empty());
+        assert_eq!(client.until_released().await >= closing::DELIVERY_TIMEOUT, sent.is_empty());
         assert_eq!(client.read().await, Err(io::ErrorKind::ConnectionReset));
     }
 }
@@ -117,7 +117,7 @@ async fn a_flow_lasts_while_its_server_has_bytes_to_read_but_not_forever() {
     socket.share = None;
     let began = Instant::now();
     assert_eq!(socket.shutdown().await.unwrap_err().kind(), io::ErrorKind::TimedOut);
-    assert!(began.elapsed() >= closing::PATIENCE);
+    assert!(began.elapsed() >= closing::DELIVERY_TIMEOUT);
     drop(socket);
     server.stream.read_to_end(&mut Vec::new()).await.unwrap_err();
 }

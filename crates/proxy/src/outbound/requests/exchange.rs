@@ -106,8 +106,8 @@ impl Engine {
             if let Some(home) = reported_home(outgoing.view, attempts.decision, lease) {
                 request.headers_mut().insert(headers::HOME, home);
             }
-            if let Some(mark) = attempts.mark() {
-                mark.add_to(request.headers_mut());
+            if let Some(decline_token) = attempts.decline_token() {
+                decline_token.add_to(request.headers_mut());
             }
             crate::http::target::write_headers(&mut request);
             if !lease.is_introduced() {

@@ -21,7 +21,7 @@ use crate::transport::pool::connection::RESENDS_MAX;
 /// Which attempt at a request this is, the first being 1.
 const ATTEMPT_COUNT: HeaderName = HeaderName::from_static("x-envoy-attempt-count");
 /// A body that takes longer to arrive is taken for a stream. Nothing else tells a unary gRPC call from a streaming one.
-const BODY_PATIENCE: Duration = Duration::from_millis(20);
+const BUFFER_TIMEOUT: Duration = Duration::from_millis(20);
 
 /// One request that may be sent more than once.
 pub(crate) struct OutgoingRequest<'a> {
@@ -55,7 +55,7 @@ impl OutgoingRequest<'_> {
         }
     }
 
-    /// A copy of the head has no spare room, so adding a mark to it would move all its headers. This keeps a place.
+    /// A copy of the head has no spare room, so adding a decline token to it would move all its headers. This keeps a place.
     pub(crate) fn reserve_port_header(head: &mut request::Parts) {
         head.headers.insert(headers::PORT, HeaderValue::from_static(""));
     }
@@ -74,7 +74,7 @@ impl OutgoingRequest<'_> {
 
     /// Returns whether the whole body is buffered, so that a decline cannot lose it.
     pub(crate) async fn buffer_body(&self) -> bool {
-        !self.head.headers.contains_key(http::header::EXPECT) && self.body.buffer_whole(BODY_PATIENCE).await
+        !self.head.headers.contains_key(http::header::EXPECT) && self.body.buffer_whole(BUFFER_TIMEOUT).await
     }
 
     /// The copy for one attempt.

@@ -12,7 +12,7 @@ use mesh::request::{
 };
 use tokio::time::Instant;
 
-use crate::http::decline::Marks;
+use crate::http::decline::DeclineTokens;
 
 /// How long the health of the local endpoints is cached.
 const HEALTH_TTL: Duration = Duration::from_millis(50);
@@ -26,7 +26,7 @@ const SPILL_GAP: Duration = Duration::from_secs(30);
 pub(crate) struct Spillover {
     local: Mutex<LocalClusterHealth>,
     in_flight: Arc<AtomicU32>,
-    pub(crate) marks: Marks,
+    pub(crate) decline_tokens: DeclineTokens,
     budget: Mutex<SpillBudget>,
     account: Mutex<DetourAccount>,
     warmup: Mutex<ClusterWarmup>,

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
 use bytes::{Buf, Bytes};
-use mesh::transport::{Carrier, Handover, HandoverError, NextRead, Trailer};
+use mesh::transport::{Carrier, LaneSwitch, LaneSwitchError, NextRead, Trailer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::Instant;
@@ -46,7 +46,7 @@ pub trait LaneObserver: Send {
 /// **Invariant:** one task reads and writes.
 pub struct Laned<S> {
     stream: S,
-    handover: Handover,
+    switch: LaneSwitch,
     phase: Phase,
     /// What is left to write of the trailer.
     trailer: Bytes,
@@ -56,9 +56,9 @@ pub struct Laned<S> {
 }
 
 impl<S: LaneStream> Laned<S> {
-    /// Wraps a stream. `handover` has counted the bytes of the flow that have already passed.
-    pub fn new(stream: S, handover: Handover) -> Self {
-        Self { stream, handover, phase: Phase::OnStream, trailer: Bytes::new(), is_relayed: false, observer: None }
+    /// Wraps a stream. `switch` has counted the bytes of the flow that have already passed.
+    pub fn new(stream: S, switch: LaneSwitch) -> Self {
+        Self { stream, switch, phase: Phase::OnStream, trailer: Bytes::new(), is_relayed: false, observer: None }
     }
 
     /// Moves the flow when the peer claims the offer.
@@ -86,7 +86,7 @@ impl<S: LaneStream> Laned<S> {
         self.phase.abort();
     }
 
-    /// Continues the handover and watches the stream. Fails once nothing more can be read.
+    /// Continues the switch and watches the stream. Fails once nothing more can be read.
     fn upkeep(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         self.negotiate(cx);
         if let Some(lane) = self.phase.lane() {
@@ -97,7 +97,7 @@ impl<S: LaneStream> Laned<S> {
             if is_shed {
                 self.phase.give_up(&io::Error::new(io::ErrorKind::ConnectionAborted, SHED));
             } else if self.phase.is_overdue(cx) {
-                self.phase.give_up(&broken(HandoverError::Truncated));
+                self.phase.give_up(&broken(LaneSwitchError::Truncated));
             }
         }
         if self.phase.lane().is_none() { self.phase.check() } else { Ok(()) }
@@ -105,9 +105,9 @@ impl<S: LaneStream> Laned<S> {
 
     fn negotiate(&mut self, cx: &mut Context<'_>) {
         let Phase::Negotiating(negotiation) = &mut self.phase else { return };
-        let outcome = match negotiation.poll(cx, &mut self.handover) {
+        let outcome = match negotiation.poll(cx, &mut self.switch) {
             Poll::Ready(outcome) => outcome,
-            Poll::Pending if self.handover.next_write().is_some() => return,
+            Poll::Pending if self.switch.next_write().is_some() => return,
             Poll::Pending => match self.stream.poll_broken(cx) {
                 Poll::Ready(error) => Err(error),
                 Poll::Pending => return,
@@ -132,23 +132,23 @@ impl<S: LaneStream> Laned<S> {
 
     /// Reads the peer's trailer, and notices when the stream fails.
     fn watch_stream(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
-        while self.handover.awaits_trailer() {
+        while self.switch.awaits_trailer() {
             let mut bytes = Trailer::default();
             let mut buffer = ReadBuf::new(&mut bytes);
             if Pin::new(&mut self.stream).poll_read(cx, &mut buffer)?.is_pending() {
                 break;
             }
             if !buffer.filled().is_empty() {
-                self.handover.read_trailer(buffer.filled()).map_err(broken)?;
+                self.switch.read_trailer(buffer.filled()).map_err(broken)?;
                 continue;
             }
-            self.handover.stream_ended().map_err(broken)?;
+            self.switch.stream_ended().map_err(broken)?;
             self.phase.trailer_arrived();
             // A read may be waiting on the lane, where nothing more will arrive.
             cx.waker().wake_by_ref();
         }
         // A peer that has received everything may drop the stream, which is no failure.
-        if !self.handover.has_finished()
+        if !self.switch.has_finished()
             && let Poll::Ready(error) = self.stream.poll_broken(cx)
         {
             return Err(error);
@@ -159,9 +159,9 @@ impl<S: LaneStream> Laned<S> {
     /// Counts the result of a read. Pending at the end of the lane, which says nothing until the trailer has come.
     fn note_read(&mut self, cx: &Context<'_>, carrier: Carrier, read: io::Result<usize>) -> Poll<io::Result<()>> {
         let counted = match (read, carrier) {
-            (Ok(0), Carrier::Stream) => self.handover.stream_ended().map_err(broken),
+            (Ok(0), Carrier::Stream) => self.switch.stream_ended().map_err(broken),
             (Ok(0), Carrier::Lane) => {
-                match self.phase.check().and_then(|()| self.handover.lane_ended().map_err(broken)) {
+                match self.phase.check().and_then(|()| self.switch.lane_ended().map_err(broken)) {
                     Ok(()) => {
                         if self.phase.lane_ended(Instant::now()) {
                             cx.waker().wake_by_ref();
@@ -171,7 +171,7 @@ impl<S: LaneStream> Laned<S> {
                     failed => failed,
                 }
             }
-            (Ok(count), _) => self.handover.read(count).map_err(broken).map(|()| {
+            (Ok(count), _) => self.switch.read(count).map_err(broken).map(|()| {
                 self.phase.count(count);
                 self.observer.iter_mut().for_each(|observer| observer.received(carrier, count));
             }),
@@ -196,11 +196,11 @@ impl<S: LaneStream> Laned<S> {
         let carrier = ready!(self.poll_writable(cx))?;
         let count = match self.phase.lane_mut() {
             None => ready!(to_stream(&mut self.stream, cx, bytes))?,
-            Some(_) if self.handover.has_finished() => return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into())),
+            Some(_) if self.switch.has_finished() => return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into())),
             Some(lane) => ready!(to_lane(lane.socket.get_mut(), cx, bytes))
                 .inspect_err(|error| self.phase.fail(error, Instant::now()))?,
         };
-        self.handover.wrote(count);
+        self.switch.wrote(count);
         self.phase.count(count);
         self.observer.iter_mut().for_each(|observer| observer.sent(carrier, count));
         Poll::Ready(Ok(count))
@@ -208,21 +208,21 @@ impl<S: LaneStream> Laned<S> {
 
     fn poll_writable(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Carrier>> {
         self.upkeep(cx).and_then(|()| self.phase.check())?;
-        self.handover.next_write().map_or(Poll::Pending, |carrier| Poll::Ready(Ok(carrier)))
+        self.switch.next_write().map_or(Poll::Pending, |carrier| Poll::Ready(Ok(carrier)))
     }
 
     /// Where to read. A direction that is complete ends cleanly, whatever has happened since.
     fn source(&mut self, cx: &mut Context<'_>) -> io::Result<NextRead> {
         let has_read_ahead = self.phase.lane().is_some_and(|lane| !lane.socket.is_empty());
         let upkeep = if has_read_ahead { Ok(()) } else { self.upkeep(cx) };
-        match self.handover.next_read() {
+        match self.switch.next_read() {
             NextRead::End => Ok(NextRead::End),
             source => upkeep.map(|()| source),
         }
     }
 }
 
-fn broken(error: HandoverError) -> io::Error {
+fn broken(error: LaneSwitchError) -> io::Error {
     io::Error::new(io::ErrorKind::ConnectionReset, error)
 }
 
@@ -289,7 +289,7 @@ impl<S: LaneStream> AsyncWrite for Laned<S> {
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
         ready!(this.poll_writable(cx))?;
-        if let Some(trailer) = this.handover.finish() {
+        if let Some(trailer) = this.switch.finish() {
             this.trailer = Bytes::copy_from_slice(&trailer);
         }
         while !this.trailer.is_empty() {
@@ -329,7 +329,7 @@ impl<S: LaneStream> ChunkStream for Laned<S> {
     }
 
     fn can_fill_pipe(&self) -> bool {
-        self.handover.next_read() == NextRead::Lane && self.phase.lane().is_some_and(|lane| lane.socket.is_empty())
+        self.switch.next_read() == NextRead::Lane && self.phase.lane().is_some_and(|lane| lane.socket.is_empty())
     }
 
     fn can_drain_pipe(&self) -> bool {

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Instant;
 
-use mesh::transport::{Carrier, DecayingByteCount, FlowClass, Handover, Mark};
+use mesh::transport::{Carrier, DecayingByteCount, FlowClass, LaneSwitch, SwitchOffset};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::offers::LaneOffer;
@@ -29,8 +29,8 @@ pub(super) enum Negotiation {
         unchecked: usize,
     },
     Connecting(AbortOnDropHandle<io::Result<Lane>>),
-    /// The dialler waits for the acceptor's mark.
-    Proposed(BoxFuture<'static, io::Result<(Lane, Mark)>>),
+    /// The dialler waits for the acceptor's offset.
+    Proposed(BoxFuture<'static, io::Result<(Lane, SwitchOffset)>>),
 }
 
 /// How a negotiation ended, unless it broke the flow.
@@ -54,15 +54,15 @@ impl Negotiation {
         }
     }
 
-    pub(super) fn poll(&mut self, cx: &mut Context<'_>, handover: &mut Handover) -> Poll<io::Result<Outcome>> {
+    pub(super) fn poll(&mut self, cx: &mut Context<'_>, switch: &mut LaneSwitch) -> Poll<io::Result<Outcome>> {
         loop {
             *self = match self {
                 Self::Offered(offer) => {
-                    let Ok((lane, mark)) = ready!(Pin::new(&mut offer.claimed).poll(cx)) else {
+                    let Ok((lane, offset)) = ready!(Pin::new(&mut offer.claimed).poll(cx)) else {
                         return Poll::Ready(Ok(Outcome::Stayed));
                     };
-                    lane.send_mark(handover.answer(mark).map_err(io::Error::other)?)?;
-                    return Poll::Ready(Ok(outcome(lane, handover)));
+                    lane.send_offset(switch.answer(offset).map_err(io::Error::other)?)?;
+                    return Poll::Ready(Ok(outcome(lane, switch)));
                 }
                 // No waker is needed: only the task of the flow adds bytes.
                 Self::Watching { unchecked: ..CHECK_BYTES, .. } => return Poll::Pending,
@@ -78,20 +78,20 @@ impl Negotiation {
                         Ok(lane) => lane,
                         Err(error) => return Poll::Ready(Ok(Outcome::CannotConnect(error))),
                     };
-                    let Some(mark) = handover.propose() else { return Poll::Ready(Ok(Outcome::Stayed)) };
-                    lane.send_mark(mark)?;
-                    Self::Proposed(Box::pin(lane.receive_mark()))
+                    let Some(offset) = switch.propose() else { return Poll::Ready(Ok(Outcome::Stayed)) };
+                    lane.send_offset(offset)?;
+                    Self::Proposed(Box::pin(lane.receive_offset()))
                 }
                 Self::Proposed(answer) => {
-                    let (lane, mark) = ready!(answer.as_mut().poll(cx))?;
-                    handover.conclude(mark).map_err(io::Error::other)?;
-                    return Poll::Ready(Ok(outcome(lane, handover)));
+                    let (lane, offset) = ready!(answer.as_mut().poll(cx))?;
+                    switch.conclude(offset).map_err(io::Error::other)?;
+                    return Poll::Ready(Ok(outcome(lane, switch)));
                 }
             };
         }
     }
 }
 
-fn outcome(lane: Lane, handover: &Handover) -> Outcome {
-    if handover.next_write() == Some(Carrier::Lane) { Outcome::Moved(lane) } else { Outcome::Stayed }
+fn outcome(lane: Lane, switch: &LaneSwitch) -> Outcome {
+    if switch.next_write() == Some(Carrier::Lane) { Outcome::Moved(lane) } else { Outcome::Stayed }
 }

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use mesh::model::SpiffeId;
 use mesh::timers::HANDSHAKE_TIMEOUT;
-use mesh::transport::Mark;
+use mesh::transport::SwitchOffset;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
@@ -26,15 +26,15 @@ struct Offered {
     peer: SpiffeId,
     /// The workload that opened the flow.
     client: SpiffeId,
-    flow: oneshot::Sender<(Lane, Mark)>,
+    flow: oneshot::Sender<(Lane, SwitchOffset)>,
 }
 
 /// One offer. Dropping it withdraws it.
 pub struct LaneOffer {
     token: LaneToken,
     offers: LaneOffers,
-    /// Yields the lane with the dialler's mark.
-    pub(super) claimed: oneshot::Receiver<(Lane, Mark)>,
+    /// Yields the lane with the dialler's offset.
+    pub(super) claimed: oneshot::Receiver<(Lane, SwitchOffset)>,
 }
 
 impl LaneOffer {
@@ -77,13 +77,13 @@ impl LaneOffers {
         shares.admit(&share, Source::Workload(client, None), Cost::LANE).map_err(io::Error::other)?;
         tls.write_u8(CONFIRMED).await?;
         tls.flush().await?;
-        // No timeout: the dialler's flow would be reset if its mark were under way.
+        // No timeout: the dialler's flow would be reset if its offset were under way.
         let claimed = tokio::select! {
-            claimed = Lane::new(tls.into_inner().0, share.clone()).receive_mark() => claimed.ok(),
+            claimed = Lane::new(tls.into_inner().0, share.clone()).receive_offset() => claimed.ok(),
             () = flow.closed() => None,
             () = share.shed() => None,
         };
-        // Without a mark, the flow has ended or stays on its stream.
+        // Without an offset, the flow has ended or stays on its stream.
         let _ = claimed.map(|claimed| flow.send(claimed));
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! The TCP connection of a lane, and the mutual TLS that precedes its bytes.
 //!
-//! The two sides take turns: the token, its confirmation, and then one mark each. So neither side reads bytes of the lane
+//! The two sides take turns: the token, its confirmation, and then one offset each. So neither side reads bytes of the lane
 //! while it still uses TLS.
 
 use std::io;
@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use dial::Dialer;
 use identity::{Credentials, PeerPolicy};
 use mesh::timers::{HANDSHAKE_TIMEOUT, LONG_SILENCE, NAT_KEEP_ALIVE};
-use mesh::transport::Mark;
+use mesh::transport::SwitchOffset;
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -42,16 +42,16 @@ impl Lane {
     }
 
     /// Never waits, because nothing else is in the socket's buffer.
-    pub(super) fn send_mark(&self, mark: Mark) -> io::Result<()> {
-        let sent = SockRef::from(self.socket.get_ref()).send(&mark)?;
-        if sent == mark.len() { Ok(()) } else { Err(io::ErrorKind::WriteZero.into()) }
+    pub(super) fn send_offset(&self, offset: SwitchOffset) -> io::Result<()> {
+        let sent = SockRef::from(self.socket.get_ref()).send(&offset)?;
+        if sent == offset.len() { Ok(()) } else { Err(io::ErrorKind::WriteZero.into()) }
     }
 
-    /// Reads no byte beyond the mark.
-    pub(super) async fn receive_mark(mut self) -> io::Result<(Self, Mark)> {
-        let mut mark = Mark::default();
-        self.socket.get_mut().read_exact(&mut mark).await?;
-        Ok((self, mark))
+    /// Reads no byte beyond the offset.
+    pub(super) async fn receive_offset(mut self) -> io::Result<(Self, SwitchOffset)> {
+        let mut offset = SwitchOffset::default();
+        self.socket.get_mut().read_exact(&mut offset).await?;
+        Ok((self, offset))
     }
 }
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Denial, LocalGateway, SpiffeId, View};
 use mesh::timers::{DOUBTFUL_HEDGE_DELAY, GATEWAY_HEDGE_DELAY};
-use mesh::transport::{Framing, Handover, Patience};
+use mesh::transport::{Framing, LaneSwitch, StallTimeouts};
 use tokio_util::sync::CancellationToken;
 
 pub use super::flow_header::RemoteKey;
@@ -161,7 +161,7 @@ async fn open_through(
         .client_config(PeerPolicy::Exactly(request.expected.clone()), alpn)
         .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
     let framing = if key.udp { Framing::Capsules } else { Framing::Tls };
-    let (io, handle) = Movable::new(Laned::new(tunnel.connecting.io, Handover::after(0, 0)), framing);
+    let (io, handle) = Movable::new(Laned::new(tunnel.connecting.io, LaneSwitch::after(0, 0)), framing);
     let (io, raw) = MaybeSideChannel::of(io, framing);
     // The ClientHello is sent at once; the gateway's response and the ServerHello race.
     let handshake = renewal::connect_tls(credentials, config, io, timeout);
@@ -174,8 +174,8 @@ async fn open_through(
             let accepted = accepted(&parts.headers);
             let lost = lost.insert(path_down_token(&accepted.path));
             let handshake = async {
-                let patience = Patience::of(Duration::from_micros(accepted.round_trip_us.into()));
-                if let Ok(tls) = tokio::time::timeout(patience.stalled_after, handshake.as_mut()).await {
+                let timeouts = StallTimeouts::of(Duration::from_micros(accepted.round_trip_us.into()));
+                if let Ok(tls) = tokio::time::timeout(timeouts.stalled_after, handshake.as_mut()).await {
                     return tls;
                 }
                 (request.on_silent_pod)(&accepted.endpoint);

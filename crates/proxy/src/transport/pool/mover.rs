@@ -8,7 +8,7 @@ use api::tunnel::Header;
 use backoff::Backoff;
 use mesh::model::{Denial, LocalGateway};
 use mesh::timers::MOVE_TIMEOUT;
-use mesh::transport::Handover;
+use mesh::transport::LaneSwitch;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -210,7 +210,7 @@ impl Mover {
         let requested_at = Instant::now();
         let Tunnel { connecting, hold: mut lease } =
             self.gateways.open(gateway, &self.servers.authority(), headers, MOVE_TIMEOUT).await?;
-        let mut flow = Laned::new(connecting.io, Handover::after(0, 0));
+        let mut flow = Laned::new(connecting.io, LaneSwitch::after(0, 0));
         let written = flow.write_all(self.key.claim(attempt, self.moves.get()).as_bytes()).await;
         // A denial says more than the write that it has broken.
         let accepted = accepted(&connecting.answer.await.map_err(|error| refusal(&error, &upstream))?.headers);

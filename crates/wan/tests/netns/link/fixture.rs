@@ -113,9 +113,9 @@ pub(crate) fn eventually<T>(what: &str, mut probe: impl FnMut() -> Option<T>) ->
 }
 
 fn require_root_and_tools() {
-    assert!(std::path::Path::new("/dev/net/tun").exists(), "/dev/net/tun is missing\n    hint: modprobe tun");
+    assert!(std::path::Path::new("/dev/net/tun").exists(), "/dev/net/tun is missing\nhint: modprobe tun");
     let root = rustix::process::geteuid().is_root();
-    assert!(root, "this test needs root\n    hint: sudo -E cargo netns link::");
+    assert!(root, "this test needs root\nhint: sudo -E cargo netns link::");
     for tool in ["ip", "ping", "iperf3"] {
         let found = Command::new(tool).arg("-V").output();
         assert!(found.is_ok(), "not installed: {tool}\nhint: run multicluster-tests/install-tools.sh {tool}");

@@ -91,8 +91,8 @@ fn udp_is_blocked_while_tcp_passes_and_the_other_way_round() {
     fixture.set("block-udp=off block-tcp=on");
     left.send(b"x").unwrap();
     assert!(heard(&right).is_some());
-    let patience = std::time::Duration::from_millis(300);
-    let refused = fixture.inside(Side::Left, || TcpStream::connect_timeout(&to, patience)).unwrap_err();
+    let limit = std::time::Duration::from_millis(300);
+    let refused = fixture.inside(Side::Left, || TcpStream::connect_timeout(&to, limit)).unwrap_err();
     assert_eq!(refused.kind(), ErrorKind::TimedOut);
 }
 

@@ -52,7 +52,7 @@ impl ReverseConnection {
             gateway: context.name.clone(),
             is_proxied,
             instance: context.instance,
-            tenure: context.current_view().tenure().into(),
+            tenure: context.current_view().holder_epoch().into(),
             place: paths.holders.place,
             ..ReverseHello::default()
         };

@@ -3,8 +3,8 @@
 use hub_state::HolderSign::{Awaited, Heard, ReachedBy, Stalled, Unheard};
 use hub_state::Standing::{Fenced, Serving, Waiting};
 use hub_state::{
-    Action, ApplyResult, Circumstances, Claim, FeatureLevel, HolderSign, Instances, LeaseClock, Mark, Reach, Reached,
-    State,
+    Action, ApplyResult, Checkpoint, Circumstances, Claim, FeatureLevel, HolderSign, Instances, LeaseClock, Reach,
+    Reached, State,
 };
 
 use super::support::*;
@@ -55,11 +55,12 @@ fn a_log_entry_of_0_5_0_about_a_stalled_holder_applies_as_it_did() {
 
 #[test]
 fn only_a_current_report_of_an_unrestricted_member_speaks_for_the_holder() {
-    // Each report has an agent and the tenure that it reaches. The holder's tenure is 10.
+    // Each report has an agent and the holder epoch that it reaches. The holder's holder epoch is 10.
     let sign = |state: &State, witness, reports: &[(u64, Option<u64>)], now_ms| {
         let mut clock = LeaseClock::new(100, 0);
-        for &(agent, tenure) in reports {
-            let reached = tenure.map(|tenure| (cluster("east"), Reached { tenure, ..Reached::default() }));
+        for &(agent, holder_epoch) in reports {
+            let reached =
+                holder_epoch.map(|holder_epoch| (cluster("east"), Reached { holder_epoch, ..Reached::default() }));
             let members = reached.into_iter().collect();
             clock.handle_reach(&cluster(witness), Reach { agent, members }, state.resources(), 100);
         }
@@ -98,7 +99,7 @@ fn an_original_that_counted_as_lost_is_a_newcomer() {
     let mut instances = held_by_blue();
     assert_eq!(instances.claim(&claim("green"), at(false, Unheard, 20)), Serving);
 
-    let original = Claim { previous_id: "blue".to_owned(), tenure: 10, ..claim("blue") };
+    let original = Claim { previous_id: "blue".to_owned(), holder_epoch: 10, ..claim("blue") };
     let level_4 = Circumstances { level: FeatureLevel::MEMBER_CONTROLS, ..at(false, Unheard, 30) };
     let answers =
         [at(true, Heard, 30), at(false, Unheard, 30), level_4].map(|it| instances.clone().claim(&original, it));
@@ -107,7 +108,7 @@ fn an_original_that_counted_as_lost_is_a_newcomer() {
 
 #[test]
 fn a_restored_hub_learns_of_a_later_handover_in_either_order() {
-    let later = |id: &str, was_fenced| Claim { previous_id: id.to_owned(), was_fenced, tenure: 50, ..claim(id) };
+    let later = |id: &str, was_fenced| Claim { previous_id: id.to_owned(), was_fenced, holder_epoch: 50, ..claim(id) };
     let [old, new] = [(later("blue", true), Fenced), (later("green", false), Serving)];
     for order in [[&old, &new], [&new, &old]] {
         let mut instances = held_by_blue();
@@ -119,8 +120,8 @@ fn a_restored_hub_learns_of_a_later_handover_in_either_order() {
 
 #[test]
 fn a_restored_hub_does_not_fence_the_backup_of_a_machine_that_has_rebooted() {
-    let rebooted = Claim { previous_id: "green".to_owned(), tenure: 50, ..claim("green") };
-    let backup = Claim { previous_id: "blue".to_owned(), tenure: 10, ..claim("restored") };
+    let rebooted = Claim { previous_id: "green".to_owned(), holder_epoch: 50, ..claim("green") };
+    let backup = Claim { previous_id: "blue".to_owned(), holder_epoch: 10, ..claim("restored") };
 
     for (level, expected) in [(FeatureLevel::MEMBER_CONTROLS, Fenced), (FeatureLevel::RECOVERY, Serving)] {
         let mut instances = held_by_blue();
@@ -159,7 +160,7 @@ fn only_the_holder_writes_before_and_after_a_handover() {
 }
 
 #[test]
-fn only_the_first_to_show_the_highest_mark_speaks_for_an_id_also_after_restarts() {
+fn only_the_first_to_show_the_highest_checkpoint_speaks_for_an_id_also_after_restarts() {
     let mut state = latest();
     for (name, id, count, at_ns, is_behind) in [
         ("the original", "blue", 5, 50, false),
@@ -170,13 +171,18 @@ fn only_the_first_to_show_the_highest_mark_speaks_for_an_id_also_after_restarts(
         ("a successor", "green", 1, 70, false),
         ("the old snapshot is restored again", "blue", 4, 99, true),
     ] {
-        let mark = Mark { count, at_ns };
+        let checkpoint = Checkpoint { count, at_ns };
         let noted = apply(
             &mut state,
-            Action::NoteMark { cluster: cluster("east"), instance: id.to_owned(), mark, retired: Default::default() },
+            Action::NoteCheckpoint {
+                cluster: cluster("east"),
+                instance: id.to_owned(),
+                checkpoint,
+                retired: Default::default(),
+            },
         );
         assert!(noted.changes.is_empty(), "no watcher is woken");
         state = State::from_rows(state.rows()).unwrap();
-        assert_eq!(mark.is_behind(state.mark(&cluster("east"), id)), is_behind, "{name}");
+        assert_eq!(checkpoint.is_behind(state.checkpoint(&cluster("east"), id)), is_behind, "{name}");
     }
 }

@@ -64,7 +64,7 @@ fn a_rejected_certificate_is_a_finding() {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let input = Input { manifests: &inventory.manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() };
     let findings = of_running_cluster(&input, reject_old).into_iter().filter(|it| it.code == codes::INVALID_CREDENTIAL);

@@ -51,7 +51,7 @@ fn mesh_info() -> MeshInfo {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     }
 }
 

@@ -9,7 +9,7 @@ use mesh::timers::DETOUR_WAIT;
 use super::account::AccountEntry;
 use super::{Attempts, Declined, Marking, SelectedTarget};
 use crate::error::UpstreamError;
-use crate::http::decline::{Mark, Marks, Unserved, usual_latency};
+use crate::http::decline::{DeclineToken, DeclineTokens, Unserved, usual_latency};
 use crate::records::metrics::MetricEvent;
 
 impl Attempts<'_> {
@@ -20,8 +20,8 @@ impl Attempts<'_> {
     }
 
     /// What the current attempt carries.
-    pub(crate) fn mark(&self) -> Option<&Mark> {
-        let Marks { declinable, if_idle, refusable } = &self.destination.spillover.marks;
+    pub(crate) fn decline_token(&self) -> Option<&DeclineToken> {
+        let DeclineTokens { declinable, if_idle, refusable } = &self.destination.spillover.decline_tokens;
         match self.marking {
             Marking::None => None,
             Marking::Refusable => Some(refusable),
@@ -37,7 +37,7 @@ impl Attempts<'_> {
 
     /// Returns whether the response sends the request on to another pod.
     pub(crate) fn take_decline(&mut self, chosen: &SelectedTarget, response: &mut HeaderMap) -> bool {
-        let why = match self.mark().and_then(|mark| mark.take_answer(response)) {
+        let why = match self.decline_token().and_then(|decline_token| decline_token.take_answer(response)) {
             Some(Unserved::Declined(why)) => {
                 self.count(MetricEvent::Declined(why.as_str()));
                 Some(why)

@@ -118,7 +118,7 @@ fn a_server_has_the_cluster_name_and_the_variables_of_istio() {
         bundle_serial: 1,
         evacuation: None,
         host_names: Default::default(),
-        tenure: mesh::model::Tenure::Untracked,
+        holder_epoch: mesh::model::HolderEpoch::Untracked,
     }));
     let mut record = Record::begin(Reporter::Destination, "http", String::new());
     record.destination = crate::records::access::WorkloadMetadata::of_pod("web-1", &Default::default()).into();

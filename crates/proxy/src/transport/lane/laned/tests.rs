@@ -72,7 +72,7 @@ async fn stream() -> [Laned<H2Io>; 2] {
     telemetry::spawn(async move { hbone::serve(far, &Settings::default(), CancellationToken::new(), accept).await });
     let client = H2Client::handshake(near, &Settings::default()).await.unwrap();
     let opened = client.connect("a:1", Vec::new()).await.unwrap().io;
-    [opened, accepted.recv().await.unwrap()].map(|io| Laned::new(io, Handover::after(0, 0)))
+    [opened, accepted.recv().await.unwrap()].map(|io| Laned::new(io, LaneSwitch::after(0, 0)))
 }
 
 /// The two ends of a flow through a gateway, and what makes the client connect its lane.
@@ -97,7 +97,7 @@ async fn flow() -> (Laned<H2Io>, DuplexStream, CancellationToken) {
     let (claim, claimed) = oneshot::channel();
     offer.claimed = claimed;
     gateway.await_claim(offer);
-    telemetry::spawn(async move { accepted.receive_mark().await.map(|marked| claim.send(marked).is_ok()) });
+    telemetry::spawn(async move { accepted.receive_offset().await.map(|claimed| claim.send(claimed).is_ok()) });
     let (mut to_server, server) = duplex(1 << 12);
     telemetry::spawn(async move { copy_flow(&mut gateway, &mut to_server, &Share::default()).await });
     (client, server, trigger)

@@ -1,8 +1,8 @@
 //! What the golden files are made of. Every action is accepted, and together they write every kind of row.
 
 use hub_state::{
-    Action, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, Mark, NodeChange, Operation,
-    OperatorRole, QuotaOverrides, Refusal, Retired, Role, SignedFact, Statement,
+    Action, Checkpoint, Compare, DrainOptions, FactContent, FeatureLevel, HistoryId, HolderSign, Key, NodeChange,
+    Operation, OperatorRole, QuotaOverrides, Refusal, Retired, Role, SignedFact, Statement,
 };
 
 use crate::commands::support::*;
@@ -34,7 +34,7 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
     }
     if level >= FeatureLevel::RECOVERY {
         actions.push(Action::RaiseFeatureLevel { level: FeatureLevel::RECOVERY, history_id: HistoryId([7; 16]) });
-        let rebooted = hub_state::Claim { previous_id: "green".to_owned(), tenure: 5000, ..claim("green") };
+        let rebooted = hub_state::Claim { previous_id: "green".to_owned(), holder_epoch: 5000, ..claim("green") };
         let claims = [claim("blue"), rebooted].into_iter();
         actions.extend(claims.map(|claim| Action::ClaimName {
             cluster: cluster("north"),
@@ -96,10 +96,10 @@ fn member_actions() -> Vec<Action> {
         Action::ClaimName { cluster: site(), claim: claim("green"), sign: HolderSign::Heard },
         Action::NoteStoppedInstance { cluster: site(), instance: green() },
         Action::HandOver { cluster: site(), instance: green() },
-        Action::NoteMark {
+        Action::NoteCheckpoint {
             cluster: site(),
             instance: green(),
-            mark: Mark { count: 1, at_ns: 2 },
+            checkpoint: Checkpoint { count: 1, at_ns: 2 },
             retired: Retired((3, 4)),
         },
         Action::OfInstance {

@@ -36,7 +36,7 @@ impl Wire {
 
 /// One end, with the wires that lead to it.
 struct End {
-    handover: Handover,
+    switch: LaneSwitch,
     stream: Wire,
     lane: Wire,
     written: Vec<u8>,
@@ -50,7 +50,7 @@ enum Step {
     Read(usize),
     ReadTrailer(usize),
     Finish,
-    /// The next step of the handover.
+    /// The next step of the switch.
     Negotiate,
     /// The lane to this end loses all but so many bytes, and then ends cleanly or not.
     CutLane(usize, bool),
@@ -70,7 +70,7 @@ impl Hop {
     fn new() -> Self {
         let end = |_| {
             let (stream, lane, written, read) = Default::default();
-            End { handover: Handover::after(0, 0), stream, lane, written, read, has_failed: false }
+            End { switch: LaneSwitch::after(0, 0), stream, lane, written, read, has_failed: false }
         };
         Self { ends: [0, 1].map(end), has_proposed: false, has_answered: false }
     }
@@ -86,38 +86,38 @@ impl Hop {
 
     fn try_step(&mut self, side: usize, step: Step) -> Result<(), ()> {
         let [own, peer] = self.ends.get_disjoint_mut([side, 1 - side]).unwrap();
-        match (step, own.handover.next_write()) {
-            (Step::Write(count), Some(carrier)) if !own.handover.has_finished() => {
+        match (step, own.switch.next_write()) {
+            (Step::Write(count), Some(carrier)) if !own.switch.has_finished() => {
                 let bytes: Vec<u8> = (own.written.len()..).take(count).map(|at| (at % 251) as u8).collect();
                 if carrier == Carrier::Lane { &mut peer.lane } else { &mut peer.stream }.write(&bytes);
-                own.handover.wrote(count);
+                own.switch.wrote(count);
                 own.written.extend(bytes);
             }
             (Step::Finish, Some(_)) => {
-                own.handover.finish().inspect(|trailer| peer.stream.write(trailer));
+                own.switch.finish().inspect(|trailer| peer.stream.write(trailer));
                 peer.stream.end.get_or_insert(Ok(()));
             }
             (Step::Read(most), _) => own.read(most)?,
-            (Step::ReadTrailer(most), _) if own.handover.awaits_trailer() => match own.stream.read(most).transpose()? {
-                Some(bytes) if bytes.is_empty() => own.handover.stream_ended().map_err(drop)?,
-                Some(bytes) => own.handover.read_trailer(&bytes).map_err(drop)?,
+            (Step::ReadTrailer(most), _) if own.switch.awaits_trailer() => match own.stream.read(most).transpose()? {
+                Some(bytes) if bytes.is_empty() => own.switch.stream_ended().map_err(drop)?,
+                Some(bytes) => own.switch.read_trailer(&bytes).map_err(drop)?,
                 None => {}
             },
-            (Step::Negotiate, None) => match own.mark() {
-                Some(mark) => own.handover.conclude(mark).map_err(drop)?,
+            (Step::Negotiate, None) => match own.offset() {
+                Some(offset) => own.switch.conclude(offset).map_err(drop)?,
                 None if own.lane.end.is_some() => return Err(()),
                 None => {}
             },
             (Step::Negotiate, _) if side == DIALLER && !self.has_proposed => {
                 self.has_proposed = true;
-                own.handover.propose().inspect(|mark| peer.lane.write(mark));
+                own.switch.propose().inspect(|offset| peer.lane.write(offset));
             }
-            (Step::Negotiate, _) if side != DIALLER && !self.has_answered => match own.mark() {
-                Some(mark) => {
+            (Step::Negotiate, _) if side != DIALLER && !self.has_answered => match own.offset() {
+                Some(offset) => {
                     self.has_answered = true;
-                    peer.lane.write(&own.handover.answer(mark).map_err(drop)?);
+                    peer.lane.write(&own.switch.answer(offset).map_err(drop)?);
                 }
-                // The acceptor closes a lane that failed before the mark, and continues on the stream.
+                // The acceptor closes a lane that failed before the offset, and continues on the stream.
                 None if own.lane.end.is_some() => _ = peer.lane.end.get_or_insert(Ok(())),
                 None => {}
             },
@@ -130,13 +130,13 @@ impl Hop {
 }
 
 impl End {
-    fn mark(&mut self) -> Option<Mark> {
-        let is_complete = self.lane.bytes.len() >= size_of::<Mark>();
+    fn offset(&mut self) -> Option<SwitchOffset> {
+        let is_complete = self.lane.bytes.len() >= size_of::<SwitchOffset>();
         is_complete.then(|| std::array::from_fn(|_| self.lane.bytes.pop_front().unwrap()))
     }
 
     fn read(&mut self, most: usize) -> Result<(), ()> {
-        let source = self.handover.next_read();
+        let source = self.switch.next_read();
         let read = match source {
             NextRead::Stream => self.stream.read(most),
             NextRead::RestOfStream(rest) => self.stream.read(most.min(rest as usize)),
@@ -145,9 +145,9 @@ impl End {
         };
         match read.transpose()? {
             None => Ok(()),
-            Some(bytes) if !bytes.is_empty() => self.handover.read(bytes.len()).map(|()| self.read.extend(bytes)),
-            Some(_) if source == NextRead::Lane => self.handover.lane_ended(),
-            Some(_) => self.handover.stream_ended(),
+            Some(bytes) if !bytes.is_empty() => self.switch.read(bytes.len()).map(|()| self.read.extend(bytes)),
+            Some(_) if source == NextRead::Lane => self.switch.lane_ended(),
+            Some(_) => self.switch.stream_ended(),
         }
         .map_err(drop)
     }
@@ -180,8 +180,8 @@ fn play(steps: &[(usize, Step)]) -> Hop {
         hop.step(side, step);
         let [own, peer] = [&hop.ends[side], &hop.ends[1 - side]];
         assert!(peer.written.starts_with(&own.read), "bytes were lost, repeated or reordered");
-        let is_whole = peer.handover.has_finished() && own.read == peer.written;
-        assert!(own.handover.next_read() != NextRead::End || is_whole, "a truncated flow ended cleanly");
+        let is_whole = peer.switch.has_finished() && own.read == peer.written;
+        assert!(own.switch.next_read() != NextRead::End || is_whole, "a truncated flow ended cleanly");
     }
     hop
 }
@@ -190,31 +190,31 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2000))]
 
     #[test]
-    fn without_a_failure_every_byte_arrives_wherever_the_handover_and_the_ends_fall(steps in steps(0)) {
+    fn without_a_failure_every_byte_arrives_wherever_the_switch_and_the_ends_fall(steps in steps(0)) {
         for end in play(&steps).ends {
-            prop_assert_eq!((end.has_failed, end.handover.next_read()), (false, NextRead::End));
+            prop_assert_eq!((end.has_failed, end.switch.next_read()), (false, NextRead::End));
         }
     }
 
     #[test]
     fn after_a_failure_a_flow_is_complete_or_reset_and_never_stuck(steps in steps(3)) {
         for end in play(&steps).ends {
-            prop_assert!(end.has_failed || end.handover.next_read() == NextRead::End);
+            prop_assert!(end.has_failed || end.switch.next_read() == NextRead::End);
         }
     }
 }
 
 #[test]
 fn a_peer_cannot_announce_less_than_it_has_sent_or_an_endless_rest() {
-    assert_eq!(Handover::after(0, 10).answer(9_u64.to_be_bytes()), Err(HandoverError::Mismatch));
+    assert_eq!(LaneSwitch::after(0, 10).answer(9_u64.to_be_bytes()), Err(LaneSwitchError::Mismatch));
     let announce = |total: u64| {
-        let mut handover = Handover::after(0, 10);
-        handover.answer(10_u64.to_be_bytes())?;
-        handover.read_trailer(&total.to_be_bytes())?;
-        handover.stream_ended()?;
-        handover.read(5).map(|()| handover.next_read())
+        let mut switch = LaneSwitch::after(0, 10);
+        switch.answer(10_u64.to_be_bytes())?;
+        switch.read_trailer(&total.to_be_bytes())?;
+        switch.stream_ended()?;
+        switch.read(5).map(|()| switch.next_read())
     };
-    let mismatch = Err(HandoverError::Mismatch);
+    let mismatch = Err(LaneSwitchError::Mismatch);
     assert_eq!(
         [9, 14, 15, 16, 1 << 40].map(announce),
         [mismatch, mismatch, Ok(NextRead::End), Ok(NextRead::Lane), mismatch]

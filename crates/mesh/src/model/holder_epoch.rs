@@ -5,7 +5,7 @@ use serde::Serialize;
 /// What a gateway presents to show that its instance holds the cluster's name. The greatest wins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(into = "Option<u64>")]
-pub enum Tenure {
+pub enum HolderEpoch {
     /// The hub or the gateway is too old to know of instances.
     #[default]
     Untracked,
@@ -15,7 +15,7 @@ pub enum Tenure {
     Since(u64),
 }
 
-impl Tenure {
+impl HolderEpoch {
     /// Whether nothing is known about instances.
     pub fn is_untracked(&self) -> bool {
         *self == Self::Untracked
@@ -23,7 +23,7 @@ impl Tenure {
 }
 
 /// Reads the form that protobuf messages have.
-impl From<Option<u64>> for Tenure {
+impl From<Option<u64>> for HolderEpoch {
     fn from(number: Option<u64>) -> Self {
         match number {
             None => Self::Untracked,
@@ -33,12 +33,12 @@ impl From<Option<u64>> for Tenure {
     }
 }
 
-impl From<Tenure> for Option<u64> {
-    fn from(tenure: Tenure) -> Self {
-        match tenure {
-            Tenure::Untracked => None,
-            Tenure::Unconfirmed => Some(0),
-            Tenure::Since(since_ms) => Some(since_ms),
+impl From<HolderEpoch> for Option<u64> {
+    fn from(holder_epoch: HolderEpoch) -> Self {
+        match holder_epoch {
+            HolderEpoch::Untracked => None,
+            HolderEpoch::Unconfirmed => Some(0),
+            HolderEpoch::Since(since_ms) => Some(since_ms),
         }
     }
 }
