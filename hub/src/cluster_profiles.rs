@@ -126,7 +126,7 @@ fn profile(name: &ClusterName, mesh: &MeshId, record: &ClusterRecord, lease: Opt
         let since = since.unwrap_or_default().to_string();
         json!({"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": since})
     };
-    // Only an agent whose API server answers renews the lease, but a silent one may as well be cut off from the hub.
+    // A silent agent may only be cut off from the hub, so an expired lease does not show that the cluster is down.
     let (status, reason, message) = match lease.is_some_and(|lease| lease.live) {
         true => ("True", "LeaseRenewed", "the cluster's agent is renewing its lease at the hub"),
         false => ("Unknown", "LeaseExpired", "the hub receives no lease renewals from the cluster's agent"),

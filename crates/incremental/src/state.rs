@@ -26,12 +26,12 @@ impl<T: Any + Send + Sync + PartialEq> Value for T {
     }
 }
 
-/// An output that came or went. One that changes goes first, and then comes again.
+/// An output that was added or removed. An output that changes is removed first, and then added again.
 #[derive(Debug, Clone)]
 pub struct Change {
     /// What was given to [`Graph::output`](crate::Graph::output).
     pub value: Arc<dyn Any + Send + Sync>,
-    /// Whether it came.
+    /// True if the output was added, false if it was removed.
     pub is_added: bool,
 }
 

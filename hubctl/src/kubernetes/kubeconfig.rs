@@ -16,7 +16,7 @@ pub(super) use token_file::TokenFile;
 pub(super) struct Selection {
     /// Has only this context, as its current context.
     pub(super) kubeconfig: Kubeconfig,
-    /// The cluster's `proxy-url`. As in `kubectl`, `NO_PROXY` does not apply to it.
+    /// The cluster's `proxy-url`. As in `kubectl`, this proxy is used even for hosts in `NO_PROXY`.
     pub(super) proxy_url: Option<String>,
     /// The user's `tokenFile`, which the client library would not trim.
     pub(super) token_file: Option<TokenFile>,

@@ -22,7 +22,7 @@ const NAME: &str = "app.kubernetes.io/name";
 
 /// The ports of every pod of the mesh; see the port table in docs/concepts/architecture.md.
 const ADMIN: u16 = 15020;
-/// Where the environment of the sidecar names no other.
+/// Default port of the sidecar's explicit proxy.
 const EXPLICIT: u16 = 15002;
 const DNS: u16 = 15053;
 
