@@ -4,6 +4,9 @@ use admin_api::Failure;
 use hint::Hint;
 use hub_client::{Code, HubError};
 
+const ROTATED_ROOT_HINT: &str =
+    "if the hub's root was rotated, create a new credential with `hubctl hub reissue` or `hubctl credential create`";
+
 /// `error: <what>: <why>` and, if some cause has one, `hint: <what to do>` on a line of its own.
 pub(crate) fn describe(error: &anyhow::Error) -> String {
     match of(error) {
@@ -12,43 +15,51 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
     }
 }
 
-/// The message with its causes, and the first hint among them.
+/// Returns the message with its causes, and the first hint among them.
 pub(crate) fn of(error: &anyhow::Error) -> Failure {
     let mut causes: Vec<String> = Vec::new();
     // The chain does not show a hint that was added as context.
     let mut hint = error.downcast_ref::<Hint>().map(|hinted| hinted.hint.clone());
+
     for cause in error.chain() {
         if let Some(hinted) = cause.downcast_ref::<Hint>() {
             hint.get_or_insert_with(|| hinted.hint.clone());
         }
-        let mut text = cause.to_string();
-        // Libraries below append a last line `hint: …` to their message.
-        if let Some((message, appended)) = text.clone().rsplit_once("\nhint: ") {
-            hint.get_or_insert_with(|| appended.to_owned());
-            text = message.to_owned();
-        }
-        if let Some(HubError::Unreachable { source, .. }) = cause.downcast_ref::<HubError>() {
-            // The transport keeps only the words of a failed handshake.
-            if error.chain().any(|cause| cause.to_string().contains("no root of the trust domain")) {
-                hint = Some(
-                    "if the hub's root was rotated, create a new credential with `hubctl hub reissue` or \
-                     `hubctl credential create`"
-                        .to_owned(),
-                );
+        let text = take_hint(&cause.to_string(), &mut hint);
+
+        if let Some(hub_error @ HubError::Unreachable { source, .. }) = cause.downcast_ref::<HubError>() {
+            if hub_error.has_unknown_root() {
+                hint = Some(ROTATED_ROOT_HINT.to_owned());
             }
             // Deeper causes repeat the message in the words of the transport.
             causes.extend([text, source.message().to_owned()]);
             break;
         }
+
         // A transparent error repeats its cause.
         if causes.last() != Some(&text) {
             causes.push(text);
         }
     }
+
     Failure { error: causes.join(": "), hint }
 }
 
-/// For a call that older nodes do not have.
+/// Moves the hint at the end of a cause's text into `first_hint`, and returns the rest.
+///
+/// Only one line may begin with `hint:`, so later such lines are dropped. A later hint within a line stays there.
+fn take_hint(text: &str, first_hint: &mut Option<String>) -> String {
+    let hint::Parts { message, hint } = hint::split(text);
+
+    match first_hint {
+        None => *first_hint = hint.map(str::to_owned),
+        Some(_) if hint::has_own_line(text) => {}
+        Some(_) => return text.to_owned(),
+    }
+    message.to_owned()
+}
+
+/// Explains the failure of a call that older nodes do not have.
 pub(crate) fn explain_old_node(error: HubError) -> anyhow::Error {
     match error.code() {
         Some(Code::Unimplemented) => {
@@ -79,5 +90,17 @@ mod tests {
         assert_eq!(describe(&error), "error: no root: not found\nhint: name it");
         let error = anyhow::anyhow!("the hub is down\nhint: start it");
         assert_eq!(describe(&error), "error: the hub is down\nhint: start it");
+        let error = anyhow::anyhow!("the hub is down; hint: start it").context("cannot check");
+        assert_eq!(describe(&error), "error: cannot check: the hub is down\nhint: start it");
+    }
+
+    #[test]
+    fn only_the_outermost_hint_has_its_own_line() {
+        let outer = || Hint { message: "no backup".into(), hint: "try again".into() };
+
+        let error = anyhow::anyhow!("down\nhint: start it").context(outer());
+        assert_eq!(describe(&error), "error: no backup: down\nhint: try again");
+        let error = anyhow::anyhow!("down; hint: start it").context(outer());
+        assert_eq!(describe(&error), "error: no backup: down; hint: start it\nhint: try again");
     }
 }

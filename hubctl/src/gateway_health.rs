@@ -55,7 +55,7 @@ pub(crate) async fn warn_of_losses(client: &Client, settings: &MemberSettings) {
     });
     for key in in_use.iter().filter(|key| is_revoked(&key.namespace)) {
         note(&format!(
-            "warning: {key} is in use, and the agent loses access to it unless another Role grants it\n  hint: {}",
+            "warning: {key} is in use, and the agent loses access to it unless another Role grants it\nhint: {}",
             how_to_grant(key)
         ));
     }

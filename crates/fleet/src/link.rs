@@ -49,6 +49,5 @@ impl Fleet {
 /// The error of a rejected change, with the names of clusters; the hint is that of the last problem.
 fn refused(link: &WanSpec, problems: &str) -> anyhow::Error {
     let problems = clusters::with_cluster_names(link, problems);
-    let (message, hint) = problems.rsplit_once("\n    hint: ").unwrap_or((&problems, "see `isthmus-wan set --help`"));
-    Hint::error(message, hint)
+    Hint::from_text(&problems, "see `isthmus-wan set --help`")
 }

@@ -214,10 +214,9 @@ async fn bring_up_inside(fleet: &Fleet, step_timeout: Duration, progress: Progre
     if child.wait().await?.success() {
         return Ok(());
     }
+
     let error_text = failed.join("\n");
-    let (message, hint) =
-        error_text.rsplit_once("\nhint: ").unwrap_or((&error_text, "run it again with --keep-on-failure"));
-    Err(Hint::error(message.trim_start_matches("error: "), hint))
+    Err(Hint::from_text(error_text.trim_start_matches("error: "), "run it again with --keep-on-failure"))
 }
 
 /// The prefix of the lines that `hubctl fleet finish` writes before each step.

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use tonic::transport::{Channel, Endpoint, Uri};
 
 use crate::HUB_ACCOUNT;
-use crate::error::HubError;
+use crate::error::{HubError, Intercepted};
 
 /// The timeout of the TCP handshake: three of the longest supported round trips.
 const TCP_TIMEOUT: Duration = Duration::from_secs(6);
@@ -70,7 +70,7 @@ pub(crate) fn channel(
             let tcp = dial(&target).await?;
             let connected = identity::connect_tls_at(Some(&target), config, tcp, TLS_TIMEOUT).await;
             let (mut tls, peer) = connected.map_err(|error| match describe_interception(&target, &error) {
-                Some(description) => io::Error::other(description),
+                Some(description) => io::Error::other(Intercepted { description, error }),
                 None => io::Error::other(error),
             })?;
             // In TLS 1.3, a rejection of the client arrives after the handshake, and HTTP/2 reports it as any broken

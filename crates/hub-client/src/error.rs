@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use identity::{PeerError, TlsError};
 use tokio_rustls::rustls::{self, AlertDescription};
 use tonic::{Code, Status};
 
@@ -89,29 +90,61 @@ impl HubError {
         }
     }
 
+    /// Returns true if the last node's certificate is not signed by any root that the client knows for the hub.
+    pub fn has_unknown_root(&self) -> bool {
+        matches!(self.distrust(), Some(PeerError::UnknownIssuer { .. }))
+    }
+
     /// One line for the operator of a member, with the cause and what to do about it.
     pub fn for_member(&self) -> String {
-        let Self::Unreachable { address, source, .. } = self else { return self.to_string().replace('\n', "; ") };
-        let first: &dyn std::error::Error = &**source;
-        let deepest = std::iter::successors(first.source(), |cause| cause.source()).last();
-        let cause = deepest.map_or_else(|| source.message().to_owned(), ToString::to_string).replace('\n', "; ");
-        // The transport keeps only the words of a failed handshake.
-        let says = |words: &[&str]| words.iter().any(|it| cause.to_lowercase().contains(it));
-        let hint = if says(&["no root of the trust domain"]) {
-            "; hint: if the hub's root was rotated meanwhile, join again with a new token"
-        } else if says(&["hint:"]) {
-            ""
-        } else if says(&["expired", "not valid", "not yet valid"]) {
-            "; hint: compare this clock with the hub's"
-        } else {
-            "; hint: check that the hub is running and reachable"
-        };
-        format!("{address}: {cause}{hint}")
+        let Self::Unreachable { address, source, .. } = self else { return hint::one_line(&self.to_string()) };
+
+        let cause = causes(source).last().map_or_else(|| source.message().to_owned(), ToString::to_string);
+        let text = format!("{address}: {cause}");
+
+        hint::one_line(&match self.distrust() {
+            Some(PeerError::UnknownIssuer { .. }) => {
+                hint::join(&text, "if the hub's root was rotated meanwhile, join again with a new token")
+            }
+            Some(PeerError::Expired { .. } | PeerError::NotYetValid { .. }) => {
+                hint::join(&text, "compare this clock with the hub's")
+            }
+            _ => hint::with_default(&text, "check that the hub is running and reachable"),
+        })
+    }
+
+    /// Returns why the client rejected the certificate of the last node, if it did.
+    fn distrust(&self) -> Option<&PeerError> {
+        let Self::Unreachable { source, .. } = self else { return None };
+
+        causes(source).find_map(|cause| {
+            let inner = cause.downcast_ref::<std::io::Error>()?.get_ref()?;
+            let intercepted = || inner.downcast_ref::<Intercepted>().map(|it| &it.error);
+            match inner.downcast_ref::<TlsError>().or_else(intercepted)? {
+                TlsError::Peer(reason) => Some(reason),
+                _ => None,
+            }
+        })
     }
 
     pub(crate) fn refused(status: &Status) -> Self {
         Self::Refused { code: status.code(), message: status.message().to_owned() }
     }
+}
+
+/// A failed handshake that an HTTP proxy may have caused by decrypting TLS.
+#[derive(Debug, thiserror::Error)]
+#[error("{description}")]
+pub(crate) struct Intercepted {
+    /// The cause, and the hint about the proxy.
+    pub(crate) description: String,
+    /// The failure itself. It is not the `source`, because `description` already includes it.
+    pub(crate) error: TlsError,
+}
+
+/// Iterates over the errors behind a failed call, from the outermost.
+fn causes(status: &Status) -> impl Iterator<Item = &(dyn std::error::Error + 'static)> {
+    std::iter::successors(std::error::Error::source(status), |cause| cause.source())
 }
 
 /// Whether another node may succeed: the transport failed, or the node reported that it cannot answer now.
@@ -123,8 +156,8 @@ pub(crate) fn is_retriable(status: &Status) -> bool {
 /// The error for a node that ended the TLS connection because of the client's certificate.
 pub(crate) fn certificate_rejection(status: &Status, address: &str) -> Option<HubError> {
     use AlertDescription::{BadCertificate, CertificateExpired, CertificateUnknown, UnknownCA};
-    let causes = std::iter::successors(std::error::Error::source(status), |cause| cause.source());
-    let mut of_tls = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>()?.get_ref()?.downcast_ref());
+    let mut of_tls =
+        causes(status).filter_map(|cause| cause.downcast_ref::<std::io::Error>()?.get_ref()?.downcast_ref());
     of_tls.find_map(|error: &rustls::Error| match error {
         rustls::Error::AlertReceived(CertificateExpired) => {
             Some(HubError::ClocksDiffer { address: address.to_owned() })

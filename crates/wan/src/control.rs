@@ -22,6 +22,9 @@ use crate::spec::Problem;
 pub use client::{ControlError, send_request};
 pub use server::serve;
 
+/// The hint for a failure that the client cannot fix.
+const LOG_HINT: &str = "see the link's log for details";
+
 /// The longest line of either side, in bytes.
 const LINE_MAX: usize = 64 << 10;
 
@@ -67,14 +70,9 @@ impl Request {
         let problems = match result {
             Ok(status) => return ControlResponse::Status(Box::new(status)),
             Err(EmulatorError::Refused(problems)) => problems.0,
-            Err(error) => vec![from_error("(link)", &error.to_string())],
+            Err(EmulatorError::Rebind(error)) => vec![Problem::new("(link)", error.to_string(), error.hint())],
+            Err(error @ EmulatorError::Ended) => vec![Problem::new("(link)", error.to_string(), LOG_HINT)],
         };
         ControlResponse::Refused { problems }
     }
-}
-
-/// A problem from a message that may end in a hint.
-fn from_error(field: &str, text: &str) -> Problem {
-    let (message, hint) = text.split_once("\n    hint: ").unwrap_or((text, "see the log of isthmus-wan"));
-    Problem::new(field, message, hint)
 }

@@ -31,7 +31,7 @@ pub enum DeviceError {
     #[error(transparent)]
     Namespace(#[from] NamespaceError),
     /// The kernel rejects it.
-    #[error("cannot create the TUN device {name} in {namespace}\n    hint: {}", open_hint(source))]
+    #[error("cannot create the TUN device {name} in {namespace}\nhint: {}", open_hint(source))]
     Open {
         /// The name of the network device.
         name: String,
@@ -41,7 +41,7 @@ pub enum DeviceError {
         source: io::Error,
     },
     /// `ip` does not run.
-    #[error("cannot run `ip` to configure {name}\n    hint: install iproute2")]
+    #[error("cannot run `ip` to configure {name}\nhint: install iproute2")]
     Tool {
         /// The name of the network device.
         name: String,
@@ -49,7 +49,7 @@ pub enum DeviceError {
         source: io::Error,
     },
     /// An address or a route is rejected.
-    #[error("cannot configure {name} in {namespace}: {message}\n    hint: the commands were: {commands}")]
+    #[error("cannot configure {name} in {namespace}: {message}\nhint: the commands were: {commands}")]
     Configure {
         /// The name of the network device.
         name: String,

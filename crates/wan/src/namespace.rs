@@ -23,7 +23,7 @@ pub enum Namespace {
 pub enum NamespaceError {
     /// There is no such file, or it may not be read.
     #[error(
-        "cannot open the network namespace {namespace}\n    hint: use a name from `ip netns list`, a path like \
+        "cannot open the network namespace {namespace}\nhint: use a name from `ip netns list`, a path like \
          /proc/<pid>/ns/net, or `current`"
     )]
     Open {
@@ -33,7 +33,7 @@ pub enum NamespaceError {
         source: std::io::Error,
     },
     /// The kernel does not let this process in.
-    #[error("not allowed to enter the network namespace {namespace}\n    hint: {}", enter_hint(*source))]
+    #[error("not allowed to enter the network namespace {namespace}\nhint: {}", enter_hint(*source))]
     Enter {
         /// The network namespace.
         namespace: Namespace,

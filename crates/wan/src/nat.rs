@@ -37,11 +37,21 @@ pub enum Rebind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RebindError {
     /// There is no NAT.
-    #[error("the link has no NAT configured\n    hint: set nat=left:198.51.100.1,198.51.100.2 first")]
+    #[error("the link has no NAT configured")]
     NoNat,
     /// It has one address only.
-    #[error("the NAT has only one address\n    hint: configure several: nat=left:198.51.100.1,198.51.100.2")]
+    #[error("the NAT has only one address")]
     OneAddress,
+}
+
+impl RebindError {
+    /// Returns what the user can do about it.
+    pub fn hint(self) -> &'static str {
+        match self {
+            Self::NoNat => "set nat=left:198.51.100.1,198.51.100.2 first",
+            Self::OneAddress => "configure several: nat=left:198.51.100.1,198.51.100.2",
+        }
+    }
 }
 
 /// See the module.

@@ -43,12 +43,12 @@ pub(super) async fn run(context: &Context, options: BackUpCluster) -> Result<u8>
 
     if !has_settings {
         note(
-            "warning: the backup has no settings, because hubctl did not install the cluster\n  hint: keep its Helm values too",
+            "warning: the backup has no settings, because hubctl did not install the cluster\nhint: keep its Helm values too",
         );
     }
     let status = CaStore::from(StateLocation::Kubernetes(client)).status().await;
     if status.is_ok_and(|status| status.rotation.is_some()) {
-        note("warning: the CA is being rotated, which outdates this backup\n  hint: back up again after the rotation");
+        note("warning: the CA is being rotated, which outdates this backup\nhint: back up again after the rotation");
     }
     Ok(0)
 }

@@ -39,7 +39,7 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     let files = if options.files.is_empty() { Vec::new() } else { manifests::read(&options.files)? };
     let mut request = profile::read(&files, &options.settings)?;
     for (path, hint) in &request.without_effect {
-        note(&format!("warning: {path} has no effect in Isthmus\n  hint: {hint}"));
+        note(&format!("warning: {path} has no effect in Isthmus\nhint: {hint}"));
     }
     let given = options.platform.read()?;
     let name = match context.contexts.as_slice() {
@@ -123,7 +123,7 @@ async fn keep_unmanaged_mesh_config(client: &Client, request: &mut Request) -> R
         request.profile.mesh_config.clear();
         note(&format!(
             "warning: the profile's telemetry providers are not installed, because hubctl does not manage the ConfigMap \
-             {ROOT_NAMESPACE}/istio\n  hint: add the providers to that ConfigMap; see docs/config/telemetry.md"
+             {ROOT_NAMESPACE}/istio\nhint: add the providers to that ConfigMap; see docs/config/telemetry.md"
         ));
     }
     Ok(())
@@ -280,7 +280,7 @@ fn refuse_other_names(member: &Member, request: &Request, is_new: bool) -> Resul
         return Err(Hint::error(what, "a member cluster cannot be renamed; check that --context is correct"));
     }
     if request.mesh_id.is_some() && !is_new {
-        note("warning: spec.values.global.meshID has no effect on a member\n  hint: the mesh ID is set by the hub");
+        note("warning: spec.values.global.meshID has no effect on a member\nhint: the mesh ID is set by the hub");
     }
     Ok(())
 }

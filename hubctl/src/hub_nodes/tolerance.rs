@@ -95,7 +95,12 @@ impl Tolerance {
         if problems.is_empty() && !self.clusters.is_empty() {
             note("the hub survives the loss of any one cluster");
         }
-        problems.iter().for_each(|problem| note(&format!("warning: {}", problem.replace("; hint: ", "\nhint: "))));
+
+        for problem in &problems {
+            let hint::Parts { message, hint } = hint::split(problem);
+            let text = hint.map_or_else(|| message.to_owned(), |hint| hint::join(message, hint));
+            note(&format!("warning: {text}"));
+        }
     }
 }
 

@@ -43,7 +43,7 @@ pub(crate) async fn remove(client: &Client) -> Result<()> {
     });
     if !foreign.is_empty() {
         note(&format!(
-            "these CRDs and their objects are kept, because Isthmus does not manage them: {}\n  hint: if nothing \
+            "these CRDs and their objects are kept, because Isthmus does not manage them: {}\nhint: if nothing \
              else uses them, delete them with `kubectl delete crd`",
             foreign.join(" ")
         ));

@@ -65,7 +65,7 @@ async fn sparing_stored(client: &Client, strict: CustomResourceDefinition) -> Re
     }
     note(&format!(
         "warning: the CRD {name} still stores unknown fields, because a strict schema would change stored \
-         objects:{named}\n  hint: fix or delete the objects that `hubctl analyze --all-clusters` rejects, then run \
+         objects:{named}\nhint: fix or delete the objects that `hubctl analyze --all-clusters` rejects, then run \
          this command again"
     ));
     Ok(lenient)

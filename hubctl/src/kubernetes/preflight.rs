@@ -71,7 +71,7 @@ pub(crate) fn report(facts: &Facts, obstacles: Vec<Obstacle>, is_skipped: bool) 
     note(&format!("the cluster is {}", facts.platform));
     let (errors, warnings): (Vec<_>, Vec<_>) =
         obstacles.into_iter().partition(|obstacle| obstacle.severity == Severity::Error && !is_skipped);
-    warnings.iter().for_each(|it| note(&format!("warning: {}\n  hint: {}", it.what, it.hint)));
+    warnings.iter().for_each(|it| note(&format!("warning: {}\nhint: {}", it.what, it.hint)));
     if errors.is_empty() {
         return Ok(());
     }

@@ -162,7 +162,14 @@ fn libraries_point_down_only() {
         ("isthmus-injection", &["isthmus-canonical-labels", "isthmus-capture-options", "isthmus-quantity"]),
         (
             "isthmus-hub-client",
-            &["isthmus-api", "isthmus-backoff", "isthmus-http-proxy", "isthmus-identity", "isthmus-mesh"],
+            &[
+                "isthmus-api",
+                "isthmus-backoff",
+                "isthmus-hint",
+                "isthmus-http-proxy",
+                "isthmus-identity",
+                "isthmus-mesh",
+            ],
         ),
         // ADR 5: every process next to a captured workload opens sockets through one crate.
         ("isthmus-dial", &[]),

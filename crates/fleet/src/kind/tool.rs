@@ -23,9 +23,10 @@ pub async fn run(command: &mut Command, input: &str) -> Result<String> {
     if output.status.success() {
         return Ok(stdout.into_owned());
     }
-    let message = format!("{program} failed:\n{stdout}{}", stderr.trim_end());
-    Err(match message.rsplit_once("\nhint: ") {
-        Some((message, hint)) => Hint::error(message, hint),
-        None => anyhow::Error::msg(message),
+
+    let text = format!("{program} failed:\n{stdout}{}", stderr.trim_end());
+    Err(match hint::split(&text) {
+        hint::Parts { message, hint: Some(hint) } => Hint::error(message, hint),
+        hint::Parts { hint: None, .. } => anyhow::Error::msg(text),
     })
 }

@@ -105,7 +105,7 @@ mod tests {
             wan::parse_change(["up"]).unwrap_err().to_string(),
             refused(json!({"nat": "up:192.0.2.1"})),
             refused(json!({"left-to-right": {"loss": "x"}, "right-to-left": {"loss": "x"}, "middle": 1})),
-            "the link has no NAT configured\n    hint: set nat=left:198.51.100.1,198.51.100.2 first".to_owned(),
+            "the link has no NAT configured\nhint: set nat=left:198.51.100.1,198.51.100.2 first".to_owned(),
         ];
         for of_sides in texts {
             let of_clusters = with_cluster_names(&wan, &of_sides);

@@ -69,6 +69,28 @@ async fn a_peer_that_is_not_the_hub_is_sent_nothing() {
 }
 
 #[tokio::test]
+async fn the_hint_for_an_unreachable_hub_depends_on_the_cause() {
+    let files = files();
+    let other_hub = crate::testing::files();
+    let (with_other_root, _) = FakeNode::new(|| Ok(())).serve(other_hub.node()).await;
+    let (not_a_node, _) = FakeNode::new(|| Ok(())).serve(files.account("operator")).await;
+
+    for (address, has_unknown_root, expected) in [
+        (with_other_root, true, "if the hub's root was rotated meanwhile, join again with a new token"),
+        (not_a_node, false, "check that the hub is running and reachable"),
+        (UNREACHABLE_ADDRESS.to_owned(), false, "check that the hub is running and reachable"),
+    ] {
+        let client = client(&files, &[&address]);
+        // A channel reports its first failure and the later ones in different ways.
+        for _ in 0..2 {
+            let error = client.status_of(&address).await.unwrap_err();
+            assert_eq!(error.has_unknown_root(), has_unknown_root, "{error:?}");
+            assert_eq!(hint::split(&error.for_member()).hint, Some(expected), "{error:?}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn nobody_answers_within_the_deadline() {
     let files = files();
     let client = client(&files, &[&UNREACHABLE_ADDRESS.to_owned()]).with_deadline(Duration::from_millis(200));

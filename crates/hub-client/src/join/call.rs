@@ -75,8 +75,8 @@ pub(super) async fn join_with_credential(
         },
         // The hub's hint is for operators.
         HubError::Refused { code: code @ tonic::Code::PermissionDenied, message } => {
-            let cause = message.lines().next().unwrap_or_default();
-            let message = format!("{cause}\nhint: ask the mesh's operator for a credential for sites");
+            let cause = hint::split(&message).message;
+            let message = hint::join(cause, "ask the mesh's operator for a credential for sites");
             JoinError::Refused { code, message }
         }
         HubError::Refused { code, message } => JoinError::Refused { code, message },

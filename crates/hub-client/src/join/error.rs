@@ -118,9 +118,9 @@ impl JoinError {
     }
 }
 
-/// The hub's own hint is the more specific one.
+/// Returns the hint for a refusal, unless the hub has given its own, which is more specific.
 fn default_hint(message: &str) -> &'static str {
-    match message.contains("hint: ") {
+    match hint::split(message).hint.is_some() {
         true => "",
         false => {
             "\nhint: create a token for this cluster with `hubctl token create --cluster <name>`; each token works \
@@ -129,8 +129,7 @@ fn default_hint(message: &str) -> &'static str {
     }
 }
 
-/// The hint of an HTTP proxy's refusal is closer to the cause.
+/// Adds a hint to a failure to connect. An HTTP proxy's refusal keeps its own, which is closer to the cause.
 fn with_hint(why: &str) -> String {
-    let (cause, hint) = why.rsplit_once("; hint: ").unwrap_or((why, "check the addresses after --hub"));
-    format!("{cause}\nhint: {hint}")
+    hint::with_default(why, "check the addresses after --hub")
 }

@@ -69,7 +69,7 @@ impl Run {
     fn link(&self) -> anyhow::Result<LinkSpec> {
         let mut link: LinkSpec = match &self.spec {
             Some(json) => LinkSpec::default().changed(&serde_json::from_str(json).context(
-                "--spec is not a valid JSON object\n    hint: write it like '{\"both\": {\"delay\": \"40ms\"}}'",
+                "--spec is not a valid JSON object\nhint: write it like '{\"both\": {\"delay\": \"40ms\"}}'",
             )?)?,
             None => LinkSpec::default(),
         };
@@ -90,7 +90,7 @@ impl Run {
         tokio::select! {
             _ = terminate.recv() => tracing::info!("SIGTERM: shutting down the link"),
             _ = interrupt.recv() => tracing::info!("SIGINT: shutting down the link"),
-            ended = emulator.ended() => ended.context("a device is gone\n    hint: was its namespace deleted?")?,
+            ended = emulator.ended() => ended.context("a device is gone\nhint: was its namespace deleted?")?,
             served = serve(socket.listener, handle) => served.context("the control socket failed")?,
         }
         Ok(())
@@ -128,13 +128,10 @@ struct Removed(PathBuf);
 impl Socket {
     fn bind(path: &Path) -> anyhow::Result<Self> {
         let context = || {
-            format!(
-                "cannot listen at {}\n    hint: choose another --control, in a directory that exists",
-                path.display()
-            )
+            format!("cannot listen at {}\nhint: choose another --control, in a directory that exists", path.display())
         };
         if std::os::unix::net::UnixStream::connect(path).is_ok() {
-            anyhow::bail!("a link already listens at {}\n    hint: choose another --control", path.display());
+            anyhow::bail!("a link already listens at {}\nhint: choose another --control", path.display());
         }
         // A killed process leaves its socket; anything else there makes `bind` fail.
         if std::fs::symlink_metadata(path).is_ok_and(|found| is_socket(&found)) {

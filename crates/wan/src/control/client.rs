@@ -15,7 +15,7 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
     /// The socket does not accept connections.
-    #[error("cannot reach a link at {path}\n    hint: check that `isthmus-wan run --control {path}` is running and \
+    #[error("cannot reach a link at {path}\nhint: check that `isthmus-wan run --control {path}` is running and \
              that this user can write to the socket", path = path.display())]
     Connect {
         /// The path of the control socket.
@@ -24,7 +24,7 @@ pub enum ControlError {
         source: io::Error,
     },
     /// The connection broke before a response.
-    #[error("the link at {path} did not respond\n    hint: see the link's log for details", path = path.display())]
+    #[error("the link at {path} did not respond\nhint: see the link's log for details", path = path.display())]
     Talk {
         /// The path of the control socket.
         path: PathBuf,

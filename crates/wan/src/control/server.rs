@@ -8,8 +8,9 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::Semaphore;
 
-use super::{ControlResponse, LINE_MAX, Request, from_error};
+use super::{ControlResponse, LINE_MAX, LOG_HINT, Request};
 use crate::emulator::Handle;
+use crate::spec::Problem;
 
 /// Clients at a time; others wait.
 const CLIENTS_MAX: usize = 16;
@@ -59,15 +60,18 @@ async fn read_line(mut reader: impl tokio::io::AsyncBufRead + Unpin, line: &mut 
 }
 
 async fn answer(line: &str, handle: Handle) -> ControlResponse {
-    let refused = |text: String| ControlResponse::Refused { problems: vec![from_error("(request)", &text)] };
+    let refused = |message: String, hint: &str| ControlResponse::Refused {
+        problems: vec![Problem::new("(request)", message, hint)],
+    };
+
     match serde_json::from_str::<Request>(line) {
         Ok(request) => {
             let executed = tokio::task::spawn_blocking(move || request.execute(&handle)).await;
-            executed.unwrap_or_else(|error| refused(error.to_string()))
+            executed.unwrap_or_else(|error| refused(error.to_string(), LOG_HINT))
         }
         Err(error) => {
             let form = r#"write one line such as {"command": "set", "change": {"both": {"delay": "40ms"}}}"#;
-            refused(format!("invalid request: {error}\n    hint: {form}"))
+            refused(format!("invalid request: {error}"), form)
         }
     }
 }

@@ -33,7 +33,7 @@ pub enum EmulatorError {
     #[error(transparent)]
     Rebind(#[from] RebindError),
     /// The link has ended.
-    #[error("the link has stopped\n    hint: see the link's log for details")]
+    #[error("the link has stopped")]
     Ended,
 }
 

@@ -31,7 +31,7 @@ impl Problem {
 
 impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}\n    hint: {}", self.field, self.message, self.hint)
+        write!(f, "{}: {}\nhint: {}", self.field, self.message, self.hint)
     }
 }
 

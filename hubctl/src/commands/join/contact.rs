@@ -62,7 +62,7 @@ impl Joined<'_> {
         };
 
         for Gap { what, remedy, .. } in pending {
-            note(&format!("warning: {what}\n  hint: {remedy}"));
+            note(&format!("warning: {what}\nhint: {remedy}"));
         }
         if lost.is_empty() {
             return Ok(());
@@ -97,7 +97,7 @@ impl Joined<'_> {
                 }
                 _ => {
                     note(
-                        "warning: cannot tell whether the cluster accepts the other members\n  hint: run `hubctl check`",
+                        "warning: cannot tell whether the cluster accepts the other members\nhint: run `hubctl check`",
                     );
                     return Ok(None);
                 }

@@ -41,7 +41,7 @@ impl Steps<'_> {
 
         note("the join failed; removing what it installed (--keep-on-failure keeps it)");
         let outcome = Box::pin(rollback.run(client)).await;
-        note(&outcome.unwrap_or_else(|why| format!("warning: {why:#}\n  hint: `hubctl uninstall` removes the rest")));
+        note(&outcome.unwrap_or_else(|why| format!("warning: {why:#}\nhint: `hubctl uninstall` removes the rest")));
         Err(error)
     }
 

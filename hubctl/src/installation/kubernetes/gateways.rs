@@ -61,8 +61,9 @@ fn not_programmed(status: &Value) -> Option<String> {
 }
 
 fn finding(gateway: ManifestKey, why: &str) -> Finding {
-    let (message, hint) =
-        why.split_once("; hint: ").unwrap_or((why, "run `kubectl describe` on the Gateway and its pods"));
+    let hint::Parts { message, hint } = hint::split(why);
+    let hint = hint.unwrap_or("run `kubectl describe` on the Gateway and its pods");
+
     Finding {
         object: reference_of(gateway),
         path: String::new(),
