@@ -100,8 +100,7 @@ impl Planner<'_> {
 
     fn agent(&self, member: &MemberFile) -> Process {
         let [discovery, ca, admin] = [DISCOVERY_PORT, CA_PORT, ADMIN_PORT].map(|port| self.at(AGENT_HOST, port));
-        let config = json!({
-            "allow_all_external_hosts": true,
+        let mut config = json!({
             "cluster": member.cluster,
             "mesh_id": member.mesh_id,
             "data_dir": self.directory.agent().to_string_lossy(),
@@ -111,6 +110,12 @@ impl Planner<'_> {
             "outbound_only": true,
             "relays": self.settings.relays,
         });
+
+        // An agent of 0.5.0 rejects this key, and its package may be upgraded later than that of `hubctl`.
+        if self.settings.exports.iter().any(|export| export.host_name().is_some()) {
+            config["allow_all_external_hosts"] = json!(true);
+        }
+
         Process { name: AGENT.to_owned(), admin, ports: Vec::new(), program: "isthmus-agent", config, workload: None }
     }
 
@@ -252,4 +257,33 @@ fn service_export(export: &Export) -> Value {
             json!(Vec::from_iter(export.to.iter().map(ClusterName::as_str)).join(","));
     }
     json!({"apiVersion": "multicluster.x-k8s.io/v1beta1", "kind": "ServiceExport", "metadata": metadata})
+}
+
+#[cfg(test)]
+mod tests {
+    use mesh::model::Protocol;
+
+    use super::*;
+
+    #[test]
+    fn the_agent_gets_no_key_that_the_last_release_rejects_unless_a_host_is_exported() {
+        let directory = Directory::new("machine").unwrap();
+        let member = MemberFile {
+            mesh_id: "demo".parse().unwrap(),
+            cluster: "vm".parse().unwrap(),
+            trust_domain: "vm.demo".parse().unwrap(),
+            hub_trust_domain: "hub.demo".parse().unwrap(),
+            hub_roots_pem: String::new(),
+            hub_addresses: Vec::new(),
+        };
+
+        for (local, expected) in [("5432", None), ("db.example.com:5432", Some(&json!(true)))] {
+            let mut settings = Settings::new(Ipv4Addr::LOCALHOST);
+            let port = ExportedPort { local: local.parse().unwrap(), protocol: Protocol::Tcp };
+            settings.export(&"db.shop:5432".parse().unwrap(), port, None).unwrap();
+
+            let agent = processes(&directory, &member, &settings).into_iter().find(|it| it.name == AGENT).unwrap();
+            assert_eq!(agent.config.get("allow_all_external_hosts"), expected, "{local}");
+        }
+    }
 }

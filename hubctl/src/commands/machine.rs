@@ -37,7 +37,7 @@ pub(super) async fn run(context: &Context, Machine { dir, command }: Machine) ->
         MachineCommand::Join(options) => join(&directory, options).await,
         MachineCommand::Run => supervise(&directory).await,
         MachineCommand::Export { target, local, protocol, to, to_all } => {
-            ports::export(&directory, &target, (local, protocol), to.or(to_all.then(Vec::new))).await
+            ports::export(&directory, &target, local, protocol, to.or(to_all.then(Vec::new))).await
         }
         MachineCommand::Import { target, local, identity } => ports::import(&directory, &target, local, identity).await,
         MachineCommand::Remove { target } => {
@@ -141,7 +141,7 @@ async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {
     if options.systemd || directory.is_running()? { Ok(0) } else { supervise(directory).await }
 }
 
-/// Refuses the options of a join without its token, because they would be ignored.
+/// Rejects invalid addresses of the hub, and warns about options that only a join with a token uses.
 fn check_hub_options(options: &JoinMachine) -> Result<()> {
     let of_join = [
         ("--hub", !options.hub.is_empty()),
@@ -149,8 +149,8 @@ fn check_hub_options(options: &JoinMachine) -> Result<()> {
         ("--trust-domain", options.trust_domain.is_some()),
     ];
     if let Some((option, _)) = of_join.iter().find(|(_, is_given)| *is_given && options.token.is_none()) {
-        return Err(Hint::error(
-            format!("{option} has no effect without --token"),
+        note(&hint::join(
+            &format!("warning: {option} has no effect without --token"),
             "omit it; if the hub has moved, pass the addresses that `hubctl hub status` shows with --hub-address",
         ));
     }

@@ -105,13 +105,15 @@ async fn a_machine_changes_one_service_at_a_time_and_outlives_crashes() {
         (&["import", "other.default:1", "--local", &server][..], "cannot listen"),
         (&["remove", "typo.default:1"], "neither exported nor imported"),
         (&["join", "other"], "has joined as vm"),
-        (&["join", "vm", "--hub", "127.0.0.1:1"], "--hub has no effect without --token"),
         (&["join", "vm", "--hub-address", "nowhere"], "--hub-address: invalid address"),
         (&["run"], "running already"),
     ] {
         let error = machine.hubctl(command).await.unwrap_err();
         assert!(error.contains(expected) && error.contains("hint:"), "{error}");
     }
+    let repeated = machine.hubctl(&["join", "vm", "--hub", "127.0.0.1:1"]).await.unwrap();
+    assert!(repeated.contains("warning: --hub has no effect without --token\nhint: "), "{repeated}");
+
     let policy = machine.directory.join("manifests/policy.yaml");
     std::fs::write(&policy, ONLY_EAST.replace("rules", "ruls")).unwrap();
     eventually("the typo shows", TEST_TIMEOUT, async || {

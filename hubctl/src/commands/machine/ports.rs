@@ -10,10 +10,12 @@ use mesh::model::{ClusterName, Protocol, ServiceName};
 
 use super::status;
 
+/// Exports a port, or changes its export. An option that is `None` keeps its value.
 pub(super) async fn export(
     directory: &Directory,
     target: &ServicePort,
-    (local, protocol): (Option<Server>, Option<Protocol>),
+    local: Option<Server>,
+    protocol: Option<Protocol>,
     to: Option<Vec<ClusterName>>,
 ) -> Result<u8> {
     directory.update(|settings| {

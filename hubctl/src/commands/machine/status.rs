@@ -48,22 +48,32 @@ pub(super) async fn until_served(directory: &Directory, target: &ServicePort) ->
         note(&format!("warning: the setting is saved, but the machine is not running\nhint: {START}"));
         return Ok(0);
     }
+
     let (member, settings) = directory.load()?;
     let processes = plan::processes(directory, &member, &settings);
-    let agent = processes.iter().find(|process| process.name == plan::AGENT).context("the machine has no agent")?.admin;
+    let agent = processes.iter().find(|process| process.name == plan::AGENT).context("the machine has no agent")?;
+
     for process in &processes {
         let Some(port) = process.ports.iter().find(|port| port.target == *target) else { continue };
-        let is_in_effect = async || ready(directory, process).await.and(applied_source(directory, agent).await);
+
+        let is_in_effect = async || {
+            // The first export of a host restarts the agent.
+            ready(directory, agent).await?;
+            ready(directory, process).await?;
+            applied_source(directory, agent.admin).await
+        };
         let waited = retry(START_TIMEOUT, is_in_effect).await;
         waited.map_err(|why| Hint::error(format!("the setting is saved, but {why}"), SEE_LOG))?;
+
         let local = &port.local;
         let options = options(&settings, port);
         note(&match port.is_export {
             true => format!("{local} is exported as {}:{} ({options})", target.service.clusterset_host(), target.port),
             false => format!("{target} is available at {local} ({options})"),
         });
+
         let works = retry(NEWS_TIMEOUT, async || Reports::read(&processes).await.judge(&settings, port).await).await;
-        for why in [works, manifests(directory, &settings, agent).await].into_iter().filter_map(Result::err) {
+        for why in [works, manifests(directory, &settings, agent.admin).await].into_iter().filter_map(Result::err) {
             note(&format!("warning: {why}"));
         }
     }
