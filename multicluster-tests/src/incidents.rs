@@ -43,14 +43,14 @@ pub enum Condition {
     Waiting(Duration),
 }
 
-/// The path whose requests can meet another condition than all others.
+/// The request path that can have a different [`Condition`] from all other paths.
 pub const SECOND_PATH: &str = "/second";
 
 /// The applications of one service in one cluster; clones share them.
 #[derive(Clone)]
 pub struct Pods {
     cluster: &'static str,
-    /// For all other paths, and for [`SECOND_PATH`].
+    /// The current conditions: the first for ordinary paths, and the second for [`SECOND_PATH`].
     conditions: Arc<Mutex<[Condition; 2]>>,
     seen: Arc<Mutex<Seen>>,
 }
@@ -113,7 +113,7 @@ impl Pods {
         self.set_by_path([condition; 2]);
     }
 
-    /// Changes all of them: for all other paths, and for [`SECOND_PATH`].
+    /// Sets the conditions of all these pods: the first for ordinary paths, and the second for [`SECOND_PATH`].
     pub fn set_by_path(&self, conditions: [Condition; 2]) {
         *lock(&self.conditions) = conditions;
     }

@@ -45,7 +45,8 @@ impl Machine {
         machine
     }
 
-    /// Waits until it runs, or its command has failed with this output.
+    /// Waits until the machine runs or its command has exited. If the command has exited, returns its output as the
+    /// error.
     pub async fn outcome(&mut self) -> Result<(), String> {
         eventually("it runs or fails", 3 * TEST_TIMEOUT, async || {
             let has_ended = self.supervisor.as_mut().is_none_or(|it| it.try_wait().is_ok_and(|it| it.is_some()));

@@ -70,7 +70,8 @@ fn missing_lines<'a>(steps: &[Step<'a>], output: &str) -> Vec<&'a str> {
     missing
 }
 
-/// The warnings in the output of [`script`] that their step does not show. A bare `...` does not show a warning.
+/// Returns the warnings in the output of [`script`] that the page does not show for their step. A bare `...` does not
+/// count as showing a warning.
 fn unexpected_warnings<'a>(steps: &[Step<'_>], output: &'a str) -> Vec<&'a str> {
     let is_warning = |line: &str| ["Warning:", "warning:"].iter().any(|word| line.trim_start().starts_with(word));
     let mut unexpected = Vec::new();
@@ -87,7 +88,8 @@ pub fn check_page(name: &str, launcher: Command) -> Result<(), String> {
     check_page_text(name, &page, launcher)
 }
 
-/// Like [`check_page`], for a page that the test has adapted, such as to an image that needs no download.
+/// Runs the text of a page, and checks its output as [`check_page`] does. A test uses this after adapting the page, for
+/// example to use an image that needs no download.
 pub fn check_page_text(name: &str, page: &str, mut launcher: Command) -> Result<(), String> {
     let steps = parse_steps(page);
     assert!(steps.iter().any(|step| !step.expected.is_empty()), "{name} shows no output");

@@ -171,7 +171,7 @@ impl Arguments {
         Self { seconds, ..self.clone() }
     }
 
-    /// For the cases of a group that `--only` has selected as a whole.
+    /// Returns these arguments without `--only`, to run every case of a group that `--only` has selected as a whole.
     pub(crate) fn without_filter(&self) -> Self {
         Self { only: Vec::new(), ..self.clone() }
     }

@@ -17,14 +17,15 @@ use super::report::{Report, Table};
 use super::setup::{EnvoySetup, FAR, KilledOnDrop, OUR_CLIENT};
 use transfers::Transfers;
 
-/// The pods of the Envoys that cross the link, for each of the kernel's congestion controllers.
+/// The Envoy pods that send across the link: one pair for each of the kernel's congestion controllers.
 const ENVOY_WAYS: [EnvoyWay; 2] = [
     EnvoyWay { name: "Envoy, CUBIC", control: "cubic", client: "east/ecubic", gateway: "west/ecubic" },
     EnvoyWay { name: "Envoy, BBR", control: "bbr", client: "east/ebbr", gateway: "west/ebbr" },
 ];
 /// The link on which CPU is measured.
 const CPU_LINK: Link = Link { round_trip: Duration::from_millis(10), loss_percent: 0.0, mbit: 1000 };
-/// A round gives one value for CPU, and several for each transfer.
+/// Minimum number of rounds for the CPU measurement. A round gives only one value for CPU, but several for each
+/// transfer.
 const CPU_ROUNDS_MIN: u32 = 3;
 
 struct EnvoyWay {
@@ -34,7 +35,8 @@ struct EnvoyWay {
     gateway: &'static str,
 }
 
-/// One way from a client to the server of the other cluster.
+/// A set of proxies that carries requests from a client to the server in the other cluster: Isthmus, or a pair of
+/// Envoys.
 struct Carrier {
     name: &'static str,
     from: &'static str,
@@ -45,7 +47,7 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     let mut transfers = Transfers::new();
     let mut used = cpu::Cpu::new();
 
-    // First, because requests do not share connections for a minute after large transfers.
+    // Measure CPU first, because requests do not share connections for a minute after large transfers.
     let cpu_rounds = arguments.rounds.max(CPU_ROUNDS_MIN);
     for round in (1..=cpu_rounds).filter(|_| arguments.wants("CPU")) {
         step(&format!("distance, round {round} of {cpu_rounds}: CPU"));
@@ -81,7 +83,8 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     Report { tables: transfers.tables().into_iter().chain([idle]).chain(used.tables()).collect(), svg: Some(svg) }
 }
 
-/// Changes the link, and gives every carrier new connections, which know nothing of it.
+/// Applies the conditions of `link`, and returns the carriers and the running Envoys. Every carrier gets new
+/// connections, which have not yet measured the link.
 async fn connect(setup: &EnvoySetup<'_>, link: &Link) -> (Vec<Carrier>, Vec<KilledOnDrop>) {
     link.apply(setup.scenario);
     setup.set_tunnels("{}").await;
@@ -92,5 +95,6 @@ async fn connect(setup: &EnvoySetup<'_>, link: &Link) -> (Vec<Carrier>, Vec<Kill
         envoys.extend(setup.start_envoys_across(client, gateway, control).await);
         carriers.push(Carrier { name, from: client, authority: format!("127.0.0.1:{}", envoy::FAR_PORT) });
     }
+
     (carriers, envoys)
 }

@@ -36,15 +36,15 @@ const BULK: [(&str, &str); 4] = [
 /// How packets cross between the clusters.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Wire {
-    /// A veth pair passes up to 64 KiB at once.
+    /// A veth pair, which passes up to 64 KiB at once.
     Veth,
-    /// A network card cuts that into packets. Linux merges those of TCP again before it forwards them.
+    /// A network card, which segments data into packets. Linux merges TCP packets again before it forwards them.
     Card,
-    /// The same with `rx-udp-gro-forwarding`, which also merges those of UDP.
+    /// A network card with `rx-udp-gro-forwarding`, so that Linux also merges UDP packets.
     CardMergingUdp,
 }
 
-/// The downloads with the default settings over other wires.
+/// The downloads that run with the default settings over an emulated network card instead of a plain veth pair.
 const CARDS: [(&str, Wire); 2] =
     [("bulk over a card", Wire::Card), ("bulk over a card that merges UDP", Wire::CardMergingUdp)];
 
@@ -100,7 +100,8 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
             download(setup, traffic, arguments, profile, &mut bulk).await;
         }
 
-        // The training of a release has no ethtool.
+        // Skip these cases when a release is trained for profile-guided optimisation, because its builder has no
+        // ethtool.
         for (traffic, wire) in CARDS.into_iter().filter(|_| arguments.needs_peers()) {
             if downloads(setup, traffic).iter().any(|case| arguments.wants(&case.name)) {
                 wire.apply(setup).await;
@@ -124,7 +125,7 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     Report { tables: [ratios, bulk].into_iter().chain(requests.tables()).collect(), svg: Some(svg) }
 }
 
-/// One download for each carrier that is wanted.
+/// Measures one download through each carrier that `--only` selects, and adds the results to `table`.
 async fn download(
     setup: &EnvoySetup<'_>,
     traffic: &'static str,

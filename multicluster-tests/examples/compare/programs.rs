@@ -25,6 +25,7 @@ pub(crate) fn build_for(arguments: &Arguments) -> PathBuf {
     if matches!(arguments.parts[..], [Part::Instructions | Part::Incidents | Part::Distance]) && !arguments.published {
         return build_only(&PROXIES, "release");
     }
+
     let release = build_release();
     if !arguments.published {
         return release;

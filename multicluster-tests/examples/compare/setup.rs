@@ -51,7 +51,7 @@ pub(crate) const SMALL: usize = 1024;
 /// The size of the response of `/big`, in bytes; a sparse file.
 const BIG: u64 = 64 << 30;
 
-/// Makes nginx read a whole body into memory before it answers.
+/// The nginx directives for `/upload`, which make nginx read a whole body into memory before it answers.
 const UPLOAD: &str = "client_max_body_size 0; client_body_buffer_size 16m; proxy_pass_request_body off; \
                       proxy_set_header content-length ''; proxy_pass http://127.0.0.1:9080/;";
 
@@ -68,6 +68,7 @@ pub(crate) fn prepare(arguments: &Arguments) {
     if arguments.profile {
         require_tool("perf");
     }
+
     if arguments.parts.contains(&Part::Dns) {
         for name in ["dnsperf", "unbound", "dig"] {
             require_tool(name);
@@ -93,6 +94,7 @@ pub(crate) fn prepare(arguments: &Arguments) {
     if arguments.parts.contains(&Part::Instructions) {
         require_tool("valgrind");
     }
+
     for name in ["wrk", "h2load", "nginx", "curl"] {
         require_tool(name);
     }
@@ -157,6 +159,7 @@ clusters:
       - {{name: efar, mesh: false, {app}}}
 "
     );
+
     match part {
         // The server in the client's pod stands for the pods of large services, at one loopback address each.
         Part::Instructions => {
@@ -221,16 +224,19 @@ impl<'a> EnvoySetup<'a> {
         Self::with_next_hop(scenario, arguments, "east/enear").await
     }
 
-    /// The client's Envoy reaches the Envoy of the pod `server` directly, at the [client ports](envoy::Hop::client_port).
+    /// Starts the Envoys, and waits until calls succeed. The client's Envoy reaches the Envoy of the pod `server`
+    /// directly, at the [client ports](envoy::Hop::client_port).
     pub(crate) async fn with_next_hop(scenario: &'a Scenario, arguments: &Arguments, server: &str) -> Self {
         let certificates = Certificates::new(&["envoy=envoy.example"]);
         let mut setup = Self { scenario, envoys: Vec::new(), certificates, workers: arguments.workers };
+
         // Istio's topology needs sidecars that reach the other cluster's gateway themselves.
         for fabric in ["east/fabric", "west/fabric"] {
             scenario
                 .ok(&["fleet", "exec", fabric, "--", "nft", "insert", "rule", "inet", "fabric", "forward", "accept"])
                 .await;
         }
+
         let (near, far, gateway) =
             (setup.address("east/enear"), setup.address("west/efar"), setup.address("west/egateway"));
         let (certificates, collector) =
@@ -241,6 +247,7 @@ impl<'a> EnvoySetup<'a> {
             ("west/efar", envoy::server(certificates, collector), Some(far)),
             ("west/egateway", envoy::gateway(far), Some(gateway)),
         ];
+
         for (name, resources, listens) in configs.into_iter().filter(|_| arguments.needs_peers()) {
             let child = setup.start(name, &resources, arguments.workers);
             setup.envoys.push((name, KilledOnDrop(child)));
@@ -253,10 +260,12 @@ impl<'a> EnvoySetup<'a> {
                 .await;
             }
         }
+
         // Only for the Envoys: a release's builder may have neither `sysctl` nor a kernel that allows BBR in a namespace.
         for pod in [ENVOY_CLIENT, "west/egateway"].into_iter().filter(|_| arguments.needs_peers()) {
             scenario.ok(&["fleet", "exec", pod, "--", "sysctl", "-qw", "net.ipv4.tcp_congestion_control=bbr"]).await;
         }
+
         scenario.ok(&["fleet", "apply", "east", "-f", &scenario.write_test_file("policy.yaml", POLICY)]).await;
         let [far, guarded] = [envoy::FAR_PORT, envoy::GUARDED.client_port].map(|port| format!("127.0.0.1:{port}"));
         let theirs = arguments.needs_peers().then_some((ENVOY_CLIENT, far.as_str(), guarded.as_str()));
@@ -268,10 +277,12 @@ impl<'a> EnvoySetup<'a> {
         setup
     }
 
-    /// Starts one more client's Envoy and gateway, whose TCP across the link has this congestion control.
+    /// Starts an additional client Envoy and gateway Envoy, whose TCP connections across the link use the congestion
+    /// controller `control`.
     pub(crate) async fn start_envoys_across(&self, client: &str, gateway: &str, control: &str) -> [KilledOnDrop; 2] {
         for pod in [client, gateway] {
-            // A namespace's default must be one that the host lists as allowed. A route can have any.
+            // Set the controller on the route. A route can have any controller, but a namespace's default must be one
+            // that the host lists as allowed.
             let change = format!("ip route change $(ip route show default | cut -d' ' -f1-5) congctl {control}");
             self.scenario.ok(&["fleet", "exec", pod, "--", "sh", "-c", &change]).await;
         }

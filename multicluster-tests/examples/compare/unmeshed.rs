@@ -48,7 +48,7 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
     setup.answers(CLIENT, "GET", &format!("{HOST}:9080"), "200").await;
     setup.answers(ENVOY_CLIENT, "GET", &format!("{HOST}:9080"), "403").await;
 
-    // Opening the first connections is not the cost of a request.
+    // Warm up without measuring, so that opening the first connections does not count as a cost of the requests.
     Requests::new().saturate(setup, &cases(setup), &arguments.lasting(1), false).await;
 
     let mut requests = Requests::new();
@@ -61,7 +61,7 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
     Report { tables: [ratios].into_iter().chain(requests.tables()).collect(), svg: None }
 }
 
-/// For each kind of traffic ours, then Envoy's.
+/// Returns the cases to measure: for each kind of traffic, first Isthmus and then the Envoy configurations.
 fn cases(setup: &EnvoySetup<'_>) -> Vec<Case> {
     let mut cases = Vec::new();
     for (name, client, port, hops) in TRAFFIC {
@@ -82,7 +82,8 @@ fn cases(setup: &EnvoySetup<'_>) -> Vec<Case> {
     cases
 }
 
-/// The gateways, and for new connections also the agent that looks up their pod.
+/// Returns the Isthmus processes whose CPU counts: the gateways, and for new connections also the agent, which looks up
+/// the client's pod.
 fn ours(setup: &EnvoySetup<'_>, client: Client) -> Vec<super::usage::Proxy> {
     match client {
         Client::Reconnecting => setup.ours(&["east/gateway-1", "east/agent", "west/gateway-1"]),

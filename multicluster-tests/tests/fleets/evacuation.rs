@@ -10,7 +10,7 @@ use multicluster_tests::{Scenario, call_once, eventually, step, texts};
 use serde_json::{Value, json};
 use tokio_tungstenite::tungstenite::Message;
 
-/// Two sites for visitors, and a cluster that has only a database.
+/// A fleet with two sites that serve visitors, and a cluster that has only a database.
 const SITES: &str = "
 name: sites
 hub: {nodes: 1}
@@ -23,7 +23,7 @@ clusters:
   - {name: data, gateways: 1, workloads: [{name: db, export: true, ports: [{name: tcp, port: 9000, protocol: tcp}]}]}
 ";
 
-/// East is the only relay between `office` and `factory`.
+/// A fleet in which `east` is the only relay between `office` and `factory`.
 const RELAY: &str = "
 name: relay
 hub: {nodes: 1}
@@ -66,11 +66,12 @@ async fn until_serving(scenario: &Scenario, cluster: &str, expected: u16) {
     .await;
 }
 
-/// Evacuates east and waits. Returns the document and the messages.
+/// Evacuates `east` with `--wait`. Returns the JSON document that `hubctl` prints, and its standard error.
 async fn wait_for_east(scenario: &Scenario, timeout: &str) -> (Value, String) {
     let output = scenario
         .hubctl(&["drain", "east", "--all", "--over", "1s", "--wait", "--timeout", timeout, "-o", "json"])
         .await;
+
     let (printed, said) = texts(&output);
     let document: Value = serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {said}"));
     assert_eq!(document["idle"], output.status.success(), "{said}");
@@ -169,7 +170,7 @@ async fn the_dry_run_and_waiting_name_open_streams_and_a_cap() {
         loop {
             pace.tick().await;
             socket.send(Message::text("hello")).await.unwrap();
-            // An empty message.
+            // An empty gRPC message.
             messages.send_data(vec![0; 5].into(), false).unwrap();
         }
     };

@@ -164,7 +164,8 @@ async fn opens_whole(released: Released) {
     })
     .await;
     scenario.start(&[ProcessKind::Agent]).await;
-    // Unpacked data is a new instance, which publishes only when the lease of the stored instance has ended.
+    // An agent with unpacked data is a new instance, which publishes only after the lease of the stored instance has
+    // expired.
     for agent in ["east/agent", "west/agent"] {
         eventually("the agent holds its cluster's name", Duration::from_secs(60), async || {
             let membership = try_admin(&scenario, agent, "/debug/membership").await?;

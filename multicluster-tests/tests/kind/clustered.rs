@@ -11,10 +11,10 @@ const FILE: &str = "{name: test, mesh: demo, hub: {nodes: 1}, clusters: [
   {name: east, gateways: 2}, {name: west, gateways: 2}, {name: north, gateways: 2}]}";
 const CLUSTERS: [&str; 3] = ["east", "west", "north"];
 const IMAGE: &str = "localhost/isthmus-clustered:1";
-/// This many successful writes in a row reach every shard or coordinator.
+/// Number of consecutive successful writes that is enough to reach every shard or coordinator.
 const IN_A_ROW: usize = 30;
 
-/// A program, which runs as the StatefulSet `db` in the namespace of its name.
+/// A clustered program, which runs as the StatefulSet `db` in a namespace that has the program's name.
 struct Program {
     name: &'static str,
     replicas: usize,
@@ -61,12 +61,13 @@ impl Program {
         scenario.sh(&format!("{kubectl} wait pod/{pod} --for condition=Ready --timeout 3m")).await;
     }
 
-    /// A script that prints `ok <number>` or `failed <number> …` for each write so far.
+    /// Returns a script that prints `ok <number>` or `failed <number> …` for each write so far.
     fn writes(&self) -> String {
         format!("east -n {} logs writer -c writer | grep -E '^(ok|failed) '", self.name)
     }
 
-    /// Waits until new writes succeed steadily, and checks that no acknowledged write is lost. Returns all failed writes.
+    /// Waits until new writes succeed steadily, and checks that no acknowledged write is lost. Returns all failed
+    /// writes.
     async fn assert_recovers_without_loss(&self, scenario: &KindScenario) -> Vec<String> {
         let writes = self.writes();
         let earlier = scenario.until(&writes, "ok").await.lines().count();
@@ -135,7 +136,7 @@ async fn cassandra_and_redis_cluster_keep_their_data_over_overlapping_pod_networ
     }
 }
 
-/// The new pod has another IP address, and the same global address.
+/// Replaces the pod `db-0` of `west`, and checks that the new pod has another IP address but the same global address.
 async fn replace_pod_in_west(scenario: &KindScenario, program: &Program) {
     let west = format!("west -n {}", program.name);
     let pod_ip = format!("{west} get pod db-0 -o 'jsonpath={{.status.podIP}}'");

@@ -1,4 +1,5 @@
-//! A hub with nodes in several clusters, by the commands of docs/operations/hub-clusters.md, under requests from east to west.
+//! A hub with nodes in several clusters, operated with the commands of docs/operations/hub-clusters.md while requests
+//! flow from east to west.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +10,7 @@ use serde_json::Value;
 
 use crate::support::{FROM_WEST, RATE, assert_none_failed, curl, exported_service};
 
-/// The hub is installed in the first cluster, which no request of the load needs.
+/// The fleet of these tests. The hub is installed in the first cluster, which no request of the load needs.
 const THREE_CLUSTERS: &str = "
 name: test
 mesh: demo
@@ -137,7 +138,7 @@ async fn three_clusters() -> KindScenario {
     scenario
 }
 
-/// Runs a command that must succeed, and returns its output with its notes.
+/// Runs a `hubctl` command that must succeed, and returns its standard output and standard error together.
 async fn hubctl(scenario: &KindScenario, command: &str) -> String {
     let printed = scenario.sh(&format!("hubctl {command} 2>&1 || echo 'it has failed'")).await;
     println!("$ hubctl {command}\n{printed}");
@@ -145,12 +146,12 @@ async fn hubctl(scenario: &KindScenario, command: &str) -> String {
     printed
 }
 
-/// Runs a command that must fail, and returns its error with the hint.
+/// Runs a `hubctl` command that must fail, and returns its error with the hint.
 async fn refusal(scenario: &KindScenario, command: &str) -> String {
     scenario.sh(&format!("if hubctl {command} 2>&1; then exit 1; fi")).await
 }
 
-/// The id, role and location of each node.
+/// Returns the id, role and location of each hub node.
 async fn layout(scenario: &KindScenario) -> Vec<String> {
     let nodes: Vec<Value> = serde_json::from_str(&scenario.sh("hubctl hub status -o json").await).expect("a list");
     nodes.iter().map(|it| format!("{} {} {}", it["node"], it["role"], it["location"]).replace('"', "")).collect()

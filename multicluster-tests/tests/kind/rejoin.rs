@@ -5,14 +5,14 @@ use multicluster_tests::{KindScenario, step};
 
 use crate::support::{FROM_WEST, NO_DESTINATION, SMALL, UNRESOLVED, curl, in_home, install_for_production, manual};
 
-/// Changes of west that a backup must keep.
+/// A script that makes changes in west, which a backup must keep.
 const CHANGES: &str = r#"
 west create namespace shop
 sh -c "$(hubctl token create --cluster west) --gateways 1 --secrets-in shop"
 hubctl install -y --context kind-west --set profile=default --set meshConfig.accessLogFile=/dev/stdout
 hubctl trust revoke spiffe://east.demo/ns/default/sa/stolen
 "#;
-/// Prints what those changes and the production settings have left in west.
+/// A script that prints the state that [`CHANGES`] and the production settings have left in west.
 const STATE: &str = "
 west -n isthmus-system get configmap installation -o 'jsonpath={.data}'
 west -n isthmus-system get secret ca agent-state-accepted agent-state-revoked -o 'jsonpath={..data}'

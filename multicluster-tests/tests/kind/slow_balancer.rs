@@ -13,7 +13,7 @@ use crate::tcp_echo::{self, TcpEcho};
 
 /// How long the balancer forwards nothing to a new pod.
 const REGISTRATION: Duration = Duration::from_secs(90);
-/// Requests per second: both clusters replace their pods at once.
+/// Requests per second. The rate is low because both clusters replace their pods at once.
 const RATE: u32 = 10;
 const CURRENT_IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
 const NEXT_IMAGE: &str = "isthmus:next";
@@ -43,7 +43,7 @@ async fn upgrading_both_clusters_fails_no_request_and_resets_no_connection() {
     let upgrades = async {
         tokio::select! {
             (of_east, of_west) = async { tokio::join!(upgrade("east"), upgrade("west")) } => {
-                // Nobody dials east, so it has nobody to wait for.
+                // No cluster dials east, so its upgrade has no connection to wait for.
                 assert!(!of_east.contains("waiting for a connection"), "{of_east}");
                 assert!(of_west.contains("waiting for a connection from east"), "{of_west}");
             }
@@ -58,11 +58,11 @@ async fn upgrading_both_clusters_fails_no_request_and_resets_no_connection() {
     assert_eq!(west.registered, 2, "the upgrade ended before both new gateways were reachable");
 }
 
-/// Drops what arrives for a gateway's tunnel port, unless the pod has been registered.
+/// A simulated load balancer. It drops packets for a gateway's tunnel port until the gateway's pod has been registered.
 struct SlowBalancer<'a> {
     scenario: &'a KindScenario,
     cluster: &'a str,
-    /// When each pod address is to be registered; `None` once it is.
+    /// The time at which each pod address is due to be registered; `None` once it is registered.
     targets: BTreeMap<String, Option<Instant>>,
     /// How many new pods have been registered.
     registered: usize,

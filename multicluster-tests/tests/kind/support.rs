@@ -40,7 +40,7 @@ pub(crate) async fn reserve_cpu_for_traffic(scenario: &KindScenario) {
     }
 }
 
-/// This machine's PostgreSQL and etcd.
+/// The container image that is built from this machine's PostgreSQL and etcd.
 pub(crate) const DATABASE_IMAGE: &str = "localhost/isthmus-databases:1";
 
 /// Builds [`DATABASE_IMAGE`], and loads it into these clusters.
@@ -58,8 +58,8 @@ pub(crate) const SMALL: &str = "{name: test, mesh: demo, hub: {nodes: 1}, cluste
   {name: east, gateways: 2, workloads: [{name: web}]},
   {name: west, gateways: 2, workloads: [{name: reviews, export: true, ports: [{name: http, port: 9080, protocol: http}]}]}]}";
 
-/// Installs a hub in east, and joins east and west by the values and commands of docs/install/production.md. The values stay
-/// in `$XDG_CONFIG_HOME/production.yaml`.
+/// Installs a hub in east, and joins east and west with the values and commands of docs/install/production.md. The
+/// values stay in `$XDG_CONFIG_HOME/production.yaml`.
 pub(crate) async fn install_for_production(scenario: &KindScenario) {
     const PAGE: &str = include_str!("../../../docs/install/production.md");
     let values =
@@ -78,7 +78,8 @@ pub(crate) async fn install_for_production(scenario: &KindScenario) {
     }
 }
 
-/// Runs commands of the manual in the directory of the operator's files. Prints and returns both of their outputs.
+/// Runs commands of the manual in the directory of the operator's files. Prints and returns their standard output and
+/// standard error together.
 pub(crate) async fn in_home(scenario: &KindScenario, commands: &str) -> String {
     let printed = scenario.sh(&format!("exec 2>&1; cd $XDG_CONFIG_HOME\n{commands}")).await;
     println!("{printed}");

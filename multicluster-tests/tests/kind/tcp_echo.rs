@@ -12,12 +12,12 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::support::SMALL;
 
-/// [`SMALL`], with a TCP port that echoes.
+/// Returns the fleet file [`SMALL`] with an additional TCP port that echoes.
 pub(crate) fn fleet_file() -> String {
     SMALL.replace("ports: [", "ports: [{name: tcp, port: 9000, protocol: tcp}, ")
 }
 
-/// The connection, on which numbered lines are sent all the time.
+/// A TCP connection to the echo server, on which numbered lines are sent continuously.
 pub(crate) struct TcpEcho {
     output: Lines<BufReader<ChildStdout>>,
     received: u64,
@@ -26,7 +26,7 @@ pub(crate) struct TcpEcho {
 }
 
 impl TcpEcho {
-    /// Returns when the first line has come back.
+    /// Opens the connection, and returns when the first line has been echoed.
     pub(crate) async fn open(scenario: &KindScenario) -> Self {
         let mut command = exec_command(&scenario.fleet, "east/web").await.expect("the pod runs");
         let url = format!("telnet://{REVIEWS}:9000");
@@ -35,7 +35,7 @@ impl TcpEcho {
         let mut input = client.stdin.take().expect("a pipe");
         let output = BufReader::new(client.stdout.take().expect("a pipe")).lines();
 
-        // Not in lockstep: after a pause, curl reads its socket again only when it gets more input.
+        // Send without waiting for the echoes: after a pause, curl reads its socket again only when it gets more input.
         let sender = AbortOnDropHandle::new(tokio::spawn(async move {
             let mut ticks = tokio::time::interval(Duration::from_millis(50));
             for number in 1_u64.. {
@@ -67,7 +67,7 @@ impl TcpEcho {
         longest
     }
 
-    /// Returns how long the next line took to come.
+    /// Waits for the echo of the next line, checks its number, and returns how long the wait took.
     async fn receive(&mut self) -> Duration {
         let began = Instant::now();
         self.received += 1;

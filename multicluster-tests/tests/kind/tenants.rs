@@ -102,7 +102,8 @@ async fn mistakes_are_rejected_when_they_are_applied(scenario: &KindScenario) {
 
     step("no warning about an object of the same file");
     let pair = |number| {
-        let (name, version) = (format!("pair-{number}"), "networking.istio.io/v1");
+        let name = format!("pair-{number}");
+        let version = "networking.istio.io/v1";
         let host = format!("{name}.example.com");
         let object =
             |kind, spec| json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec});

@@ -1,4 +1,4 @@
-//! docs/tasks/join-without-a-token.md, with the real issuers of the API servers.
+//! Runs docs/tasks/join-without-a-token.md with the real token issuers of the API servers.
 
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, require_tool, step};
@@ -7,19 +7,19 @@ use crate::support::{EMPTY, deploy_samples, shell_blocks};
 
 const PAGE: &str = include_str!("../../../docs/tasks/join-without-a-token.md");
 
-/// What the page assumes, from docs/install/helm.md.
+/// The commands that install the hub, which the page assumes. They come from docs/install/helm.md.
 const HUB: &str = "
 hubctl install hub --context kind-east --helm-values > hub.yaml
 helm --kube-context kind-east install hub $charts/isthmus-hub -n isthmus-hub -f hub.yaml --wait
 hubctl hub enable-renewal
 ";
 
-/// A script in the directory of the values.
+/// Wraps a script so that it runs in the directory of the values files, with `$charts` set.
 fn typed(script: &str) -> String {
     format!("charts=$PWD/deploy/charts; cd $XDG_CONFIG_HOME\n{script}")
 }
 
-/// Applies the chart as a tool without Helm releases does.
+/// Returns a script that renders the chart and applies it, as a tool that keeps no Helm releases does.
 fn apply(cluster: &str, values: &str) -> String {
     let chart = "helm template isthmus $charts/isthmus -n isthmus-system --set strictCrds=true";
     typed(&format!("{chart} {values} | {cluster} apply --server-side -f -"))

@@ -1,5 +1,5 @@
-//! Clusters without a single sidecar: the tutorial as written, and then what depends on the real kube-proxy, CoreDNS and
-//! kubelet (ADR 48, ADR 49).
+//! Clusters without any sidecar. Runs the tutorial as written, and then tests the behaviour that depends on the real
+//! kube-proxy, CoreDNS and kubelet (ADR 48, ADR 49).
 
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, check_page_text, step};
@@ -23,18 +23,18 @@ metadata: {name: reviews}
 spec: {services: [reviews], unmeshedClientsFrom: [default/web]}
 "#;
 
-/// The database of the tutorial, which is no part of the fleet. Dropping this removes it.
+/// A guard for the tutorial's database, which is not part of the fleet. Dropping the guard removes the database.
 struct Database;
 
 impl Database {
-    /// Also removes what a crashed run left.
+    /// Removes the database's container and Docker network, including any that a crashed run left.
     fn remove() {
         let script = "docker rm --force orders-db
             for node in $(docker network inspect orders-db --format '{{range .Containers}}{{.Name}} {{end}}'); do
               docker network disconnect --force orders-db $node
             done
             docker network rm orders-db";
-        // It fails if nothing is left.
+        // Ignore the result, because the script fails if there is nothing to remove.
         let _removed = std::process::Command::new("sh").args(["-c", script]).output();
     }
 }
@@ -109,7 +109,8 @@ spec:
     scenario.sh("east delete job burst --cascade=foreground").await;
 }
 
-/// The address plugin hands out the address after the last one that it has recorded, so the test rewinds that record.
+/// Checks that a pod gains no access from reusing the IP address of an allowed pod. The CNI's address plugin assigns
+/// the address after the last one that it has recorded, so the test rewinds that record.
 async fn a_reused_address_grants_nothing(scenario: &KindScenario) {
     let east = scenario.cluster("east");
     let find = "find /var/lib/cni /run/cni-ipam-state -name last_reserved_ip.0 2>/dev/null || true";
@@ -165,7 +166,8 @@ async fn masqueraded_clients_are_denied(scenario: &KindScenario) {
     scenario.until(&query_from("orders"), "connected").await;
 }
 
-/// `corefile` is the data of CoreDNS's ConfigMap before the installation, which is how `--no-dns` leaves it.
+/// Checks that a global Service fails over without any change to the cluster's DNS. `corefile` is the data of CoreDNS's
+/// ConfigMap before the installation, which is how `--no-dns` leaves it.
 async fn a_global_service_fails_over_without_dns(scenario: &KindScenario, corefile: &str) {
     step("a global Service, with no change to the cluster's DNS");
     let mut restore = scenario.shell(r#"east -n kube-system patch configmap coredns --patch "{\"data\": $DATA}""#);

@@ -10,23 +10,24 @@ use admin_api::agent::GetImports;
 use multicluster_tests::{SMALL, Scenario, eventually, step};
 use serde_json::{Value, json};
 
-/// The exports that one round creates and deletes.
+/// Number of exports that one round creates and deletes.
 const EXPORTS: usize = 500;
-/// The exports of a round that the sidecar calls.
+/// Number of exports in each round that the sidecar calls.
 const CALLED: usize = 20;
-/// The members that join and leave in one round.
+/// Number of members that join and leave in one round.
 const MEMBERS: usize = 15;
-/// These rounds fill the allocators' caches, and are not measured.
+/// Number of warm-up rounds, which fill the allocators' caches and are not measured.
 const WARM_ROUNDS: usize = 3;
 const PROCESSES: [&str; 7] =
     ["hub-1", "west/agent", "east/agent", "west/gateway-1", "east/gateway-1", "east/web-1/sidecar", "east/dns"];
 const TEST_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What a process may keep for the fragments of its heap, in bytes.
+/// Memory growth that any process is allowed for heap fragmentation, in bytes.
 const SLACK: u64 = 8 << 20;
-/// The hub's recent changes for watches, and the caches and buffers of its storage, in bytes.
+/// Memory growth that the hub is allowed for the recent changes that it keeps for watches, and for the caches and
+/// buffers of its storage, in bytes.
 const HUB_CACHES: u64 = 96 << 20;
-/// What the hub and the agents may keep for each deleted export while its address is reserved, in bytes.
+/// Memory that the hub and the agents may keep for each deleted export while its address is reserved, in bytes.
 const RESERVED_ADDRESS: u64 = 2 << 10;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -62,7 +63,8 @@ async fn deleted_exports_and_members_leave_little_in_any_process() {
     }
 }
 
-/// The bytes that a process may keep after so many exports were deleted, as in docs/reference/limits.md.
+/// Returns the bytes by which a process may have grown after this many exports were deleted, as documented in
+/// docs/reference/limits.md.
 fn allowance(process: &str, exports: usize) -> u64 {
     let reserved = exports as u64 * RESERVED_ADDRESS;
     match process {
@@ -77,6 +79,7 @@ async fn come_and_go(scenario: &Scenario, round: usize) {
     let mut objects = exports(round);
     objects.extend(fleet::manifests::selected_slices(scenario.fleet.cluster("west").unwrap(), &objects).wanted);
     let text = Vec::from_iter(objects.iter().map(Value::to_string)).join("\n---\n");
+
     identity::files::write_private(&file, text.as_bytes()).unwrap();
     until_imported(scenario, EXPORTS).await;
 
@@ -103,7 +106,7 @@ async fn come_and_go(scenario: &Scenario, round: usize) {
     until_imported(scenario, 0).await;
 }
 
-/// Services that select the pod of `reviews`, and their exports.
+/// Returns the Services of a round, which all select the pod of `reviews`, and their exports.
 fn exports(round: usize) -> Vec<Value> {
     let pair = |number| {
         let metadata = json!({"name": format!("preview-{round}-{number}"), "namespace": "default"});
@@ -116,7 +119,7 @@ fn exports(round: usize) -> Vec<Value> {
     (0..EXPORTS).flat_map(pair).collect()
 }
 
-/// Waits until east's proxies have this many previews.
+/// Waits until east's proxies have imported this many of the `preview-*` Services.
 async fn until_imported(scenario: &Scenario, expected: usize) {
     let admin = SocketAddr::new(scenario.fleet.process("east/agent").unwrap().address.ip(), fleet::plan::port::ADMIN);
     let has_arrived = async || {

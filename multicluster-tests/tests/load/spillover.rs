@@ -175,6 +175,7 @@ async fn a_weight_or_an_evacuation_does_not_feed_a_cluster_that_serves_nothing()
     for (pod, pods) in [("east/api-1", &east), ("west/api-1", &west)] {
         replace_application::<2>(&scenario, pod).await.into_iter().for_each(|listener| pods.serve(listener));
     }
+
     let call = [Call { timeout: Duration::from_secs(2), ..scenario.call_from("east/web", URL) }];
     let west_serves = async || {
         west.set(Condition::Well);

@@ -15,9 +15,9 @@ const CLUSTERS: [&str; 3] = ["east", "west", "north"];
 
 /// A clustered program, which runs as the StatefulSet `db` in every cluster.
 struct Program {
-    /// The name of its start script, and its name in `client.py`.
+    /// The name of the program's start script, which is also its name in `client.py`.
     name: &'static str,
-    /// Its name in `install-tools.sh`.
+    /// The program's name in `install-tools.sh`.
     tool: &'static str,
     members_per_cluster: usize,
     ports: &'static [(&'static str, u16)],
@@ -34,7 +34,7 @@ impl Program {
             if self.needs_global_addresses { "global" } else { "local" },
             Vec::from_iter(ports).join(", "),
         );
-        // The drain time of Kubernetes.
+        // Use the drain time that gateways have on Kubernetes.
         let gateways = "gateways: 2, config: {gateway: {drain_seconds: 20}}";
 
         format!(

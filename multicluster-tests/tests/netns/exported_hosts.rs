@@ -17,7 +17,8 @@ use multicluster_tests::{
 use psql::Client;
 use site::{Database, NameServer, record_of};
 
-/// `primary` and `standby` only provide addresses in the network of `west`. The shim of `west` is its agent's name server.
+/// The fleet of these tests. `primary` and `standby` only provide addresses in the network of `west`. The agent of
+/// `west` uses that cluster's DNS shim as its name server.
 const FILE: &str = "
 name: hosts
 mesh: demo
@@ -89,7 +90,7 @@ spec:
   rules: [{from: [{source: {principals: [east.demo/ns/default/sa/web]}}]}]
 ";
 
-/// A Service for a host, and its export.
+/// Returns the manifests of an `ExternalName` Service for `host`, and of its export.
 fn export(service: &str, host: &str) -> String {
     format!(
         "
@@ -124,10 +125,11 @@ impl<'a> Orders<'a> {
         scenario.apply("west", ALLOWED_HOSTS).await;
         scenario.apply("west", &export("orders", HOST)).await;
         scenario.apply("east", UNMESHED_CLIENTS).await;
-        // As in a repository that configures all clusters alike.
+        // Apply the policy in both clusters, as a repository that configures all clusters alike would.
         for cluster in ["east", "west"] {
             scenario.apply(cluster, HOST_NAMES).await;
         }
+
         Self { scenario, certificates, primary, standby }
     }
 
@@ -135,7 +137,7 @@ impl<'a> Orders<'a> {
         Client { scenario: self.scenario, certificates: &self.certificates, pod, host: HOST }
     }
 
-    /// A client with a sidecar and one without, once both reach the primary.
+    /// Returns a client with a sidecar and a client without one, once both reach the primary.
     async fn clients(&'a self) -> [Client<'a>; 2] {
         let clients = ["east/web-1", "east/plain-1"].map(|pod| self.client(pod));
         for client in clients {
@@ -216,7 +218,7 @@ fn new_connections_follow_the_record_and_open_sessions_stay() {
         let took = changed.elapsed();
         check_latency("new connections reach the second server", took, Duration::from_secs(7));
 
-        // Each gateway gets the new address by itself.
+        // Wait for both gateways, because each receives the new address separately.
         scenario.wait_until_acknowledged("west").await;
         for client in clients.iter().cycle().take(20) {
             assert_eq!(client.connect().await, Ok(orders.standby.address));

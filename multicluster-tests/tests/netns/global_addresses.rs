@@ -1,5 +1,6 @@
-//! What clustered software needs of the mesh: one address for each pod in all clusters, as a destination and as a source (ADR 50),
-//! DNS in the cluster's own families, and protocols that only look like HTTP.
+//! What clustered software needs from the mesh: one address for each pod in all clusters, as a destination and as a
+//! source (ADR 50); DNS answers in the cluster's own address families; and support for protocols that only look like
+//! HTTP.
 //!
 //! `cargo netns global_addresses::`, as root; needs Python.
 
@@ -12,7 +13,8 @@ const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/peer_echo.py"
 const SOON: Duration = Duration::from_secs(30);
 const PLACEHOLDER: &str = "127.0.0.6";
 
-/// `db` has global addresses, and `cache` has not. Each pod listens on the UDP port that it calls.
+/// The fleet of these tests. `db` has global addresses, and `cache` does not. Each pod listens on the UDP port that it
+/// calls.
 const FILE: &str = "
 name: global
 mesh: demo
@@ -69,12 +71,13 @@ fn name_of(cluster: &str, service: &str) -> String {
     format!("{service}-1.{cluster}.{service}.default.svc.clusterset.local")
 }
 
-/// The IPv4 and the IPv6 address of a name.
+/// Resolves a name in a pod, and returns its IPv4 and its IPv6 address.
 async fn resolve(scenario: &Scenario, pod: &str, name: &str) -> [IpAddr; 2] {
     Vec::from_iter(addresses(scenario, pod, name).await).try_into().expect("one address of each family")
 }
 
-/// What the server answers: the client's address, and the line that was sent.
+/// Runs `peer_echo.py` as a client in a pod, and returns the server's answer: the client's address, and the line that
+/// was sent.
 async fn ask(scenario: &Scenario, pod: &str, question: &[&str]) -> Result<String, String> {
     let output = scenario.hubctl(&[&["fleet", "exec", pod, "--", "python3", SCRIPT], question].concat()).await;
     let (answer, error) = texts(&output);

@@ -1,7 +1,8 @@
-//! A sample of the simulated incidents on a fleet: `overflow.onLoad` adds at most three points to the failures.
+//! Runs a sample of the simulated incidents on a fleet, and checks that `overflow.onLoad` adds at most three percentage
+//! points to the share of failed requests.
 //!
-//! Two equal services, one with `onLoad`, meet each incident at the same time. Each incident has a port of its own, so the
-//! proxies begin it without memories.
+//! Two equal services, one with `onLoad`, meet each incident at the same time. Each incident has a dedicated port, so
+//! the proxies begin it without state from earlier incidents.
 
 use std::time::Duration;
 
@@ -25,21 +26,22 @@ wan: [{between: [east, west], delay: 90ms}]
 ";
 const SERVICES: [&str; 2] = ["plain", "spilling"];
 const FIRST_PORT: u16 = 9080;
-/// Half of what the pods of one cluster can serve, in requests a second.
+/// Requests a second that the client sends: half of what the pods of one cluster can serve.
 const RATE: u32 = 20;
 
-/// The conditions are for three quarters of the requests, and for the rest.
+/// An incident, described by how the pods of each cluster behave. In each pair, the first condition applies to three
+/// quarters of the requests, and the second to the rest.
 struct Incident {
     name: &'static str,
     before: Condition,
     east: [Condition; 2],
     west: [Condition; 2],
-    /// Only the client knows it.
+    /// The client's timeout for a request. The proxies do not know it.
     timeout: Duration,
 }
 
 const BROKEN: Condition = Answering(500);
-/// With the work, it takes most of a second.
+/// A wait for a dependency that, together with the pod's own work, makes a request take most of a second.
 const TIGHT: Condition = Waiting(Duration::from_millis(650));
 const ORDINARY: Incident =
     Incident { name: "", before: Well, east: [Well, BROKEN], west: [Well; 2], timeout: Duration::from_secs(3) };
@@ -61,15 +63,17 @@ const INCIDENTS: [Incident; 7] = [
     Incident { name: "the standby is well", ..ORDINARY },
 ];
 
-/// Replaces the applications of a service, and returns those of each incident.
+/// Replaces the applications of a service. Returns, for each incident, the applications in `east` and in `west`.
 async fn serve(scenario: &Scenario, service: &str, runtimes: &mut Vec<NamespaceRuntime>) -> [[Pods; 2]; 7] {
     let all = INCIDENTS.map(|_| Pods::in_two_clusters());
     for (index, cluster) in ["east", "west"].into_iter().enumerate() {
         for name in [1, 2].map(|number| format!("{cluster}/{service}-{number}")) {
             scenario.ok(&["fleet", "kill", &format!("{name}/app")]).await;
-            let (pod, runtime) = (scenario.fleet.pod(&name).unwrap().1, NamespaceRuntime::of(&scenario.fleet, &name));
+            let pod = scenario.fleet.pod(&name).unwrap().1;
+            let runtime = NamespaceRuntime::of(&scenario.fleet, &name);
             for (pods, port) in all.iter().zip(&pod.ports) {
-                let (pods, address) = (pods[index].clone(), (pod.ip, port.app).into());
+                let pods = pods[index].clone();
+                let address = (pod.ip, port.app).into();
                 runtime.handle().spawn(async move { pods.serve(listen(address)) }).await.unwrap();
             }
             runtimes.push(runtime);
@@ -81,6 +85,7 @@ async fn serve(scenario: &Scenario, service: &str, runtimes: &mut Vec<NamespaceR
 async fn meet(scenario: &Scenario, url: String, incident: &Incident, [east, west]: &[Pods; 2]) -> Percent {
     let call = |path| Call { timeout: incident.timeout, ..scenario.call_from("east/web", &format!("{url}{path}")) };
     let calls = ["/", "/", "/", SECOND_PATH].map(call);
+
     east.set(incident.before);
     eventually("east answers", TEST_TIMEOUT, async || {
         let outcome = call_once(&calls[0]).await;
@@ -101,6 +106,7 @@ fn on_load_adds_at_most_three_points_to_the_failures() {
     let file = FILE.replace("PORTS", &format!("[{}]", Vec::from_iter(ports).join(", ")));
     with_netns_fleet(&file, async |scenario| {
         scenario.apply("east", &on_load("spilling", "")).await;
+
         let mut runtimes = Vec::new();
         let plain = serve(scenario, SERVICES[0], &mut runtimes).await;
         let spilling = serve(scenario, SERVICES[1], &mut runtimes).await;

@@ -13,7 +13,8 @@ use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, Command};
 
-/// Only `reviews` has a sidecar. `DATABASE` stands for the command of PostgreSQL.
+/// The fleet of these tests, in which only `reviews` has a sidecar. `DATABASE` is a placeholder for the command that
+/// starts PostgreSQL.
 const FILE: &str = "
 name: clients
 mesh: demo
@@ -57,7 +58,8 @@ fn export(service: &str, clients: &str) -> String {
     format!("apiVersion: multicluster.x-k8s.io/v1alpha1\nkind: ServiceExport\n{metadata}\n")
 }
 
-/// The one AuthorizationPolicy of all servers.
+/// Returns an AuthorizationPolicy for all servers, with one rule that matches `identity`. Its name is fixed, so it
+/// replaces the previous policy.
 fn policy(action: &str, identity: &str) -> String {
     let source = format!("{{source: {{principals: [{}]}}}}", identity.trim_start_matches("spiffe://"));
     let spec = format!("spec: {{action: {action}, rules: [{{from: [{source}]}}]}}");
@@ -85,7 +87,8 @@ async fn status(scenario: &Scenario, pod: &str) -> String {
     texts(&in_pod(scenario, pod, &curl).output().await.unwrap()).0
 }
 
-/// Waits until the database and the HTTP server both serve `[worker, neighbour]` as expected, and checks that they go on to.
+/// Waits until the database and the HTTP server both serve `[worker, neighbour]` as expected, and checks that they
+/// continue to do so.
 async fn until_served(scenario: &Scenario, expected: [bool; 2]) {
     let observe = async || {
         let sql = [queries(scenario, "worker").await, queries(scenario, "neighbour").await];
@@ -231,7 +234,8 @@ async fn logs_and_commands_name_the_pod(scenario: &Scenario) {
     .await;
 }
 
-/// What the agent of `east` knows about the pod at `address`. It replaces the description of `neighbour`.
+/// Returns an `EndpointSlice` that tells the agent of `east` which pod has `address`. It replaces the slice of
+/// `neighbour`.
 fn pod_at(address: &str, pod: &str, account: &str) -> String {
     format!(
         "
@@ -253,6 +257,7 @@ fn an_address_that_passes_to_a_denied_pod_grants_nothing() {
         apply_to_both(scenario, "west", export, "identify").await;
         scenario.apply("west", &policy("ALLOW", WORKER)).await;
         until_served(scenario, [true, false]).await;
+
         let address = scenario.fleet.pod("east/neighbour").unwrap().1.ip.to_string();
         let status = async || {
             let curl = ["curl", "-4", "-s", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}", REVIEWS];

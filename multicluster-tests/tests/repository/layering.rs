@@ -88,6 +88,7 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
         ("isthmus-capture-options", &OF_INJECTION),
         ("isthmus-injection", &OF_INJECTION),
     ];
+
     let arrows = arrows();
     for (pure, allowed) in allowed {
         let extra: Vec<_> = arrows[pure].iter().filter(|name| !allowed.contains(&name.as_str())).collect();
@@ -212,6 +213,7 @@ fn libraries_point_down_only() {
         ("isthmus-wan", &[]),
         ("isthmus-wan-congestion", &[]),
     ];
+
     let arrows = arrows();
     for (library, allowed) in below {
         let used = arrows[library].iter().filter(|name| arrows.contains_key(*name));

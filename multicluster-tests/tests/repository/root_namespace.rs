@@ -1,4 +1,5 @@
-//! `hubctl join-cluster` and the Helm chart do not create `istio-system`, so a page that puts objects there must say what does.
+//! Checks that a page that puts objects in `istio-system` says how to create that namespace, because
+//! `hubctl join-cluster` and the Helm chart do not create it.
 
 use regex::Regex;
 

@@ -6,7 +6,9 @@ use tokio::net::TcpListener;
 
 use crate::mixed::{Build, MixedFleet, TEST_TIMEOUT, holds};
 
-/// `localhost` needs no name server, and gateways on loopback may dial it. MeshConfig cannot list a name without a domain.
+/// Returns the manifests that export `localhost`, with `port` as the target port. That name needs no name server, and
+/// gateways on loopback may dial it. MeshConfig cannot list a name without a domain, so the test allows all external
+/// hosts instead.
 fn export(port: u16) -> String {
     format!(
         "
@@ -53,6 +55,7 @@ async fn a_released_importer_calls_an_exported_host() {
         holds(outcome.body == "orders", &format!("{} {}", outcome.status, outcome.body))
     })
     .await;
+
     for process in ["hub-1", "east/agent", "east/gateway-1", "east/web-1/sidecar"] {
         assert_eq!(fleet.build_of(process), Build::Released, "{process}");
     }

@@ -15,8 +15,9 @@ const TRAFFIC: [Traffic; 3] = [
     ("gRPC at 10 ms", Client::Grpc, 9082, &[envoy::GRPC]),
     ("new TCP connections at 10 ms", Client::Reconnecting, 9000, &[envoy::TCP, envoy::TCP_OVER_HTTP2]),
 ];
-/// A quiet caller sends one request a second for this long, after these requests have found all pods.
+/// The load of a quiet caller: one request a second.
 const QUIET: Schedule = Schedule { connections: 1, per_second: 1, seconds: 45 };
+/// The requests that precede [`QUIET`], so that the caller has found all pods before the measurement.
 const FINDING_PODS: Schedule = Schedule { connections: 1, per_second: 10, seconds: 4 };
 
 /// The results of all rounds.
@@ -30,17 +31,18 @@ impl Cpu {
         Self { requests: Requests::new(), quiet: Table::new("one request a second") }
     }
 
-    /// As many requests as the path takes.
+    /// Measures one round of every case, with as many requests as the path can carry.
     pub(super) async fn saturate(&mut self, setup: &EnvoySetup<'_>, arguments: &Arguments, round: u32) {
         let cases = shuffled(fast_link::cases(setup, &TRAFFIC), round);
         let all = arguments.without_filter();
 
-        // Opening the first connections is not the cost of a request.
+        // Warm up without measuring, so that opening the first connections does not count as a cost of the requests.
         Requests::new().saturate(setup, &cases, &all.lasting(1), false).await;
         self.requests.saturate(setup, &cases, &all, arguments.profile && round == 1).await;
     }
 
-    /// The servers' sidecars are left out, because sixteen of them use more CPU while idle than for these requests.
+    /// Measures the CPU that a request costs at one request a second. The servers' sidecars are left out, because
+    /// sixteen of them use more CPU while idle than for these requests.
     pub(super) async fn call_quietly(&mut self, setup: &EnvoySetup<'_>) {
         let proxies = setup.ours(&OUR_WAN_PATH[..3]);
         for (pods, authority) in [("1 pod", FAR.to_owned()), ("16 pods", FAR.replace("far.", "wide."))] {

@@ -9,13 +9,13 @@ use multicluster_tests::Scenario;
 /// The links that are measured unless `--link` names others.
 pub(crate) const DEFAULT_LINKS: [&str; 6] = ["2ms", "20ms", "80ms", "240ms", "80ms,0.1%", "80ms,1%"];
 const DEFAULT_MBIT: u32 = 300;
-/// A router's queue does not shrink with the distance.
+/// Minimum size of the link's queue, in KiB. A real router's queue is no smaller on a short link.
 const QUEUE_KIB_MIN: u64 = 256;
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Link {
     pub(super) round_trip: Duration,
-    /// In each direction.
+    /// Packet loss in each direction, in percent.
     pub(super) loss_percent: f64,
     pub(super) mbit: u32,
 }
@@ -30,11 +30,12 @@ impl Link {
             format!("rate={}mbit", self.mbit),
             format!("queue={}kb", queue_kib.max(QUEUE_KIB_MIN)),
         ];
+
         scenario.fleet.set_wan("east", "west", conditions.iter().map(String::as_str)).expect("valid conditions");
     }
 }
 
-/// A round trip, and optionally a loss and a rate: `80ms`, `80ms,1%` or `80ms,1%,100mbit`.
+/// Parses a round-trip time, and optionally a loss and a rate: `80ms`, `80ms,1%` or `80ms,1%,100mbit`.
 impl FromStr for Link {
     type Err = String;
 

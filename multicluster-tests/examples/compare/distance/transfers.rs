@@ -9,15 +9,17 @@ use crate::report::{Spread, Table};
 use crate::setup::FAR;
 use crate::{envoy, load, plot};
 
-/// The names and bytes of the bodies. The servers have a file of each size, named by its bytes.
+/// The label and the size in bytes of each body. The servers have a file of each size, whose name is that number.
 pub(crate) const SIZES: [(&str, u64); 4] =
     [("1 KiB", 1 << 10), ("100 KiB", 100 << 10), ("1 MB", 1_000_000), ("10 MB", 10_000_000)];
 /// The size that is also measured after a pause.
 const PAUSED: (&str, u64) = SIZES[2];
-/// Requests of each size that warm the connections, and those that count.
+/// Number of requests of each size that warm up the connections, and are not measured.
 const WARM_UP: usize = 3;
+/// Number of measured requests of each size.
 const SAMPLES: usize = 5;
-/// Longer than a retransmission timeout, after which Linux lets a TCP connection start cold.
+/// Idle time before a transfer that is measured after a pause. It is longer than a retransmission timeout, after which
+/// Linux returns a TCP connection to slow start.
 const PAUSE: Duration = Duration::from_secs(3);
 const PAUSES: usize = 3;
 const RATIO: &str = "Isthmus ÷ the better Envoy";
@@ -28,7 +30,8 @@ enum Direction {
     Upload,
 }
 
-/// The results of all rounds. A cell has all its requests, so its extremes are those of single requests.
+/// The transfer times of all rounds. A table cell holds every request of its case, so its minimum and maximum are the
+/// times of single requests.
 pub(super) struct Transfers {
     round_trips: Table,
 }
@@ -46,7 +49,7 @@ impl Transfers {
         };
 
         for direction in [Direction::Response, Direction::Upload] {
-            // Over CUBIC, one such transfer would take up to half a minute.
+            // Skip the largest size on a lossy link, where one transfer over CUBIC would take up to half a minute.
             for (size, bytes) in SIZES.into_iter().filter(|(_, bytes)| link.loss_percent == 0.0 || *bytes <= PAUSED.1) {
                 for carrier in carriers {
                     let took = transfer(scenario, carrier, direction, bytes, WARM_UP + SAMPLES).await;
@@ -68,7 +71,7 @@ impl Transfers {
         }
     }
 
-    /// The ratios of the medians for each link, and then every cell.
+    /// Returns a table with the ratios of the medians for each link, and the table of all measurements.
     pub(super) fn tables(self) -> [Table; 2] {
         let mut ratios = Table::new(&format!("median time, {RATIO}"));
         for case in self.round_trips.cases() {
@@ -82,7 +85,7 @@ impl Transfers {
     pub(super) fn svg(&self) -> String {
         let repeated = Direction::Response.describe(PAUSED.0);
         let links = self.round_trips.cases().filter_map(|case| case.strip_suffix(&repeated)?.strip_suffix(": "));
-        // On a shorter link, the time is that of the bytes.
+        // Leave out the link of 2 ms, where the link's rate determines the time rather than its round trip.
         let links = Vec::from_iter(links.filter(|link| !link.starts_with("2 ms")));
 
         let titles = [repeated.clone(), format!("{repeated} after a pause")];
@@ -91,7 +94,7 @@ impl Transfers {
         plot::bars(&links, &[(&headings[0], bars(&titles[0])), (&headings[1], bars(&titles[1]))])
     }
 
-    /// Our result, and that of the Envoy with the lower median.
+    /// Returns the results of a case for Isthmus, and for the Envoy with the lower median.
     fn pair(&self, case: &str) -> [Option<Spread>; 2] {
         let envoys = super::ENVOY_WAYS.iter().filter_map(|way| self.round_trips.spread(case, way.name));
         [self.round_trips.spread(case, "Isthmus"), envoys.min_by(|one, other| one.median.total_cmp(&other.median))]
@@ -107,7 +110,7 @@ impl Direction {
     }
 }
 
-/// One small request of each carrier, after all of them have been idle for some seconds.
+/// Measures one small request of each carrier after all carriers have been idle for `seconds`, and adds it to `table`.
 pub(super) async fn after_idling(
     scenario: &Scenario,
     link: &Link,
@@ -127,7 +130,7 @@ pub(super) async fn after_idling(
     }
 }
 
-/// Requests in a row on one connection of the client.
+/// Sends `count` requests in a row on one client connection, and returns the seconds that each took.
 async fn transfer(scenario: &Scenario, carrier: &Carrier, direction: Direction, bytes: u64, count: usize) -> Vec<f64> {
     match direction {
         Direction::Response => {
@@ -142,7 +145,8 @@ async fn transfer(scenario: &Scenario, carrier: &Carrier, direction: Direction, 
     }
 }
 
-/// One small request on each of several connections to a port that the proxies treat as plain TCP.
+/// Sends one small request on each of several new connections, and returns the seconds that each took. The proxies
+/// treat the port as plain TCP.
 async fn new_connections(scenario: &Scenario, carrier: &Carrier) -> Vec<f64> {
     let authority = match carrier.authority.as_str() {
         FAR => FAR.replace(":9080", ":9000"),
@@ -151,7 +155,8 @@ async fn new_connections(scenario: &Scenario, carrier: &Carrier) -> Vec<f64> {
     time(scenario, carrier.from, &["-H", "connection: close"], &format!("{authority}/"), 1 + SAMPLES).await
 }
 
-/// The seconds from the start of each request to the end of its response. Connecting to the client's own proxy does not count.
+/// Runs curl, and returns the seconds from the start of each request to the end of its response. The time to connect to
+/// the client's own proxy does not count.
 async fn time(scenario: &Scenario, from: &str, options: &[&str], target: &str, count: usize) -> Vec<f64> {
     let url = format!("http://{target}");
     let curl = ["curl", "-sS", "--max-time", "120", "-w", "%{stderr}%{time_connect} %{time_total} %{http_code}\\n"];

@@ -1,4 +1,4 @@
-//! Inner connections stay open for long, and still follow the pods of their endpoint group.
+//! Long-lived inner connections follow changes to the pods of their endpoint group.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -35,7 +35,8 @@ spec:
   http: [{route: [{destination: {host: reviews.default.svc.clusterset.local, subset: v1}}]}]
 ";
 
-/// Waits until a few requests reach exactly these pods. The deadline is too short for any connection to be replaced by its age.
+/// Waits until a few requests reach exactly these pods. The deadline is too short for a connection to be replaced
+/// because of its age.
 async fn until_served_by(scenario: &Scenario, expected: &[&str]) {
     let url = format!("http://{REVIEWS}:9080/");
     let is_served = async || {
@@ -45,6 +46,7 @@ async fn until_served_by(scenario: &Scenario, expected: &[&str]) {
         }
         if pods.iter().eq(expected) { Ok(()) } else { Err(format!("{pods:?}")) }
     };
+
     eventually(&format!("{expected:?} serve"), Duration::from_secs(12), is_served).await;
 }
 

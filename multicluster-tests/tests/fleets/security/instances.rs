@@ -100,6 +100,7 @@ async fn a_machine_returns_after_a_power_cut_has_emptied_the_files_about_its_ins
     for file in ["lineage.json", "instance.json"] {
         fs::write(rebooted.directory.join("agent/state").join(file), "").unwrap();
     }
+
     rebooted.start(&["run"]);
     eventually("it has the name", 2 * TEST_TIMEOUT, async || rebooted.hubctl(&["status"]).await).await;
     until_served_by(scenario, ORIGINAL).await;
@@ -130,7 +131,8 @@ async fn a_snapshot_with_the_id_of_its_original_is_fenced_and_calls_nobody() {
     let paused = PausedAgent::of(&original);
     exchange_inodes(&original.directory.join("agent"), &copy.directory.join("agent"));
     drop(paused);
-    // As in a snapshot from before the first mark, so that the test need not wait for the second.
+    // Make the copy look like a snapshot from before the first checkpoint, so that the test need not wait for the
+    // second checkpoint.
     fs::remove_file(copy.directory.join("agent/state/lineage.json")).unwrap();
     assert_only_served_by(scenario, ORIGINAL).await;
 

@@ -1,4 +1,5 @@
-//! A call that its own cluster denies stays denied when it moves, and operators learn whom a move would deny.
+//! A call that the caller's own cluster denies stays denied when it moves to another cluster. Operators learn which
+//! callers a move would deny.
 
 use std::net::SocketAddr;
 
@@ -39,7 +40,7 @@ const API: &str = "api.default.svc.clusterset.local";
 const API_URL: &str = "http://api.default.svc.clusterset.local:9080/";
 const LEGACY: &str = "legacy.default.svc.clusterset.local";
 
-/// A policy for the whole mesh.
+/// Returns an `AuthorizationPolicy` for the whole mesh, with one rule that matches `source`.
 fn policy(action: &str, source: &str) -> String {
     format!(
         "{{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {{name: guard, namespace: istio-system}}, \
@@ -70,7 +71,8 @@ async fn evacuate(scenario: &Scenario) {
         .await;
 }
 
-/// Sends POSTs of `batch`, and fails unless the policy denies them all before they reach the application in `west`.
+/// Sends POST requests from `batch`, and asserts that the policy denies them all before they reach the application in
+/// `west`.
 async fn assert_batch_is_denied(scenario: &Scenario) {
     let served = scenario.request_stats("west/api").await.requests;
     let call = scenario.call_from("east/batch", API_URL);
@@ -143,6 +145,7 @@ async fn a_policy_ends_the_moved_flows_that_their_own_cluster_would_deny() {
         allowed = allowed.open(&scenario, "east/web", host).await;
         denied = denied.open(&scenario, "east/batch", host).await;
     }
+
     denied.assert_ended_by(scenario.apply("west", &deny_batch())).await;
     allowed.assert_open().await;
     assert_eq!(status(&scenario, "east/batch", LEGACY).await, 403);
@@ -155,6 +158,7 @@ async fn restrictions_hold_for_gateways_as_clients_and_as_servers() {
         spec: {services: [api], unmeshedClients: allow}}";
     let export = "{apiVersion: multicluster.x-k8s.io/v1alpha1, kind: ServiceExport, \
         metadata: {name: istio-ingressgateway, namespace: istio-system}}";
+
     apply_in_both(&scenario, &INGRESS_TO_API.replace("site.test", "'*'")).await;
     scenario.apply("east", for_unmeshed_clients).await;
     scenario.apply("west", export).await;

@@ -138,6 +138,7 @@ async fn a_customer_that_is_newer_than_the_backup_keeps_its_scope_when_it_joins_
     scenario
         .ok(&["cluster", "scope", "acme", "--may-export=acme", "--may-import=default/reviews", "--peers=west"])
         .await;
+
     let knows_scope = async || {
         let address =
             SocketAddr::new(scenario.fleet.process("west/agent").unwrap().address.ip(), fleet::plan::port::ADMIN);
@@ -173,6 +174,7 @@ async fn a_customer_whose_scope_no_peer_knows_cannot_join_again_with_all_rights(
     scenario.ok(&["hub", "backup", &backup]).await;
     let machine = Machine::join(scenario, "acme", &[]).await;
     scenario.ok(&["cluster", "scope", "acme", "--may-export=acme", "--peers="]).await;
+
     let file = hub_client::LastScope::path(&machine.directory.join("agent"));
     until("the machine has stored its scope", async || file.exists()).await;
 

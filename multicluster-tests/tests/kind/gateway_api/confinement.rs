@@ -13,6 +13,7 @@ pub(super) async fn assert_only_gateways_can_be_written(scenario: &KindScenario)
     for request in ["-n isthmus-hub get secrets", "-n default delete deployment web --dry-run=server"] {
         scenario.assert_fails(&format!("{AGENT} {request}"), &["cannot list", "cannot delete"]).await;
     }
+
     let pod = |fields: Value| json!({"spec": {"template": {"spec": fields}}});
     let container = |field: &str, value: Value| pod(json!({"containers": [{"name": "isthmus-gateway", field: value}]}));
     let volume =
@@ -20,9 +21,11 @@ pub(super) async fn assert_only_gateways_can_be_written(scenario: &KindScenario)
     let role = json!({"metadata": {"annotations": {"cloud.example/role": "admin"}}});
     let patched =
         |kind: &str, patch: &Value| format!("{AGENT} -n shop patch {kind} web-isthmus --dry-run=server -p '{patch}'");
+
     scenario.sh(&patched("deployment", &container("resources", json!({"limits": {"cpu": "3"}})))).await;
     let longer_hook = container("lifecycle", json!({"preStop": {"exec": {"command": ["sleep", "180"]}}}));
     scenario.sh(&patched("deployment", &longer_hook)).await;
+
     for patch in [
         pod(json!({"hostPID": true})),
         pod(json!({"automountServiceAccountToken": true})),

@@ -72,10 +72,12 @@ async fn a_database_that_closes_each_connection_attracts_none() {
     assert!(unexpected.is_empty(), "{unexpected:#?}");
 }
 
-/// Answers one byte and closes, as php-fpm does. The first pod waits for `delay` before that.
+/// Replaces the applications with servers that answer one byte and then close the connection, as php-fpm does. The
+/// first pod waits for `delay` before it answers.
 async fn serve_and_close(scenario: &Scenario, delay: watch::Receiver<Duration>) {
     for pod in 1..=4 {
-        let ([listener], delay) = (replace_application(scenario, &format!("west/db-{pod}")).await, delay.clone());
+        let [listener] = replace_application(scenario, &format!("west/db-{pod}")).await;
+        let delay = delay.clone();
         tokio::spawn(async move {
             loop {
                 let (mut stream, _) = listener.accept().await.unwrap();
@@ -90,7 +92,8 @@ async fn serve_and_close(scenario: &Scenario, delay: watch::Receiver<Duration>) 
     }
 }
 
-/// Opens 40 connections a second, and returns how many of the first and of the second 200 no healthy pod has answered.
+/// Opens 400 connections, 40 a second. Returns how many of the first 200, and how many of the second 200, got no answer
+/// from a healthy pod.
 async fn at_first_pod(dial: &Dial) -> [usize; 2] {
     let mut halves = [JoinSet::new(), JoinSet::new()];
     let mut ticks = tokio::time::interval(Duration::from_millis(25));
@@ -98,7 +101,8 @@ async fn at_first_pod(dial: &Dial) -> [usize; 2] {
         ticks.tick().await;
         let dial = dial.clone();
         halves[number / 200].spawn(tokio::time::timeout(Duration::from_secs(4), async move {
-            let (mut stream, mut answer) = (dial.connect().await, Vec::new());
+            let mut stream = dial.connect().await;
+            let mut answer = Vec::new();
             stream.write_u8(0).await.unwrap();
             stream.read_to_end(&mut answer).await.unwrap();
             answer[0]
@@ -126,7 +130,8 @@ async fn a_hung_or_slow_pod_attracts_nothing_where_servers_close_first() {
             let line =
                 format!("from {cluster}, sharing {is_sharing}, a pod that takes {seconds} s: {first} + {second}");
             println!("{line}");
-            // Until a slow pod has closed connections too, the others look worse. In all, it gets less than its quarter.
+            // The other pods look worse than a slow pod until it has closed connections too, so the first half may be
+            // uneven. In total, the slow pod must get less than its quarter of the connections.
             unexpected.extend((first + second >= 100 || second > 30).then_some(line));
         }
     }

@@ -13,11 +13,12 @@ use super::{CLUSTERS, Program};
 pub(super) const CLIENTS: &str = "database-clients";
 const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/clustered");
 const CLIENT_POD: &str = "east/web-1";
-/// Longer than `client.py` waits, so that the script reports what it waited for.
+/// Time limit for a command of `client.py`. It is longer than the script's own waits, so that the script reports what
+/// it waited for.
 const CLIENT_TIMEOUT: Duration = Duration::from_secs(300);
 const DNS_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A member, by its cluster and its hostname in the StatefulSet.
+/// A member of the database, identified by its cluster and its hostname in the StatefulSet.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 struct Member {
     cluster: &'static str,
@@ -35,11 +36,11 @@ impl Member {
     }
 }
 
-/// The running members. Dropping it kills them.
+/// The running members of a clustered program. Dropping this value kills them.
 pub(super) struct Database<'a> {
     scenario: &'a Scenario,
     program: &'a Program,
-    /// In the order of [`CLUSTERS`].
+    /// All members, in the order of [`CLUSTERS`].
     members: Vec<Member>,
     servers: BTreeMap<Member, ExternalServer>,
 }
@@ -53,7 +54,8 @@ impl<'a> Database<'a> {
         let members = Vec::from_iter(CLUSTERS.into_iter().flat_map(in_cluster));
         let mut database = Self { scenario, program, members: members.clone(), servers: BTreeMap::new() };
 
-        // A fleet's `command` would start before the policy applies. The echo servers, which run instead, have the ports.
+        // The members are not started by the fleet's `command`, which would run before the policy applies. The fleet
+        // runs echo servers instead, which must be stopped to free the ports.
         let echo_servers = Vec::from_iter(members.iter().map(|member| format!("{}/app", member.pod())));
         scenario.fleet.terminate(&echo_servers).await.unwrap();
         for cluster in CLUSTERS {

@@ -7,7 +7,7 @@ use multicluster_tests::{ExternalServer, eventually, step};
 
 use super::database::Database;
 
-/// This many successful writes in a row reach every shard, partition or coordinator.
+/// Number of consecutive successful writes that is enough to reach every shard, partition or coordinator.
 const IN_A_ROW: usize = 30;
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(180);
 
@@ -44,7 +44,8 @@ impl Writer {
         failures
     }
 
-    /// The number of each acknowledged write, or the line that reports its failure.
+    /// Returns the result of each write so far: its number if it was acknowledged, or else the line that reports its
+    /// failure.
     fn writes(&self) -> Vec<Result<String, String>> {
         let log = self.client.log();
         let complete_lines = log.split_inclusive('\n').filter_map(|line| line.strip_suffix('\n'));

@@ -18,7 +18,7 @@ const SERVER_ADDRESS: &str = "select host(inet_server_addr());\n";
 pub(super) struct Client<'a> {
     pub(super) scenario: &'a Scenario,
     pub(super) certificates: &'a Certificates,
-    /// Such as `east/web-1`.
+    /// The client's pod, such as `east/web-1`.
     pub(super) pod: &'a str,
     pub(super) host: &'a str,
 }
@@ -63,7 +63,7 @@ impl Client<'_> {
     }
 }
 
-/// An open session. Dropping it closes it.
+/// An open `psql` session. Dropping this value closes the session.
 pub(super) struct Session {
     _child: Child,
     input: ChildStdin,
@@ -71,7 +71,7 @@ pub(super) struct Session {
 }
 
 impl Session {
-    /// The address of its server; `None` if the session has broken.
+    /// Queries the address of the session's server. Returns `None` if the session has broken.
     pub(super) async fn server(&mut self) -> Option<IpAddr> {
         self.input.write_all(SERVER_ADDRESS.as_bytes()).await.ok()?;
         let line = tokio::time::timeout(SOON, self.output.next_line()).await.expect("psql answers or exits");

@@ -1,4 +1,5 @@
-//! What `west` has beside its cluster: two PostgreSQL servers with TLS, and a name server for their host name.
+//! The servers that `west` reaches outside its cluster: two PostgreSQL servers with TLS, and a name server for their
+//! host name.
 
 use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::{PermissionsExt as _, chown};
@@ -20,7 +21,8 @@ pub(super) struct Database {
 }
 
 impl Database {
-    /// Starts it in the namespace of a workload that has no Service, so that the agent does not know it as a pod.
+    /// Starts the server in the network namespace of a workload that has no Service, so that the agent does not know
+    /// the server as a pod.
     pub(super) async fn start(scenario: &Scenario, workload: &str, certificates: &Certificates) -> Self {
         let directory = tempfile::Builder::new().permissions(std::fs::Permissions::from_mode(0o755)).tempdir().unwrap();
         for file in ["db.crt", "db.key"] {
@@ -44,23 +46,24 @@ impl Database {
             server.log().find("ready to accept").ok_or_else(|| server.log())
         })
         .await;
+
         Self { address, server, _directory: directory }
     }
 
-    /// The number of TCP connections that it has accepted.
+    /// Returns the number of TCP connections that the server has accepted.
     pub(super) fn connections(&self) -> usize {
         self.server.log().matches("connection received").count()
     }
 }
 
-/// dnsmasq, to which the DNS shim of `west` forwards. Dropping it stops it.
+/// A running dnsmasq, to which the DNS shim of `west` forwards. Dropping this value stops dnsmasq.
 pub(super) struct NameServer<'a> {
     scenario: &'a Scenario,
     server: ExternalServer,
 }
 
 impl<'a> NameServer<'a> {
-    /// `records` has the format of `/etc/hosts`.
+    /// Starts dnsmasq, and waits until it has read `records`, which have the format of `/etc/hosts`.
     pub(super) async fn start(scenario: &'a Scenario, ttl_seconds: u32, records: &str) -> Self {
         let hosts = format!("--addn-hosts={}", scenario.write_test_file("records", records));
         let ttl = format!("--local-ttl={ttl_seconds}");

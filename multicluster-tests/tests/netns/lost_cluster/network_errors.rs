@@ -1,4 +1,4 @@
-//! What a client sees on its sockets and in DNS.
+//! What a client sees on its sockets and in DNS while a cluster is lost.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -23,12 +23,13 @@ clusters:
   - {name: west, workloads: [*db]}
   - {name: north, workloads: [*db]}
 ";
-/// Less than a gateway waits for a path to a cluster that is not lost, times the two gateways.
+/// Time limit for a result that must come at once. It is less than the two gateways together would wait for a path to a
+/// cluster that is not lost.
 const AT_ONCE: Duration = Duration::from_millis(1500);
 const POSTGRES_SSL_REQUEST: &[u8] = b"\0\0\0\x08\x04\xd2\x16\x2f";
 const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
-/// `east/web`, and the address that it has resolved for the pod in `west`.
+/// The client `east/web`, with the address that it has resolved for the pod in `west`.
 struct Client<'a> {
     scenario: &'a Scenario,
     runtime: NamespaceRuntime,
@@ -57,7 +58,7 @@ impl<'a> Client<'a> {
         self.send(9080, format!("HEAD / HTTP/1.1\r\nhost: {host}:9080\r\n\r\n").as_bytes()).await
     }
 
-    /// A connection on which the pod in `west` has answered a request.
+    /// Waits until the pod in `west` answers a request, and returns that request's connection.
     async fn served(&self) -> TcpStream {
         eventually("the pod in west answers", TEST_TIMEOUT, async || {
             let mut stream = self.get(&pod_name("west")).await;
@@ -92,12 +93,12 @@ async fn wait_for_addresses(scenario: &Scenario, name: &str, count: usize) -> Ve
     .await
 }
 
-/// Whether a connection ends in time, without another byte.
+/// Returns whether a connection ends within `time`, without delivering another byte.
 async fn ends_within(mut stream: TcpStream, time: Duration) -> bool {
     timeout(time, stream.read_u8()).await.is_ok_and(|read| read.is_err())
 }
 
-/// Sends a byte to the echo server, and reads up to it.
+/// Sends a byte to the echo server, and reads until that byte comes back.
 async fn assert_echoes(stream: &mut TcpStream) {
     stream.write_u8(0xff).await.unwrap();
     while timeout(TEST_TIMEOUT, stream.read_u8()).await.unwrap().unwrap() != 0xff {}

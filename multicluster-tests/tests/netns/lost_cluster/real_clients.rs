@@ -32,10 +32,11 @@ const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts");
 const CLIENTS: [&str; 3] = ["grpcio", "libpq", "minio"];
 /// How long the clients are watched after the loss.
 const WATCHED: Duration = Duration::from_secs(90);
-/// An operation that takes longer has been held up by the loss, in seconds.
+/// Threshold in seconds above which an operation counts as delayed by the loss.
 const SLOW: f64 = 3.0;
 
-/// Three servers, of which the second is lost, and their client.
+/// One of the two setups that are compared, with or without the mesh: a client and three servers, of which the second
+/// is lost.
 struct Contender {
     name: &'static str,
     client: &'static str,
@@ -67,7 +68,7 @@ impl Running {
         Self { child: hubctl.spawn().unwrap(), log }
     }
 
-    /// The finished operations of `steady_client.py`.
+    /// Returns the finished operations that `steady_client.py` has logged.
     fn operations(&self) -> Vec<Operation> {
         let text = std::fs::read_to_string(&self.log).unwrap();
         let parse = |line: &str| {
@@ -85,18 +86,19 @@ impl Drop for Running {
     }
 }
 
-/// Times are Unix seconds.
+/// One finished operation of a client. Times are in seconds since the Unix epoch.
 struct Operation {
     began: f64,
     ended: f64,
     has_failed: bool,
 }
 
-/// What the loss has done to a client.
+/// How a client has fared since the loss.
 struct Recovery {
     succeeded: usize,
     failed: usize,
-    /// Seconds from the loss until the end of the last operation that failed or was slow. `None` if they have not stopped.
+    /// Seconds from the loss until the end of the last operation that failed or was slow. `None` if operations still
+    /// fail or are slow.
     after: Option<f64>,
 }
 
@@ -148,7 +150,8 @@ impl Contender {
     }
 
     fn start_servers(&self, scenario: &Scenario, data: &tempfile::TempDir) -> Vec<Running> {
-        let (python, minio) = (python().display().to_string(), require_tool("minio").display().to_string());
+        let python = python().display().to_string();
+        let minio = require_tool("minio").display().to_string();
         let root = data.path().display();
         // MinIO survives the loss of two drives in six.
         let drives =
@@ -177,9 +180,10 @@ impl Contender {
         running
     }
 
-    /// In the order of [`CLIENTS`].
+    /// Starts the clients, and returns them in the order of [`CLIENTS`].
     fn start_clients(&self, scenario: &Scenario) -> [Running; 3] {
-        let (python, script) = (python().display().to_string(), format!("{SCRIPTS}/steady_client.py"));
+        let python = python().display().to_string();
+        let script = format!("{SCRIPTS}/steady_client.py");
         let [staying, lost, other] = &self.hosts;
         let start = |kind, target: &str| Running::start(scenario, self.client, kind, &[&python, &script, kind, target]);
         [start("grpcio", &self.grpc_target), start("libpq", &format!("{lost},{other}")), start("minio", staying)]
@@ -191,9 +195,10 @@ fn real_clients_recover_at_least_as_fast_as_without_a_mesh() {
     require_postgresql();
     require_tool("curl");
     with_netns_fleet(FILE, async |scenario| {
-        // PostgreSQL does not run as root.
+        // Let other users enter the directory, because PostgreSQL does not run as root.
         let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o755);
         let data = tempfile::Builder::new().permissions(permissions).tempdir().unwrap();
+
         export_peers(scenario, &[("grpc", 9090), ("postgres", 5432), ("http-minio", 9000)]).await;
         eventually("all pods have names", Duration::from_secs(60), async || {
             for (pod, host) in
@@ -229,6 +234,7 @@ fn real_clients_recover_at_least_as_fast_as_without_a_mesh() {
         for (contender, recoveries) in contenders.iter().zip([&meshed, &bare]) {
             CLIENTS.iter().zip(recoveries).for_each(|(client, it)| println!("{client} {}: {it}", contender.name));
         }
+
         for (client, (meshed, bare)) in CLIENTS.iter().zip(meshed.iter().zip(&bare)) {
             let is_as_fast = meshed.after.is_some_and(|seconds| bare.after.is_none_or(|bare| seconds <= bare + 1.0));
             assert!(is_as_fast && meshed.failed <= bare.failed, "{client}");

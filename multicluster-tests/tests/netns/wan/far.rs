@@ -1,4 +1,5 @@
-//! Clusters that are far apart: responses are sent as fast as the link allows, and loss decides whether requests share.
+//! Clusters that are far apart: responses are sent as fast as the link allows, and packet loss decides whether requests
+//! share inner connections.
 
 use std::time::Duration;
 
@@ -35,7 +36,8 @@ fn on_far_wan(test: impl AsyncFnOnce(&Scenario) + Send) {
     });
 }
 
-/// Waits until new flows take three QUIC connections, which are all clean or not.
+/// Waits until new flows can use three QUIC connections. If `is_clean`, all three must be clean; otherwise at least one
+/// must not be.
 async fn until_clean(scenario: &Scenario, is_clean: bool) {
     eventually(&format!("the path is clean: {is_clean}"), secs(60), async || {
         let rows = paths(scenario).await;
@@ -54,7 +56,7 @@ async fn inner_connections(scenario: &Scenario) -> u64 {
     paths(scenario).await.iter().map(|row| row["streams"].as_u64().unwrap()).sum()
 }
 
-/// The time of each of some requests in a row.
+/// Sends `count` requests in a row, and returns the time that each took.
 async fn curl(scenario: &Scenario, url: &str, count: usize) -> Vec<Duration> {
     let curl = ["fleet", "exec", "east/web", "--", "curl", "-fsS", "-w", "%{time_total}\\n"];
     let printed = scenario.ok(&[&curl[..], &["-o", "/dev/null", url].repeat(count)].concat()).await;

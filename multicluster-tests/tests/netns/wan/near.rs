@@ -85,7 +85,7 @@ fn quick_flows_share_a_connection_to_each_pod_until_packets_are_lost() {
             // Its packets show the loss.
             let traffic = Traffic::start(scenario, BackgroundTraffic::Nothing).await;
             let mut open = Vec::new();
-            // A new flow goes to the pod with the fewest, so the shares are those of all open flows.
+            // A new flow goes to the pod with the fewest flows, so count each pod's share of all open flows.
             let mut shares = [0; 3];
             // Only the other gateway notices loss in this direction.
             for (conditions, is_near) in [("loss=0%", true), ("west-to-east loss=10%", false), ("loss=0%", true)] {
@@ -96,7 +96,7 @@ fn quick_flows_share_a_connection_to_each_pod_until_packets_are_lost() {
                 eventually("the sidecar follows the gateway", secs(5), async || {
                     let before = streams(scenario).await;
                     let (flows, pods) = open_flows(scenario, address);
-                    // Later flows would reuse the connections of closed ones, and add no streams.
+                    // Keep the flows open. Otherwise later flows would reuse their connections, and add no streams.
                     open.push(flows);
                     assert_eq!(pods.len(), 3, "{pods:?}");
                     shares.iter_mut().zip(pods).for_each(|(share, flows)| *share += flows);
