@@ -15,16 +15,16 @@ use tonic::{Request, Response, Status};
 
 use crate::source::Content;
 
-/// Room for a full request with the longest IPv6 addresses, in bytes.
+/// Maximum size of a request, in bytes. A full request with the longest IPv6 addresses fits.
 const REQUEST_BYTES_MAX: usize = ADDRESSES_PER_LOOKUP * 64;
 
-/// Answers from the newest objects of the cluster.
+/// The gRPC service that looks up pods by address, in the newest objects of the cluster.
 pub(crate) struct ClientPodService {
     pub(crate) content: watch::Receiver<Arc<Content>>,
 }
 
 impl ClientPodService {
-    /// The tonic service. It needs connections with a TLS identity of the local trust domain.
+    /// Returns the tonic service, which requires connections with a TLS identity of the local trust domain.
     pub(crate) fn into_service(self) -> ClientPodsServer<Self> {
         ClientPodsServer::new(self).max_decoding_message_size(REQUEST_BYTES_MAX)
     }

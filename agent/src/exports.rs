@@ -63,6 +63,7 @@ pub fn plan_exports(
 ) -> Vec<ExportChange> {
     let mut steps = Vec::new();
     let mut positions = Positions::of(signed);
+
     // A new export waits for its routes, or a canary would get requests meanwhile.
     for (name, config) in configs {
         let previous = signed.get(name);
@@ -80,12 +81,14 @@ pub fn plan_exports(
             }
         }
     }
+
     let wanted = |name: &ServiceName| local.services.get(name).is_some_and(|service| service.export.is_some());
     steps.extend(signed.keys().filter(|name| !wanted(name)).cloned().map(ExportChange::Withdraw));
     steps
 }
 
-/// The export of a service, without a serial and without positions. `created_at` applies if its ServiceExport has no time.
+/// Builds the export of a service, without a serial and without the positions of global addresses. `created_at` applies
+/// if the ServiceExport has no creation time.
 fn requested_export(
     (cluster, labels): (&ClusterName, &BTreeSet<String>),
     local: &LocalCluster,

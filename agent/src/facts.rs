@@ -124,7 +124,9 @@ pub(crate) fn import(
     facts
 }
 
-/// A cluster that comes from a backup has not seen members leave, so it would keep trusting the old CA of one that has rejoined.
+/// Withdraws all facts of the members whose trust bundle at the hub is not accepted or has an invalid signature. A
+/// cluster that is restored from a backup has not seen members leave, so it would otherwise keep trusting the old CA of
+/// a member that has rejoined.
 fn withdraw_replaced_members(facts: &mut RemoteFacts) {
     let refusals = || facts.refused.iter().map(|it| &it.refusal).filter(|it| it.kind == FactKind::Bundle);
     let has_other_ca = |cluster: &String| {

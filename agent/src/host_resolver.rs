@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Resolves the hosts that `local` exports, and publishes the answers, until the cluster's content ends.
+/// Resolves the hosts that `local` exports, and publishes the answers, until the channel `local` is closed.
 pub(crate) async fn run(mut local: watch::Receiver<Arc<LocalCluster>>, answers: watch::Sender<Arc<HostAnswers>>) {
     let mut tasks: BTreeMap<String, DropGuard> = BTreeMap::new();
     loop {

@@ -8,14 +8,16 @@ use serde::de::DeserializeOwned;
 
 use crate::state::{self, StateError};
 
-/// The instance that has these surroundings and this data directory.
+/// Loads this agent's instance. `surroundings` identify where the agent runs, and the data directory has the stored
+/// lineage and the hub's last verdict.
 pub(crate) fn load(surroundings: Instance, data_dir: &Path) -> Result<OwnInstance, StateError> {
     let lineage = read_or_reset(&Lineage::path(data_dir))?.unwrap_or_default();
     let verdict = read_or_reset(&Verdict::path(data_dir))?;
     Ok(OwnInstance::new(surroundings, lineage, verdict))
 }
 
-/// Reads a file that the hub's answers restore. Without its content, the instance is a newcomer at worst.
+/// Reads a state file, and returns the default value if the file is damaged. The hub's answers restore the content.
+/// Without it, the instance counts as a new one at worst.
 pub(crate) fn read_or_reset<T: DeserializeOwned + Default>(path: &Path) -> Result<Option<T>, StateError> {
     match state::read(path) {
         Err(StateError::Damaged { why, .. }) => {
@@ -26,7 +28,7 @@ pub(crate) fn read_or_reset<T: DeserializeOwned + Default>(path: &Path) -> Resul
     }
 }
 
-/// A standing in the words of the admin routes.
+/// Converts a standing to the type that the admin API shows.
 pub(crate) fn describe(standing: Standing) -> admin_api::agent::Standing {
     use admin_api::agent::Standing as Described;
 

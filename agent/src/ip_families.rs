@@ -7,18 +7,19 @@ use mesh::model::GLOBAL_POD_NETWORKS;
 /// The families in which pods can connect to the mesh's virtual addresses.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum IpFamilies {
-    /// Only IPv4.
+    /// Pods have a route to virtual IPv4 addresses only.
     Ipv4,
-    /// Only IPv6.
+    /// Pods have a route to virtual IPv6 addresses only.
     Ipv6,
-    /// Both, or nothing is known.
+    /// Pods have routes in both families, or their routes are unknown.
     #[default]
     Both,
 }
 
 impl IpFamilies {
-    /// The families in which the agent has a route to virtual addresses, as the other pods then have. An agent that `listens` on
-    /// loopback is in no pod network, and its workloads use explicit proxies, which need no route.
+    /// Detects the families in which the agent has a route to virtual addresses. The other pods are assumed to have the
+    /// same routes. An agent that `listens` on loopback gets [`Self::Both`]: it is in no pod network, and its workloads
+    /// use explicit proxies, which need no route.
     pub(crate) fn detect(listens: IpAddr) -> Self {
         if listens.is_loopback() {
             return Self::Both;
@@ -31,7 +32,8 @@ impl IpFamilies {
         }
     }
 
-    /// Removes the addresses of other families. A name that has no others keeps them, because a client may still have a route.
+    /// Removes the addresses that are not in these families. If none would remain, all are kept, because a client may
+    /// still have a route.
     pub(crate) fn retain(self, addresses: &mut Vec<IpAddr>) {
         let is_usable = |address: &IpAddr| self == Self::Both || address.is_ipv4() == (self == Self::Ipv4);
         if addresses.iter().any(is_usable) {
@@ -40,7 +42,8 @@ impl IpFamilies {
     }
 }
 
-/// Connecting a datagram socket sends nothing. A link-local source means that the host has no address of its own in the family.
+/// Whether this host has a route to `target`. The check connects a datagram socket, which sends nothing. A link-local
+/// source address means that the host has no address of its own in the family.
 fn has_route(target: IpAddr) -> bool {
     let any: IpAddr = if target.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
     let source = UdpSocket::bind((any, 0)).and_then(|socket| socket.connect((target, 1)).and(socket.local_addr()));

@@ -51,7 +51,7 @@ pub(crate) struct Publisher {
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
     pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
     pub(crate) own: watch::Receiver<OwnInstance>,
-    /// For the global addresses of the cluster's own pods.
+    /// The cluster's signed exports, which determine the global addresses of its own pods.
     pub(crate) signed_exports: watch::Receiver<Arc<SignedExports>>,
     /// Where the agent listens for proxies.
     pub(crate) address: IpAddr,
@@ -109,6 +109,7 @@ impl Publisher {
         let mut registrations = BTreeMap::new();
         let mut rescan = true;
         let mut paused_until = tokio::time::Instant::now();
+
         loop {
             pause_until(paused_until).await;
             if rescan {
@@ -118,6 +119,7 @@ impl Publisher {
                     registrations = read;
                 }
             }
+
             if let Some(inputs) = self.changed_inputs(&registrations) {
                 // It takes long in large clusters.
                 let compiled = tokio::task::spawn_blocking(move || {
@@ -128,6 +130,7 @@ impl Publisher {
                 self = publisher;
                 paused_until = tokio::time::Instant::now() + DEBOUNCE;
             }
+
             rescan = tokio::select! {
                 () = shutdown.cancelled() => return,
                 _ = timer.tick() => true,
@@ -140,7 +143,8 @@ impl Publisher {
         }
     }
 
-    /// A machine may get its routes after the agent has started. Every name depends on them, so all is compiled again.
+    /// Detects the network's IP families again, because a machine may get its routes after the agent has started. Every
+    /// DNS name depends on the families, so a change causes a full compilation.
     fn detect_families(&mut self) {
         let families = IpFamilies::detect(self.address);
         if std::mem::replace(&mut self.families, families) != families {
@@ -164,6 +168,7 @@ impl Publisher {
         let shares = self.shares(&facts);
         let fence = self.fence();
         let global_positions = self.signed_exports.borrow_and_update().global_positions();
+
         let same = self.last.as_ref().is_some_and(|(last, _)| {
             last.matches(&content, &facts, registrations)
                 && last.trust == trust
@@ -173,6 +178,7 @@ impl Publisher {
         });
         let is_rotated = self.authority.borrow().has_changed();
         let is_due = self.leaving.is_due(Instant::now()) || lock(&self.listeners).is_outdated();
+
         (!same || self.is_interim || is_rotated || is_due).then(|| CompiledInputs {
             content,
             facts,

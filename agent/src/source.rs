@@ -42,7 +42,7 @@ pub struct Content {
     pub gateways: Vec<GatewayConfig>,
     /// Clusterset addresses that the cluster allocated itself. Other services have those of the hub.
     pub addresses: Arc<BTreeMap<ServiceName, Vec<IpAddr>>>,
-    /// Whether the agent has lost sight of the pods, so that an address may belong to another pod by now.
+    /// Whether the agent cannot watch pods at present, so that an address may belong to another pod by now.
     pub are_pods_stale: bool,
 }
 
@@ -59,7 +59,8 @@ impl Content {
         Self { inventory, local, ..Self::default() }
     }
 
-    /// The same content with addresses for its exported hosts. Later content must not be compiled from the result.
+    /// Returns a copy of this content in which the exported hosts have the addresses from `answers`. Later content must
+    /// not be compiled from the result.
     fn with_host_answers(&self, answers: &HostAnswers) -> Self {
         if self.local.exported_hosts.is_empty() {
             return self.clone();

@@ -1,4 +1,4 @@
-//! The callers and compiled policies of the cluster, on which `hubctl drain` runs the decisions of the proxies.
+//! Describes the cluster's callers and compiled policies, so that `hubctl drain` can evaluate them as the proxies do.
 
 use config::SharedInventory;
 use config::resolve::addresses::own_workload_key;
@@ -29,7 +29,8 @@ pub(super) fn describe(view: &View, snapshot: &Snapshot, inventory: &SharedInven
     serde_json::to_value(access).ok()
 }
 
-/// The policy of a pod. `None` for a meshed pod that cannot be looked up, which `super::restrictions` reports.
+/// Returns the inbound policy of a pod. `None` for a meshed pod that cannot be looked up, which `super::restrictions`
+/// reports.
 fn policy(snapshot: &Snapshot, service: &Service, endpoint: &Endpoint) -> Option<InboundPolicy> {
     match own_workload_key(service.name.namespace(), endpoint).and_then(|key| workload(snapshot, &key)) {
         Some(workload) => Some(workload.config.inbound.clone()),

@@ -17,10 +17,12 @@ pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster
     let own = Arc::make_mut(view.mesh.as_mut()?);
     let cluster: ClusterName = if cluster.is_empty() { own.cluster.clone() } else { cluster.parse().ok()? };
     own.evacuation = (own.cluster == cluster).then_some(0);
+
     let drained = view.clusters.values().filter(|it| it.share_percent < 100).map(|it| it.name.to_string()).collect();
     let relay_clients = view.clusters.values().filter(|it| it.peering.is_relay_client);
     let relay_for = Some(relay_clients.map(|it| it.name.to_string()).collect());
     let mut document = Dependence { drained, relay_for, ..Dependence::default() };
+
     let policies = Policies::of(inventory);
     for (name, service) in view.services.iter().filter(|(_, it)| !is_gateway(it)) {
         let ready = service.endpoints.iter().filter(|it| it.ready).count();
@@ -39,7 +41,9 @@ pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster
             document.services.insert(name.to_string(), row);
         }
     }
+
     document.access = super::access::describe(&view, snapshot, inventory);
+
     for gateway in snapshot.gateways() {
         let view = View { workload: Some(Arc::new(gateway.clone())), ..view.clone() };
         for (service, obstacle) in mesh::request::gateway_obstacles(&view, &cluster) {
@@ -49,10 +53,13 @@ pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster
             document.ingress.extend(ingress_dependence(&view, gateway));
         }
     }
+
     Some(document)
 }
 
-/// `None` if the gateway's visitors have another cluster. The agent knows no paths, so it goes by the leases.
+/// Describes how the visitors of an ingress gateway depend on this cluster. `None` if another cluster is known to serve
+/// them. The agent does not know the state of the paths between gateways, so it judges availability by the clusters'
+/// leases.
 fn ingress_dependence(view: &View, gateway: &Workload) -> Option<IngressDependence> {
     let obstacle = match GatewayBackends::of(view).visitors(view, |_| None) {
         Visitors::Leave => return None,

@@ -50,7 +50,7 @@ impl Policies {
         let restrictions = enforced.filter_map(|rules| {
             let name = format!("{}/{}", rules.origin.namespace, rules.origin.name);
             let digest = match rules.action {
-                // The dry run compares what ALLOW policies admit by their decisions (`super::access`).
+                // ALLOW policies need no digest: the dry run compares them by evaluating them (`super::access`).
                 AuthorizationAction::Allow => "allow".to_owned(),
                 AuthorizationAction::Deny | AuthorizationAction::Custom(_) => {
                     let known = self.0.get(&name).filter(|_| rules.origin.kind == "AuthorizationPolicy");
@@ -74,7 +74,7 @@ fn merge(of_pods: &[BTreeMap<String, String>]) -> Vec<Restriction> {
     all.into_iter().map(restriction).collect()
 }
 
-/// The workload of a pod, with a sidecar or served by a gateway.
+/// Looks up the workload of a pod, whether the pod has a sidecar or a gateway serves it.
 pub(super) fn workload(snapshot: &Snapshot, key: &str) -> Option<Workload> {
     let message = match snapshot.get(Kind::Workload, key) {
         Some(resource) => api::discovery::Workload::decode(resource.bytes.as_slice()).ok()?,

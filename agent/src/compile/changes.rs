@@ -99,7 +99,8 @@ fn concerns_everything(before: &Sources, after: &Sources) -> bool {
         || (!new.inventory.lost.is_empty() && old.inventory.manifests != new.inventory.manifests)
 }
 
-/// All that the exported ports and the global address of each of a service's workloads follow from. Readiness does not matter.
+/// Returns, for each workload of a service, everything that determines its exported ports and its global address.
+/// Readiness affects neither, and is left out.
 fn memberships(service: &LocalService) -> BTreeMap<&str, Vec<impl PartialEq>> {
     let mut all: BTreeMap<&str, Vec<_>> = BTreeMap::new();
     for Endpoint { name, ports, identity, unmeshed_identity, .. } in &service.endpoints {

@@ -14,7 +14,7 @@ use crate::facts::pods;
 use crate::ip_families::IpFamilies;
 use config::LocalService;
 
-/// One of each IP family.
+/// Number of addresses that a pod number stands for: one in each IP family.
 const ADDRESSES_PER_NUMBER: usize = 2;
 
 /// The names of a service; `None` if it has none.
@@ -22,6 +22,7 @@ pub(super) fn entry(inputs: &Inputs<'_>, service: &Service) -> Option<HostEntry>
     let cluster = &inputs.sources.mesh.cluster;
     let known = inputs.sources.content.local.services.get(&service.name);
     let shared = service.export.is_some() || !service.imports.is_empty();
+
     let mut found = Vec::new();
     if shared && service.headless {
         let exported = known.filter(|_| service.export.is_some());
@@ -37,11 +38,13 @@ pub(super) fn entry(inputs: &Inputs<'_>, service: &Service) -> Option<HostEntry>
         }));
         found.extend(service.imports.keys().flat_map(|cluster| unmeshed_pods(inputs, cluster, &service.name)));
     }
+
     // A shared service without an address yet has no clusterset name: an answer without addresses would be cached.
     let clusterset = shared && (service.headless || !service.clusterset_addresses.is_empty());
     if known.is_none() && !clusterset {
         return None;
     }
+
     Some(HostEntry {
         name: service.name.clone(),
         addresses: if service.headless { Vec::new() } else { service.clusterset_addresses.clone() },
@@ -54,7 +57,7 @@ pub(super) fn entry(inputs: &Inputs<'_>, service: &Service) -> Option<HostEntry>
     })
 }
 
-/// Leaves out the clusterset addresses that the cluster's pods have no route to.
+/// Removes from a host entry the clusterset addresses that the cluster's pods have no route to.
 pub(super) fn in_families(mut host: HostEntry, families: IpFamilies) -> HostEntry {
     families.retain(&mut host.addresses);
     host.pods.iter_mut().for_each(|pod| families.retain(&mut pod.addresses));
@@ -72,8 +75,8 @@ fn pod_ports(import: &Import) -> Vec<HostPort> {
     import.ports.iter().filter_map(of_pods).collect()
 }
 
-/// The pods that another cluster exports. A global address comes first, and the address that this cluster has chosen keeps
-/// working.
+/// Returns the pods that another cluster exports. If a pod has global addresses, they come first. The addresses that
+/// this cluster has chosen for the pod follow, so that they keep working.
 pub(super) fn remote_pods(
     inputs: &Inputs<'_>,
     cluster: &ClusterName,
@@ -134,7 +137,8 @@ fn own_pods(known: &LocalService, cluster: &ClusterName) -> Vec<HostPod> {
     known.names.named().map(|(_, pod)| own_pod(pod, cluster)).collect()
 }
 
-/// The cluster's own pods under their clusterset names, which have the global addresses if there are any.
+/// Returns the cluster's own pods for their clusterset names. A pod's name resolves to its global addresses if it has
+/// any, and a pod whose global address is pending is left out.
 fn exported_pods(inputs: &Inputs<'_>, name: &ServiceName, known: &LocalService) -> Vec<HostPod> {
     let sources = inputs.sources;
     let pod = |(pod_name, names): (&String, &PodNames)| {
@@ -146,6 +150,7 @@ fn exported_pods(inputs: &Inputs<'_>, name: &ServiceName, known: &LocalService) 
             GlobalAddress::None => Some(pod),
         }
     };
+
     known.names.named().filter_map(pod).collect()
 }
 

@@ -8,16 +8,17 @@ use super::sources::Sources;
 /// Whether a local pod has a global address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum GlobalAddress {
-    /// It has the address of this number.
+    /// The pod has the global address that is derived from this number.
     Assigned(PodNumber),
-    /// It gets one with the next version of the export. Its clusterset name must wait, or it would announce another address.
+    /// The pod gets a global address with the next version of the export. Until then, its clusterset name must not
+    /// resolve, or the pod would announce another address.
     Pending,
-    /// It has none.
+    /// The pod has no global address.
     None,
 }
 
 impl GlobalAddress {
-    /// The state of one endpoint of the service `name`.
+    /// Determines whether an endpoint of the service `name` has a global address.
     pub(super) fn of(sources: &Sources, name: &ServiceName, service: &LocalService, endpoint: &Endpoint) -> Self {
         let is_wanted = service.export.as_ref().is_some_and(|export| export.has_global_addresses);
         if !is_wanted || !is_exported_pod(name, service, endpoint) {
@@ -46,7 +47,8 @@ impl GlobalAddress {
     }
 }
 
-/// The number that other clusters have for a local pod: its global one, or else the one that importers prefer.
+/// Returns the number by which other clusters address a local pod: its global number, or else the number that importers
+/// prefer for it.
 pub(super) fn of_endpoint(
     sources: &Sources,
     name: &ServiceName,

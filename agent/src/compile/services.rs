@@ -52,11 +52,13 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
     // KEP-1645: the oldest export decides where exports disagree; in its own cluster the local Service decides.
     let constituents: Vec<ClusterExport> = imports.values().map(|imported| imported.constituent.clone()).collect();
     let merged = merge_exports(&constituents);
+
     let mut ports: BTreeMap<(u16, bool), ServicePort> = BTreeMap::new();
     let imported_ports = merged.iter().flat_map(|merged| &merged.ports);
     for port in local.iter().flat_map(|local| &local.ports).chain(imported_ports) {
         ports.entry((port.number, port.protocol.is_udp())).or_insert_with(|| port.clone());
     }
+
     let headless = local.map(|local| local.headless);
     let shared = local.is_some_and(is_exported) || !imports.is_empty();
     let mut endpoints = local.map(|local| local.endpoints.clone()).unwrap_or_default();
@@ -68,6 +70,7 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
         let ports = endpoint.ports.values().chain(&plain.exceptions).copied();
         endpoint.plain_ports = ports.filter(|port| plain.contains(*port)).collect_tree();
     }
+
     let headless = headless.or(merged.as_ref().map(|merged| merged.headless)).unwrap_or(false);
     let mut config = inputs.configured.services.get(name).cloned().map(Arc::unwrap_or_clone).unwrap_or_default();
     config.session_affinity = match local {
@@ -79,6 +82,7 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
     let listeners = if imports.is_empty() { BTreeMap::new() } else { listeners(inputs, name) };
     config.identifies_clients = !listeners.is_empty()
         && (local.is_some_and(identifies_clients) || imports.values().any(|it| it.identifies_clients));
+
     Service {
         name: name.clone(),
         listeners,

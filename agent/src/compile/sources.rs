@@ -33,7 +33,8 @@ pub struct Sources {
     pub pods: BTreeMap<String, PodNumber>,
     /// The ranges of global pod addresses, by cluster.
     pub pod_ranges: BTreeMap<ClusterName, PodRange>,
-    /// The positions that this cluster has signed for its own pods, by service and hostname.
+    /// The positions of this cluster's pods in its range of global addresses, as signed in its exports, by service and
+    /// hostname.
     pub global_positions: BTreeMap<ServiceName, BTreeMap<String, u32>>,
     /// The IP families in which DNS answers.
     pub families: IpFamilies,

@@ -51,6 +51,7 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     let announced: BTreeMap<_, _> =
         members.clone().map(|(name, member)| (name.clone(), connectivity(&**member))).collect_tree();
     let own = (&inputs.sources.mesh.cluster, &inputs.sources.connectivity);
+
     for ((name, member), other) in members.zip(&announced) {
         let mut peering = Peering::between(own, other, &announced);
         peering.awaits_reverse &= inputs.sources.fence.is_open();

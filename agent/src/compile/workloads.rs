@@ -111,7 +111,8 @@ fn meshed(sources: &Sources, key: &str) -> Option<Workload> {
     Some(Workload { service_account: registration.account.clone(), ..workload })
 }
 
-/// Lets the clusters of an export name the pods of unmeshed clients at one of its ports, if the export asks for that.
+/// Records on a workload's port that `clusters` may identify the pods of unmeshed clients, if the service's export asks
+/// for that.
 pub(super) fn note_identifying_export(port: &mut WorkloadPort, service: &LocalService, clusters: &ExportPolicy) {
     if identifies_clients(service) {
         let known = port.identifies_clients.take();

@@ -69,11 +69,13 @@ pub(crate) fn conditions(
         (None, None) if lacks_sidecars(export) => ConditionState::new("Ready", false, "NoSidecar", NO_SIDECAR),
         (None, None) => ConditionState::new("Ready", true, "Exported", ""),
     };
+
     let addresses = global_addresses(export, has_pod_range);
     [valid, ready, conflict].into_iter().chain(host.map(resolved)).chain(addresses).collect()
 }
 
-/// Whether every pod that should have a global address has one.
+/// Returns the condition that says whether every pod that should have a global address has one. `None` if no pod
+/// should.
 fn global_addresses(export: &Export, has_pod_range: bool) -> Option<ConditionState> {
     let fails = |reason, message: &str| ConditionState::new(GLOBAL_ADDRESSES, false, reason, message);
     if export.global_positions.is_empty() {
@@ -92,8 +94,8 @@ fn global_addresses(export: &Export, has_pod_range: bool) -> Option<ConditionSta
     }
 }
 
-/// Whether the addresses of an exported host are current. The message of a healthy host lists no addresses, because
-/// they may change every second.
+/// Returns the condition that says whether the addresses of an exported host are current. The message of a healthy host
+/// lists no addresses, because they may change every second.
 fn resolved(ExportedHost { name, status }: &ExportedHost) -> ConditionState {
     let dns_hint = "hint: check that the agent's name servers resolve the name";
     let (reason, message) = match status {
@@ -117,6 +119,7 @@ fn resolved(ExportedHost { name, status }: &ExportedHost) -> ConditionState {
             ("AddressNotAllowed", format!("{name} resolves to {address}, which is {what}; {hint}"))
         }
     };
+
     ConditionState::new(RESOLVED, false, reason, &message)
 }
 

@@ -1,4 +1,4 @@
-//! Which position in the cluster's range each pod with a global address has (ADR 50). Pure.
+//! Assigns each pod that needs a global address a position in the cluster's range of addresses (ADR 50). Pure.
 //!
 //! The signed exports are the only record of the positions, so all agents of the cluster agree on them.
 
@@ -8,9 +8,9 @@ use api::trust::{Export, Pod};
 use mesh::CollectTree as _;
 use mesh::model::{EXPORTED_PODS_MAX, Namespace, PodRange, ServiceName};
 
-/// Stands for a hostname that got no position.
+/// The value that is recorded for a hostname that could not be given a position.
 pub(super) const NO_POSITION: u32 = 0;
-/// One namespace can take only about half of a range.
+/// Maximum number of positions for one namespace, so that it can take only about half of a range.
 pub(super) const PER_NAMESPACE_MAX: usize = 1024;
 
 /// The positions that are in use.
@@ -29,8 +29,8 @@ impl Positions {
         positions
     }
 
-    /// The positions of an export with these `pods`. A hostname keeps the position that it has in the `previous` version, also
-    /// while its pod is gone, unless the export has no room for it.
+    /// Assigns positions to the `pods` of an export, and returns them by hostname. A hostname keeps the position that
+    /// it has in the `previous` version, even while its pod is gone, unless the export has no room for it.
     pub(super) fn assign(
         &mut self,
         service: &ServiceName,

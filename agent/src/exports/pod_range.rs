@@ -8,17 +8,19 @@ use tokio::time::Instant;
 use super::signed_exports::SignedExports;
 use crate::facts::HubMirror;
 
-/// The pause after a refusal. Nothing announces that the hub was upgraded, or that its feature level was raised.
+/// Delay before the next request after the hub has rejected one. The agent must poll, because nothing announces that
+/// the hub was upgraded, or that its feature level was raised.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The state of the request.
+/// The state of the cluster's request for a range of global pod addresses.
 #[derive(Default)]
 pub(super) struct RangeClaim {
     refused_at: Option<Instant>,
 }
 
 impl RangeClaim {
-    /// Claims a range if one is missing. Returns whether nothing was missing.
+    /// Asks the hub for a range if an export needs one and the cluster has none. Returns true if there was nothing to
+    /// ask for.
     ///
     /// Call it before the exports are written, so that importers never see a position without its range.
     pub(super) async fn ensure(

@@ -69,6 +69,7 @@ impl Exporter {
         let mut signed_under = None;
         let mut planned = Planned::new(&self.cluster, Arc::default(), Arc::default());
         let mut compared = None;
+
         loop {
             let hub_resources = |mirror: &Option<Arc<HubMirror>>| mirror.as_ref().map(|it| Arc::clone(&it.resources));
             tokio::select! {
@@ -96,6 +97,7 @@ impl Exporter {
                 Ok(()) = self.trust.changed() => {}
                 () = self.leadership.changed() => {}
             }
+
             let content = Arc::clone(&self.content.borrow_and_update());
             let configs = Arc::clone(&self.configs.borrow_and_update());
             if !Arc::ptr_eq(&content, &planned.content) || !Arc::ptr_eq(&configs, &planned.configs) {
@@ -106,18 +108,21 @@ impl Exporter {
             was_copy |= is_copy;
             let record = self.mirror.borrow().as_ref().and_then(|it| it.member(self.signed_exports.borrow().cluster()));
             let scope_time = record.map(|it| it.scope_set_at_ms);
+
             let round = async {
                 let leads = self.leadership.leads();
                 self.reload().await?;
                 if !leads {
                     return Ok(true);
                 }
+
                 // After a restore of the hub, importers expect a new serial for an export that a scope had withdrawn.
                 let has_new_scope = signed_under.zip(scope_time).is_some_and(|(old, new)| old != new);
                 let renews_all = has_new_scope || (was_copy && !is_copy);
                 let unsigned = self.sign(&planned, &mut published, quota.as_ref(), &mut saver, renews_all).await?;
                 was_copy = is_copy;
                 signed_under = scope_time.or(signed_under);
+
                 let why_unpublished = self.own.borrow().why_unpublished();
                 if let Some(why) = why_unpublished {
                     let reasons = planned.configs.keys().map(|name| (name.clone(), why.to_owned()));
@@ -126,15 +131,18 @@ impl Exporter {
                 if is_copy {
                     return Ok(published.is_empty());
                 }
+
                 let has_range = self.claim_pod_range(&mut range_claim).await?;
                 let in_sync = self.write(&mut outbox, &mut quota, unsigned).await?;
                 // Changes are held back only for exports in `published`.
                 Ok::<_, ReconcileError>(has_range && in_sync && published.is_empty())
             };
+
             let outcome = tokio::select! {
                 () = shutdown.cancelled() => return,
                 outcome = round => outcome,
             };
+
             self.metrics.refused_exports(self.signed_exports.borrow().refused.reasons.len());
             is_settled = matches!(outcome, Ok(true)) && !self.signed_exports.borrow().is_unstored;
             match outcome {
@@ -175,6 +183,7 @@ impl Exporter {
         if let Some(mirror) = mirror.as_ref().filter(|_| self.own.borrow().may_publish()) {
             signed_exports.adopt_from_hub(&ca, mirror);
         }
+
         let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let now = Instant::now();
         let signed = signed_exports.exports();
@@ -186,6 +195,7 @@ impl Exporter {
             published.insert(name, now);
         }
         published.retain(|_, at| now.saturating_duration_since(*at) < COUNT_UPDATE_INTERVAL);
+
         signed_exports.apply_changes(&ca, steps, now_ms()).map_err(SignedExportsError::Sign)?;
         let revoked = self.trust.borrow().revoked.announced(ca.trust_domain());
         signed_exports
@@ -193,6 +203,7 @@ impl Exporter {
             .map_err(SignedExportsError::Sign)?;
         signed_exports.sign_anew(&ca, renews_all, now_ms()).map_err(SignedExportsError::Sign)?;
         signed_exports.raise_floor_if_due(&ca, mirror.as_deref(), now_ms()).map_err(SignedExportsError::Sign)?;
+
         if !signed_exports.is_unstored && signed_exports == **self.signed_exports.borrow() {
             return Ok(unsigned);
         }
@@ -201,7 +212,8 @@ impl Exporter {
         Ok(unsigned)
     }
 
-    /// Returns whether there was nothing to claim.
+    /// Asks the hub for a range of global pod addresses if one is needed. Returns true if there was nothing to claim,
+    /// or if the agent is not connected to the hub.
     async fn claim_pod_range(&self, claim: &mut RangeClaim) -> Result<bool, HubError> {
         let client = self.client.borrow().clone();
         let mirror = self.mirror.borrow().clone();

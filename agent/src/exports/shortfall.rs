@@ -10,17 +10,18 @@ use super::signed_exports::SignedExports;
 use crate::facts::{HubMirror, RemoteFacts};
 use crate::imports::{FactKind, Reason};
 
-/// The most services or members that are named.
+/// Maximum number of services or members that a message lists by name.
 const NAMED_MAX: usize = 3;
 
 /// Empty if callers would lose nothing.
 pub(crate) fn shortfall(own: &SignedExports, facts: &RemoteFacts, hub: &HubMirror) -> String {
-    // The hub keeps only the beginning of a long text, so what no deployment fixes comes first.
+    // The hub truncates a long text, so problems of trust come first: deploying workloads does not fix them.
     let found = [of_trust(own.cluster(), facts, hub), of_exports(own, hub)];
     Vec::from_iter(found.into_iter().flatten()).join("; ")
 }
 
-/// The hub shows the members with which the serving instance exchanges services. No call crosses to one that is rejected.
+/// Describes the members whose trust bundles this copy has rejected or has not checked yet. The hub shows the members
+/// with which the serving instance exchanges services, and no call can cross to a rejected member.
 fn of_trust(own: &ClusterName, facts: &RemoteFacts, hub: &HubMirror) -> Option<String> {
     let rejected = || facts.refused.iter().map(|it| &it.refusal).filter(|it| it.kind == FactKind::Bundle);
     let unaccepted = rejected().filter(|it| matches!(it.reason, Reason::NotAccepted(_) | Reason::Signature(_)));
@@ -51,7 +52,7 @@ fn of_exports(own: &SignedExports, hub: &HubMirror) -> Option<String> {
     some_of(&missing).map(|names| format!("it exports no ready pod of {names}"))
 }
 
-/// The first names, and the number of the others. `None` without names.
+/// Joins the first [`NAMED_MAX`] names, and adds the number of the others. `None` if there are no names.
 fn some_of(names: &[String]) -> Option<String> {
     let (named, others) = names.split_at(names.len().min(NAMED_MAX));
     let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
@@ -74,7 +75,8 @@ mod tests {
 
     #[test]
     fn a_copy_is_not_ready_while_it_rejects_a_member() {
-        let (hub, auto) = (good(&Signer::new("west")), policy());
+        let hub = good(&Signer::new("west"));
+        let auto = policy();
         let manual = AcceptancePolicy { manual: true, ..policy() };
         let empty = RemoteFacts::default();
         let lacks = |facts: &RemoteFacts| of_trust(&auto.own, facts, &hub);

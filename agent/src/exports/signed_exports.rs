@@ -22,7 +22,8 @@ use crate::facts::HubMirror;
 use crate::imports::{FactKind, check_export};
 use crate::state::{self, StateError};
 
-/// The floor of the serials rises after this many withdrawals, or after as many as there are exports if that is more.
+/// Number of withdrawals after which the export floor rises. If the cluster has more exports than this, their number
+/// applies instead. The floor is the serial below which importers may forget withdrawn exports.
 pub(crate) const WITHDRAWALS_PER_FLOOR: usize = 256;
 
 /// Why signed exports cannot be updated.
@@ -226,10 +227,11 @@ impl SignedExports {
         self.gateways().map_or(0, |set| set.export_floor)
     }
 
-    /// Tells importers below which serial they may forget withdrawn exports, if enough have been withdrawn.
+    /// Raises the export floor if enough exports have been withdrawn. The floor tells importers below which serial they
+    /// may forget withdrawn exports.
     ///
-    /// The floor is the lowest serial in use, so it refuses nothing that the hub has. All exports are then signed again, so that
-    /// one that never changes does not hold the next floor down.
+    /// The floor is the lowest serial in use, so importers reject nothing that the hub has. All exports are then signed
+    /// again, so that an export that never changes does not hold the next floor down.
     pub(crate) fn raise_floor_if_due(
         &mut self,
         ca: &ClusterCa,
@@ -263,6 +265,7 @@ impl SignedExports {
             let values = mirror.of_kind(kind).filter(|(key, _)| own(key));
             found.extend(values.filter_map(|(_, resource)| Signed::decode(resource.value.as_slice()).ok()));
         }
+
         // Only what this CA signed raises the counter: the hub cannot. That is checked last, because it takes long.
         let is_own = |signed: &Signed| verify_signed(&crate::imports::signed_parts(signed), &bundle).is_ok();
         for signed in found {
@@ -273,13 +276,15 @@ impl SignedExports {
                 };
                 self.exports.insert(name, SignedFact { signed, value });
             } else if let (true, Ok(value)) = (signed.kind == "gateways", GatewaySet::decode(signed.payload.as_slice()))
-                // An instance that replaces another must keep its floor, because importers have forgotten what is below.
+                // An instance that replaces another must keep that instance's floor, because importers have forgotten
+                // the withdrawn exports below it.
                 && (value.serial > self.gateways().map_or(self.serial, |it| it.serial) || value.export_floor > self.export_floor())
                 && is_own(&signed)
             {
                 self.gateways = Some(SignedFact { signed, value });
             }
         }
+
         let highest = self.exports.values().map(|entry| entry.value.serial).max().unwrap_or_default();
         let gateways = self.gateways.as_ref().map(|entry| entry.value.serial).unwrap_or_default();
         self.serial = self.serial.max(highest).max(gateways);

@@ -1,4 +1,4 @@
-//! An exporter and an importer, while exports and members come and go. What the importer stores must not grow with that.
+//! Tests that an importer's stored state stays bounded while exports and members come and go.
 
 use std::path::Path;
 
@@ -19,13 +19,13 @@ use crate::exports::signed_exports::{SignedExports, WITHDRAWALS_PER_FLOOR};
 use crate::imports::tests::{Signer, policy};
 use crate::imports::withdrawn::WITHDRAWN_MAX;
 
-/// West, its part of the hub, and what east has imported.
+/// The exporter `west`, its resources in the hub, and what the importer `east` has accepted.
 struct Pair {
     west: Signer,
     signed: SignedExports,
     hub: HubMirror,
     facts: RemoteFacts,
-    /// False for an exporter of 0.5.0.
+    /// Whether the exporter signs export floors. An exporter of 0.5.0 does not.
     signs_floors: bool,
 }
 
@@ -71,7 +71,7 @@ impl Pair {
         self.hub.get(Kind::Export, self.signed.cluster(), &service(name).to_string()).unwrap().clone()
     }
 
-    /// Whether east imports an export that the hub shows in addition.
+    /// Whether `east` imports the export `resource` if the hub shows it in addition to its real content.
     fn imports(&self, facts: &RemoteFacts, resource: &Resource) -> bool {
         let hub = mirror(self.hub.revision, self.hub.resources.values().chain([resource]).cloned().collect());
         let facts = import(facts, &policy(), &hub, 0);
@@ -95,7 +95,7 @@ fn publish(name: &str, version: &str) -> ExportChange {
     ExportChange::Publish { export, only_counts: false }
 }
 
-/// The facts after a restart, and the bytes of their files.
+/// Saves and loads the facts, as a restart does. Returns the loaded facts and the size of their files in bytes.
 fn restart(facts: &RemoteFacts) -> (RemoteFacts, u64) {
     let directory = tempfile::tempdir().unwrap();
     std::fs::create_dir(directory.path().join("state")).unwrap();
@@ -104,7 +104,7 @@ fn restart(facts: &RemoteFacts) -> (RemoteFacts, u64) {
     (load(directory.path()).unwrap(), bytes)
 }
 
-/// `ISTHMUS_ROUNDS` sets the number of exports.
+/// Creates and deletes many exports. `ISTHMUS_ROUNDS` sets their number.
 #[test]
 fn deleted_exports_take_no_space_and_cannot_be_replayed() {
     let count = std::env::var("ISTHMUS_ROUNDS").map_or(3000, |it| it.parse().unwrap());
@@ -120,7 +120,7 @@ fn deleted_exports_take_no_space_and_cannot_be_replayed() {
     assert!(pair.remembered() <= 2 * WITHDRAWALS_PER_FLOOR.max(500) && bytes < 50_000);
     assert!(!pair.imports(&restarted, &first_version));
 
-    // As after a wider scope, or for a new member.
+    // Simulate an importer that has seen none of the exports: a new member, or one whose scope was widened.
     let mut unaware = restarted;
     unaware.accepted.members.values_mut().for_each(|it| std::sync::Arc::make_mut(it).exports.clear());
     assert!(pair.imports(&unaware, &pair.at_hub("lasting")), "an old export that lasts is above the floor");
@@ -147,8 +147,9 @@ fn an_instance_that_replaces_another_keeps_its_floor() {
     pair.change(vec![ExportChange::Withdraw(service("deleted"))]);
     pair.churn(500);
 
-    // It has signed its own facts while it waited.
-    let (ca, now_ms) = (pair.west.ca(), 1_000_000);
+    // The successor has signed its own facts while it waited for the cluster's name.
+    let ca = pair.west.ca();
+    let now_ms = 1_000_000;
     let mut successor = SignedExports::load(Path::new("none/exports.json"), "west".parse().unwrap()).unwrap();
     successor.set_gateways(ca, &[], &Default::default(), Vec::new(), now_ms).unwrap();
     successor.adopt_from_hub(ca, &pair.hub);
@@ -177,7 +178,8 @@ fn an_exporter_without_a_floor_fills_no_state_either() {
     assert!(pair.imports(&restarted, &last_version), "a scope may only have hidden it");
 }
 
-/// 0.5.0 kept each deleted export whole, and stopped importing at the 32 MiB that a file may have on Kubernetes.
+/// Tests the upgrade from 0.5.0, which kept each deleted export whole, and stopped importing at the 32 MiB that a file
+/// may have on Kubernetes.
 #[test]
 fn a_state_that_0_5_0_has_filled_shrinks_with_the_first_import() {
     let mut pair = Pair::new(false);

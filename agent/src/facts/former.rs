@@ -11,14 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::imports::AcceptedFacts;
 
-/// The most former members that are remembered.
+/// Maximum number of former members that the agent remembers.
 pub(super) const FORMER_MAX: usize = 256;
 
 /// When the agent has seen each member that it remembers.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Memberships(BTreeMap<ClusterName, Membership>);
 
-/// Times are in Unix milliseconds.
+/// When the agent first saw a member, and since when the member is gone, in Unix milliseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 struct Membership {
     first_seen_ms: u64,
@@ -31,7 +31,8 @@ impl Memberships {
         self.0.is_empty()
     }
 
-    /// Notes who has come and gone, and removes the former members for which there is no room.
+    /// Records which members have appeared and disappeared, and removes the former members beyond [`FORMER_MAX`] from
+    /// `accepted`.
     pub(super) fn follow(&mut self, accepted: &mut AcceptedFacts, now_ms: u64) {
         let memberships = accepted.members.iter().map(|(name, member)| {
             let known = self.0.get(name).copied().unwrap_or(Membership { first_seen_ms: now_ms, gone_since_ms: None });

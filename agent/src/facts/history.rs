@@ -35,7 +35,8 @@ pub(crate) struct History {
     restriction_count: Option<NonZeroU64>,
     /// Clusters about which the hub is behind.
     pub(crate) awaited: BTreeMap<ClusterName, AwaitedCluster>,
-    /// Unlike the other fields, it outlasts a history.
+    /// When the agent has seen each member. Unlike the other fields, this one is kept when the hub starts a new
+    /// history.
     #[serde(default, skip_serializing_if = "Memberships::is_empty")]
     pub(super) memberships: Memberships,
 }
@@ -87,7 +88,8 @@ impl AwaitedCluster {
 }
 
 impl History {
-    /// Whether the agent has not heard from the hub yet. A backup of a cluster has no history.
+    /// Whether the agent has not heard from the hub yet. This also holds after the cluster is restored, because its
+    /// backup contains no history.
     pub(super) fn is_new(&self) -> bool {
         self.id.is_none()
     }
@@ -196,7 +198,7 @@ fn lags(cluster: &ClusterName, member: &AcceptedMember, mirror: &HubMirror) -> B
         add(Kind::Export, &name.to_string(), &|found| lag(fact, found, is_outdated));
     }
 
-    // These were deleted so long ago that only the floor is left of them.
+    // Exports below the floor were deleted so long ago that the agent no longer has their serials.
     let is_below_floor =
         |resource: &Resource| payload::<Export>(resource).is_some_and(|it| it.serial < member.export_floor());
     let forgotten = mirror.exports_of(cluster).filter(|(name, resource)| !is_marker(name) && is_below_floor(resource));

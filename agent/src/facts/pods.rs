@@ -24,19 +24,21 @@ pub(crate) fn key(cluster: &ClusterName, service: &ServiceName, pod: &str) -> St
     format!("{cluster}/{service}/{pod}")
 }
 
-/// The global number of a hostname in an export of a cluster with this range.
+/// Returns the global number of a hostname in an export. `range` is the range of the exporting cluster.
 pub(crate) fn global_number(range: Option<&PodRange>, export: &Export, hostname: &str) -> Option<PodNumber> {
     range?.number_at(*export.global_positions.get(hostname)?)
 }
 
-/// The ranges of these members. A member keeps its known range while the hub states none, as after a restore, and no two
-/// members share one.
+/// Returns the range of each member that has one. A member keeps its known range while the hub reports none, as after a
+/// restore. No two members get the same range.
 pub(super) fn follow_ranges<'a>(
     known: &PodRanges,
     members: impl Iterator<Item = &'a ClusterName>,
     mirror: &HubMirror,
 ) -> PodRanges {
-    let (mut confirmed, mut new, mut remembered) = (Vec::new(), Vec::new(), Vec::new());
+    let mut confirmed = Vec::new();
+    let mut new = Vec::new();
+    let mut remembered = Vec::new();
     for cluster in members {
         let stated = mirror.member(cluster).and_then(|record| PodRange::new(record.pod_range?));
         match (stated, known.get(cluster)) {
@@ -67,7 +69,7 @@ pub(crate) fn assign_numbers(numbers: &PodNumbers, accepted: &AcceptedFacts, ran
 
     let mut numbers = numbers.clone();
     let is_full = numbers.len() + present.len() > MAX_REMEMBERED_PODS;
-    // A number from before a range was known can be that of a global address, which cannot move.
+    // A number that was chosen before a range was known can collide with a global address, which cannot change.
     numbers.retain(|key, number| !global.contains(number) && (!is_full || present.contains_key(key)));
 
     let reserved: BTreeSet<PodRange> = ranges.values().copied().collect_tree();

@@ -15,7 +15,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 /// The outcome of the query for one IP family.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Response {
-    /// At least one address, with the lowest TTL of the records that lead to them.
+    /// The name has at least one address. `ttl` is the lowest TTL of the records that lead to the addresses.
     Addresses { addresses: Vec<IpAddr>, ttl: Duration },
     /// The name does not exist, or has no address of this family.
     NoAddress,
@@ -37,7 +37,8 @@ pub(super) struct NextAnswer {
     pub(super) valid_for: Duration,
 }
 
-/// The answer that follows `known`. A response replaces the addresses of its family, and a failure keeps them.
+/// Computes a host's next answer from the `known` answer and new responses. A response replaces the addresses of its IP
+/// family, and a failure keeps them.
 pub(super) fn next(known: &HostAnswer, responses: Responses) -> NextAnswer {
     let mut answer = HostAnswer::default();
     let mut lowest_ttl: Option<Duration> = None;

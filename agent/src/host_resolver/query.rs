@@ -16,7 +16,7 @@ use mesh::request::{FRESH_ONLY_OPTION, WITHOUT_ENTRIES_OPTION};
 
 use super::answer::{Response, Responses};
 
-/// How long all name servers together have for one query.
+/// Timeout of one query, for all name servers together.
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Queries the A and AAAA records of a host at the same time.
@@ -28,7 +28,8 @@ pub(super) async fn both_families(host: &str) -> Responses {
     };
     let [ipv4, ipv6] = [RecordType::A, RecordType::AAAA].map(|kind| Query::query(name.clone(), kind));
 
-    // Both files are read for every query, because a machine may move to another network while its agent runs.
+    // `/etc/hosts` and `/etc/resolv.conf` are read for every query, because a machine may move to another network while
+    // its agent runs.
     let hosts = Hosts::from_system().unwrap_or_default();
     let listed = [&ipv4, &ipv6].map(|query| hosts.lookup_static_host(query));
     if listed.iter().any(Option::is_some) {

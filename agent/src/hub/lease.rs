@@ -76,7 +76,7 @@ impl LeaseKeeper {
             let renewed = caller.claim_lease(Some(claim)).await;
             self.answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
             match renewed {
-                // The answer is about an earlier checkpoint or id.
+                // Ignore an answer to a claim whose checkpoint or instance ID has changed since.
                 Ok(_) if own.lineage != self.own.borrow().lineage => {}
                 Ok(response) => {
                     backoff.reset();
@@ -107,6 +107,7 @@ impl LeaseKeeper {
         let before = next.standing;
         next.handle_answer(response, Instant::now().into_std());
         let standing = next.standing;
+
         if standing == Standing::Fenced && before != standing {
             let hint = "stop this instance, or run `hubctl cluster handover`";
             tracing::error!(
@@ -121,11 +122,13 @@ impl LeaseKeeper {
         {
             tracing::warn!(why = next.why_unpublished(), "this agent publishes nothing");
         }
+
         let writer = next.may_publish().then(|| client.with_instance(&next.instance.id));
         self.own.send_if_modified(|own| std::mem::replace(own, next) != *own);
         self.writer.send_if_modified(|known| std::mem::replace(known, writer).is_some() != known.is_some());
         let record = self.mirror.borrow().as_ref().and_then(|mirror| mirror.member(&self.cluster));
         self.metrics.renewed(record.map_or(0, |it| it.copies().count()));
+
         let ttl = if response.ttl_ms > 0 { Duration::from_millis(response.ttl_ms) } else { DEFAULT_TTL };
         if response.standing() == api::hub::Standing::Waiting {
             SHORT_INTERVAL.min(ttl / 3)

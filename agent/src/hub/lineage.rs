@@ -33,7 +33,8 @@ pub(super) async fn keep(
             spawn_blocking(move || read_or_reset(&file)).await
         } else if let Some(next) = next.filter(|_| leads) {
             unconfirmed = Some(next);
-            // The store refuses if this agent has merely missed a checkpoint, so only a snapshot can branch.
+            // The store rejects the write if this agent has merely missed a checkpoint, so only a snapshot can branch
+            // the lineage.
             spawn_blocking(move || state::write_or_reload(&file, next).map(Some)).await
         } else {
             tokio::select! {

@@ -54,7 +54,8 @@ pub(super) struct Membership {
     pub(super) metrics: Metrics,
 }
 
-/// What the agent reports about its file, so that an operator knows when an old root or address is no longer needed.
+/// The hub's roots and addresses in the agent's member file. The agent reports them to the hub, so that an operator
+/// knows when an old root or address is no longer needed.
 #[derive(Clone, PartialEq, Eq)]
 struct InFile {
     /// The hashes of the roots.

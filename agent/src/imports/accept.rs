@@ -58,7 +58,7 @@ pub fn accept(accepted: &mut AcceptedFacts, policy: &AcceptancePolicy, resource:
     done.map_err(refuse)
 }
 
-/// Withdraws a fact. It is out of force, but its serial is remembered.
+/// Withdraws a fact. The fact is no longer in effect, but its serial is remembered.
 pub fn withdraw(accepted: &mut AcceptedFacts, key: &Key) {
     let Some((kind, key)) = fact_key(Some(key)) else { return };
     let member = key.cluster.parse().ok().and_then(|cluster: ClusterName| accepted.members.get_mut(&cluster));
@@ -217,14 +217,16 @@ fn accept_export(
     if member.exports.get(&name).is_some_and(|current| current.present && current.signed.payload == signed.payload) {
         return Ok(());
     }
+
     verify_signed(&signed_parts(&signed), &member.trust).map_err(Reason::Signature)?;
     let value = Export::decode(signed.payload.as_slice()).map_err(|error| malformed(&error))?;
     if value.cluster != cluster.as_str() || value.namespace != name.namespace().as_str() || value.name != name.name() {
         return Err(Reason::KeyMismatch);
     }
     check_export(&value)?;
+
     match member.exports.get(&name) {
-        // The hub may only have hidden it.
+        // A withdrawn export may return with the same serial, because the hub may only have hidden it.
         Some(known) if !known.present && known.value.serial == value.serial => {}
         Some(known) => check_serial(value.serial, known.value.serial)?,
         None => {}
@@ -232,6 +234,7 @@ fn accept_export(
     if value.serial < member.export_floor() {
         return Err(Reason::Replayed { serial: value.serial, seen: member.export_floor() });
     }
+
     if value.routes.iter().any(|route| !route.hash_key.is_empty() && ExportedRoute::from(route).hash_key.is_none()) {
         tracing::warn!(
             %cluster,

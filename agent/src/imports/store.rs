@@ -31,7 +31,7 @@ struct StoredMember {
     gateways: Option<StoredFact>,
     #[serde(default)]
     exports: BTreeMap<ServiceName, StoredFact>,
-    /// The serials of withdrawn exports. Up to 0.5.0, those were among `exports`.
+    /// The serials of withdrawn exports. Versions up to 0.5.0 stored withdrawn exports in `exports`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     withdrawn: BTreeMap<ServiceName, u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,7 +1,8 @@
 //! What an importer remembers of withdrawn exports, so that the hub cannot replay their earlier versions. Pure.
 //!
-//! **Guarantee:** no export is accepted with a serial below the one that was last accepted under its name. That takes no space
-//! for a name once its exporter has signed a floor above it, and at most [`WITHDRAWN_MAX`] serials before that.
+//! **Guarantee:** no export is accepted with a serial below the one that was last accepted under its name. An exporter
+//! can sign a *floor*: a serial below which it has no export. A withdrawn export below the floor takes no space. Of the
+//! other withdrawn exports, the importer keeps at most [`WITHDRAWN_MAX`] serials.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -10,23 +11,24 @@ use api::trust::{Export, Signed};
 
 use super::{AcceptedFact, AcceptedFacts, AcceptedMember};
 
-/// The most withdrawn exports of all members together. Only exporters that sign no floor, or hidden ones, leave that many.
+/// Maximum number of withdrawn exports that are remembered, for all members together. Only exporters that sign no
+/// floor, or that the hub hides, leave that many.
 pub(crate) const WITHDRAWN_MAX: usize = 4096;
 
 impl AcceptedFact<Export> {
-    /// A withdrawn export. Its serial is all that is left of it.
+    /// Creates the record of a withdrawn export, which keeps only the serial.
     pub(super) fn withdrawn(serial: u64) -> Self {
         Self { signed: Signed::default(), value: Export { serial, ..Export::default() }, present: false }
     }
 }
 
 impl AcceptedMember {
-    /// The serial below which the member has no export, as it has signed.
+    /// Returns the member's signed export floor: the serial below which it has no export. 0 if it has signed none.
     pub(crate) fn export_floor(&self) -> u64 {
         self.gateways.as_ref().map_or(0, |it| it.value.export_floor)
     }
 
-    /// The serials of its withdrawn exports, the newest first.
+    /// Returns the serials of the member's withdrawn exports, the newest first.
     fn withdrawn_serials(&self) -> Vec<u64> {
         let mut serials = Vec::from_iter(self.exports.values().filter(|it| !it.present).map(|it| it.value.serial));
         serials.sort_unstable_by_key(|it| Reverse(*it));
@@ -34,7 +36,8 @@ impl AcceptedMember {
     }
 }
 
-/// Forgets the withdrawn exports that a floor covers, and beyond [`WITHDRAWN_MAX`] the oldest of the members that have most.
+/// Forgets the withdrawn exports that are below their member's floor. If more than [`WITHDRAWN_MAX`] remain, the
+/// members that have the most also lose their oldest ones.
 pub(crate) fn forget(accepted: &mut AcceptedFacts) {
     let uncovered =
         |member: &AcceptedMember| member.withdrawn_serials().partition_point(|it| *it >= member.export_floor());
@@ -48,7 +51,8 @@ pub(crate) fn forget(accepted: &mut AcceptedFacts) {
     }
 }
 
-/// The greatest limit for each count with which their sum is within a total.
+/// Returns the highest cap on each of the `counts` that keeps their sum within `total`, or `usize::MAX` if they need no
+/// cap.
 fn fair_share(mut counts: Vec<usize>, mut total: usize) -> usize {
     counts.sort_unstable();
     for (index, count) in counts.iter().enumerate() {

@@ -31,14 +31,15 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), Duration::from
 /// The shortest lifetime that Kubernetes gives to a token, in seconds.
 const SERVICE_ACCOUNT_TOKEN_TTL: i64 = 600;
 
-/// How the cluster joins, JSON.
+/// The content of the JSON file that says how the cluster joins.
 enum JoinFile {
-    /// With a credential for sites, which names the hub.
+    /// A site credential, which also says where the hub is.
     Credential(OperatorCredential),
     Hub(HubValues),
 }
 
-/// The values of the line that `hubctl token create` printed. A cluster that the hub lists has no token.
+/// The values in the command that `hubctl token create` printed. A cluster that the hub lists needs no token, because
+/// it joins with its service account.
 #[derive(Deserialize)]
 struct HubValues {
     /// `host:port` of the hub's join listeners.
@@ -52,7 +53,7 @@ struct HubValues {
     trust_domain: Option<TrustDomain>,
 }
 
-/// What shows the cluster's right to join.
+/// How the cluster proves its right to join.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Method {
     Token,
@@ -146,7 +147,8 @@ impl Joiner {
             }
         };
 
-        // Nobody trusts it, and it would be used in place of the operator's own CA.
+        // Remove the CA that this attempt created: no member trusts it, and it would be used in place of the operator's
+        // own CA.
         if created && outcome.as_ref().is_err_and(JoinError::has_changed_nothing) {
             self.secrets.remove_ca().await?;
         }
@@ -170,7 +172,8 @@ impl Joiner {
         })
     }
 
-    /// A token of this agent's service account. The API server itself does not accept it, because of its audience.
+    /// Requests a token for this agent's service account. The API server itself does not accept the token, because of
+    /// its audience.
     async fn service_account_token(&self, audience: String) -> Result<String, AttemptError> {
         let request = json!({
             "apiVersion": "authentication.k8s.io/v1",
@@ -185,7 +188,8 @@ impl Joiner {
         Ok(created.map_err(AttemptError::ServiceAccount)?.status.and_then(|it| it.token).unwrap_or_default())
     }
 
-    /// A member no longer needs the credential, which could admit other sites.
+    /// Deletes the Secret with the site credential. A member no longer needs the credential, which could admit other
+    /// sites.
     async fn delete_credential(&self) {
         let secrets = Api::<Secret>::namespaced(self.client.clone(), SYSTEM_NAMESPACE);
 

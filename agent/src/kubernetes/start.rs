@@ -77,7 +77,7 @@ pub(crate) struct Cluster {
     replica: AgentReplica,
     revoked: watch::Receiver<RevocationList>,
     objects: watch::Sender<Arc<Objects>>,
-    /// See [`Newest`].
+    /// Makes the source publish its objects soon. See [`Newest`].
     hurry: Arc<Notify>,
 }
 
@@ -127,6 +127,7 @@ impl Cluster {
             secrets,
             client: client.clone(),
         };
+
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
         replica.health.send_modify(|health| health.phase = Phase::Starting(Instant::now()));
         let defaults = Defaults::load(&config.data_dir).map_err(|error| ClusterError::State(error.into()))?;

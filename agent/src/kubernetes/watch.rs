@@ -55,13 +55,13 @@ const PENDING_CHANGES: usize = 256;
 /// How often the metric of the age is renewed while the contact is lost.
 const AGE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What makes the source publish, besides its watches.
+/// The signals that make the source publish its objects, in addition to the events of its watches.
 pub(crate) struct Signals {
-    /// Tells of a failure that watches do not notice.
+    /// Since when the API server has been unreachable, if it is. This reports a failure that watches do not notice.
     pub(crate) away_since: watch::Receiver<Option<SystemTime>>,
     /// The stored versions of objects that are rejected.
     pub(crate) last_valid: watch::Receiver<Arc<LastValid>>,
-    /// See [`Newest`].
+    /// Makes the source publish its objects soon. See [`Newest`].
     pub(crate) hurry: Arc<Notify>,
 }
 
@@ -81,6 +81,7 @@ pub(crate) async fn run(
     let mut pace = Pace::default();
     let mut age = tokio::time::interval(AGE_INTERVAL);
     tasks.reconcile(&source.wanted(&observed));
+
     loop {
         tokio::select! {
             Some((task, change)) = changes.recv() => {
@@ -114,12 +115,14 @@ pub(crate) async fn run(
                 let record = Arc::clone(&last_valid.borrow());
                 observed.restore(|key, uid| record.find(key, uid));
                 source.update(&mut observed);
+
                 let wanted = source.wanted(&observed);
                 for watch in tasks.reconcile(&wanted) {
                     observed.remove(&watch);
                     pace.handle_change(Instant::now());
                 }
                 source.check_complete(&observed, &wanted);
+
                 let away = *away_since.borrow();
                 let watched = objects::objects(&observed, &objects.borrow().gateways);
                 let next = Objects {

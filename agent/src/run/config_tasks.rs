@@ -70,7 +70,8 @@ fn start_host_resolver(wiring: &Wiring<'_>) -> watch::Receiver<Arc<HostAnswers>>
     answers
 }
 
-/// Waits for the first answers, so that the gateways do not lose the addresses of exported hosts when an agent restarts.
+/// Waits for the first DNS answers for exported hosts, so that the gateways do not lose their addresses when an agent
+/// restarts.
 pub(super) async fn await_host_answers(mut local: watch::Receiver<Arc<LocalCluster>>) {
     let is_answered =
         |local: &Arc<LocalCluster>| local.exported_hosts.values().all(|it| it.status != HostStatus::Pending);

@@ -22,6 +22,7 @@ pub(super) fn start(
     let Wiring { config, receivers, authority, metrics, leadership, stop, .. } = wiring;
     let (answers_tx, answers) = watch::channel(false);
     let (client, mirror) = (senders.client.subscribe(), senders.mirror.subscribe());
+
     let importer = Importer {
         own: config.cluster.clone(),
         own_trust_domain: authority.borrow().ca.trust_domain().clone(),
@@ -35,6 +36,7 @@ pub(super) fn start(
         leadership: leadership.clone(),
     };
     telemetry::spawn(importer.run(stop.clone()));
+
     let exporter = Exporter {
         cluster: config.cluster.clone(),
         authority: authority.clone(),
@@ -51,7 +53,9 @@ pub(super) fn start(
         leadership: leadership.clone(),
     };
     telemetry::spawn(exporter.run(stop.clone()));
-    let (signed_exports, facts) = (receivers.signed_exports.clone(), receivers.facts.clone());
+
+    let signed_exports = receivers.signed_exports.clone();
+    let facts = receivers.facts.clone();
     let lease = LeaseKeeper {
         cluster: config.cluster.clone(),
         cadence: if config.connectivity.outbound_only { Cadence::Sparing } else { Cadence::Normal },
@@ -74,6 +78,7 @@ pub(super) fn start(
         },
         metrics: metrics.clone(),
     };
+
     let connector = HubConnector {
         data_dir: config.data_dir.clone(),
         configured_addresses: config.hub_addresses.clone(),
@@ -86,5 +91,6 @@ pub(super) fn start(
         shutdown: stop.clone(),
     };
     telemetry::spawn(connector.run());
+
     answers
 }

@@ -91,6 +91,7 @@ pub(super) fn write_key(text: &mut String, key: &EdgeKey) {
         unconnected,
         version,
     } = key;
+
     let observer = match observer {
         Observer::Client => "c",
         Observer::Server => "s",
@@ -110,6 +111,7 @@ pub(super) fn write_key(text: &mut String, key: &EdgeKey) {
         unconnected,
         version,
     ];
+
     text.clear();
     for field in ends.chain(others) {
         if field.len() <= TEXT_MAX && field.bytes().all(|byte| byte.is_ascii_graphic()) {

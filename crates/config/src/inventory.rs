@@ -66,7 +66,8 @@ pub struct Pod {
     pub host_network: bool,
     /// Unix seconds of its creation; 0 if unknown.
     pub created_at: i64,
-    /// Whether it is being deleted. It may then have given up its addresses. Only Kubernetes tells.
+    /// Whether the pod is being deleted, in which case it may have given up its addresses. This is known only on
+    /// Kubernetes.
     pub is_terminating: bool,
     /// Whether it has a proxy of the mesh: a sidecar, or an ingress or egress gateway.
     pub meshed: bool,

@@ -200,7 +200,7 @@ impl Client {
         self.unmeshed_identities.clone()
     }
 
-    /// Starts to look up the pods of unmeshed clients; only gateways get answers.
+    /// Starts the task that looks up the pods of unmeshed clients, and returns its handle. Only gateways get answers.
     pub fn client_pods(&self) -> ClientPods {
         let channel = self.channel.clone();
         ClientPods::start(move |addresses| client_pods::call_agent(channel.borrow().clone(), addresses))

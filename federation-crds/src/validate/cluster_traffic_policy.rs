@@ -14,7 +14,8 @@ use crate::parsed::{Parsed, Syntax};
 /// Policies with more tiers would be too hard to understand.
 const TIERS_MAX: usize = 16;
 
-/// Every proxy of the cluster gets all host names.
+/// Maximum number of `hostNames` in a policy. The list is limited because every proxy of the cluster gets all host
+/// names.
 const HOST_NAMES_MAX: usize = 256;
 
 const RETURN_MAX: Duration = Duration::from_secs(3600);

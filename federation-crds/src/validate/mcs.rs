@@ -25,6 +25,7 @@ pub(super) fn check_export(export: &ServiceExport, errors: &mut FieldErrors) {
             }
         }
     }
+
     if let Some(value) = export.metadata.annotations.as_ref().and_then(|all| all.get(EXPORT_ROUTING_ANNOTATION)) {
         let path = format!("metadata.annotations[{EXPORT_ROUTING_ANNOTATION:?}]");
         errors.check(path, rules::one_of(value, &["true", "false"]));
@@ -33,8 +34,10 @@ pub(super) fn check_export(export: &ServiceExport, errors: &mut FieldErrors) {
         let path = format!("metadata.annotations[{POD_ADDRESSES_ANNOTATION:?}]");
         errors.check(path, rules::one_of(value, &["global", "local"]));
     }
+
     check_unmeshed(export, errors);
     check_external(export, errors);
+
     if let Some(spec) = &export.spec.spec {
         check_labels(&spec.exported_labels, "spec.exportedLabels", errors);
         check_annotation_keys(&spec.exported_annotations, "spec.exportedAnnotations", errors);

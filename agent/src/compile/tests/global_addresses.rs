@@ -1,4 +1,4 @@
-//! Global pod addresses, at home and in an importer.
+//! Tests of global pod addresses, in the pod's own cluster and in an importing cluster.
 
 use mesh::model::{PodNumber, PodRange};
 

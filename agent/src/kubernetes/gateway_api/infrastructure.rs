@@ -29,7 +29,7 @@ const HASH: &str = "gateway.isthmus.dev/hash";
 const DRAIN_SECONDS: u32 = 20;
 /// What the grace period has beyond the drain time, for the `preStop` hook and the exit.
 const GRACE_MARGIN_SECONDS: u32 = 15;
-/// The shortest `preStop` hook, for kube-proxy.
+/// Minimum duration of the `preStop` hook, in seconds, which gives kube-proxy time to stop using the pod.
 const PRE_STOP_SECONDS: u16 = 5;
 
 /// What the objects of all Gateways have in common.
@@ -71,6 +71,7 @@ impl Infrastructure {
         ];
         objects.extend(optional.into_iter().filter(|(part, _)| parameters::has_patch(patches, *part)));
         parameters::apply(patches, &mut objects)?;
+
         let registration = registration_seconds(&objects)?;
         for (part, object) in &mut objects {
             check_types(*part, object).map_err(|error| format!("{part:?}: {error}; hint: correct the patch"))?;
@@ -85,6 +86,7 @@ impl Infrastructure {
             }
             object["metadata"]["annotations"][HASH] = digest(&object.to_string()).into();
         }
+
         Ok(Self { name, objects, ignored })
     }
 
@@ -221,7 +223,8 @@ fn registration_seconds(objects: &[(Part, Value)]) -> Result<u16, String> {
     service.map_or(Ok(0), |service| injection::registration_seconds(&service))
 }
 
-/// An old pod stays until the load balancer uses the new one, and then serves until the load balancer has stopped using it.
+/// Slows a Deployment's rollouts down to the load balancer's `registration` time, in seconds. An old pod stays until
+/// the load balancer uses the new pod, and then serves until the load balancer has stopped using the old pod.
 fn wait_for_load_balancer(deployment: &mut Value, registration: u16) {
     if registration == 0 {
         return;
@@ -246,7 +249,8 @@ fn service(gateway: &ApiGateway, status: &GatewayStatus, metadata: &Value) -> Va
         json!({"name": format!("{protocol}-{number}"), "port": number, "targetPort": number, "protocol": transport})
     };
     let mut ports: Vec<_> = status.ports.iter().map(port).collect();
-    // No listener can have this number. Some clouds reject a load balancer with both TCP and UDP, so UDP alone stays alone.
+    // No listener can use the status port. A Service with only UDP ports does not get it, because some clouds reject a
+    // load balancer with both TCP and UDP.
     if status.ports.keys().any(|it| !it.is_udp) {
         ports.push(json!({"name": "status-port", "port": STATUS_PORT, "targetPort": STATUS_PORT, "protocol": "TCP"}));
     }

@@ -65,15 +65,18 @@ fn of_service(inputs: &Inputs<'_>, service: &ClustersetService) -> Vec<(PartKey,
     if !inputs.observed.takes_objects(&key.namespace) || known.is_some_and(|object| !is_ours(object)) {
         return Vec::new();
     }
+
     let derived = PartKey::new(Part::Service, &key.namespace, &derived_name(&service.service.name));
     let ips = inputs.observed.get(&derived).filter(|_| !service.merged.headless).map(cluster_ips).unwrap_or_default();
     let ips: Vec<String> = ips.iter().map(ToString::to_string).collect();
     let mut objects = vec![(key.clone(), import(inputs, service, &ips))];
+
     // One that is being deleted takes its derived objects away; they come back with its successor.
     let uid = known.filter(|object| !is_terminating(object)).and_then(|object| object["metadata"]["uid"].as_str());
     let (Some(known), Some(uid)) = (known, uid) else { return objects };
     let status = PartKey { part: Part::ImportStatus, ..key.clone() };
     objects.push((status, import_status(inputs, service, known, &ips)));
+
     let owner = OwnerReference {
         api_version: inputs.import_version.to_owned(),
         kind: "ServiceImport".to_owned(),
@@ -88,6 +91,7 @@ fn of_service(inputs: &Inputs<'_>, service: &ClustersetService) -> Vec<(PartKey,
         owner_references: Some(vec![owner.clone()]),
         ..ObjectMeta::default()
     };
+
     let slices = match service.merged.headless {
         true => headless_slices(service, &metadata(&derived.name)),
         false => slices(inputs.cluster, &inputs.clusterset.gateways, service, &ips, &metadata(&derived.name)),
@@ -97,6 +101,7 @@ fn of_service(inputs: &Inputs<'_>, service: &ClustersetService) -> Vec<(PartKey,
         let name = slice.metadata.name.clone().unwrap_or_default();
         objects.push((PartKey::new(Part::EndpointSlice, &key.namespace, &name), value(&slice)));
     }
+
     // Clients of a headless service dial its pods.
     if service.merged.headless {
         return objects;

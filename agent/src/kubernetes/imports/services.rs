@@ -88,25 +88,30 @@ impl ClustersetSources {
                 names.iter().filter_map(|it| snapshot.shared_services.get(&it.to_string())).collect()
             }
         };
+
         let gateways = snapshot.of_kind(Kind::LocalGateway).filter_map(|(_, entry)| {
             let gateway = api::discovery::LocalGateway::decode(entry.bytes.as_slice()).ok()?;
             Some(LocalGateway::try_from(&gateway).ok()?.hbone_address.ip())
         });
+
         let services = names.into_iter().filter_map(|name| {
             let entry = snapshot.get(Kind::Service, name)?;
             let service = api::discovery::Service::decode(entry.bytes.as_slice()).ok()?;
             let service = Service::try_from(&service).ok()?;
+
             let of = |cluster: &ClusterName| accepted.members.get(cluster)?.exports.get(&service.name);
             let imported = service.imports.keys().filter_map(of).map(|fact| &fact.value);
             let exported = service.export.as_ref().and_then(|_| own_exports.export(&service.name));
             let exports = imported.chain(exported).filter_map(|export| ClusterExport::try_from(export).ok());
             let exports: Vec<ClusterExport> = exports.collect();
             let clusters = exports.iter().map(|export| export.cluster.clone()).collect_tree();
+
             let host = |is_needed: bool| is_needed.then(|| host_entry(snapshot, name)).flatten();
             let pods = host(service.headless).map(|host| host.pods).unwrap_or_default();
             let local_ports = host(service.global).and_then(|host| Some(host.local?.ports)).unwrap_or_default();
             Some(ClustersetService { merged: merge_exports(&exports)?, clusters, service, pods, local_ports })
         });
+
         Clusterset { services: services.collect(), gateways: gateways.collect_tree() }
     }
 }

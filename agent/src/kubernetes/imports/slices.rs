@@ -1,7 +1,8 @@
 //! The EndpointSlices of a derived Service: where kube-proxy sends the connections of pods without a sidecar.
 //!
-//! As `mesh::model::virtual_ports` has it for other grounds: a port leads to the gateways, where policy allows unmeshed
-//! clients, else to the ready pods of this cluster. A global Service without a ready pod gets slices of gateways too. The slices of a headless service list its pods, for other software.
+//! A port leads to the gateways if policy allows unmeshed clients, and otherwise to the ready pods of this cluster.
+//! `mesh::model::virtual_ports` applies the same rule in other network modes. A global Service without a ready pod also
+//! gets slices that lead to the gateways. The slices of a headless service list its pods, for other software.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -20,7 +21,8 @@ const KUBERNETES_SERVICE_NAME: &str = federation_crds::SERVICE_NAME_LABEL;
 const SLICE_MANAGED_BY: &str = "endpointslice.kubernetes.io/managed-by";
 /// The label that tells kube-proxy to skip a slice.
 const HEADLESS: &str = "service.kubernetes.io/headless";
-/// Takes the place of a cluster in the names of failover slices. No cluster has a dot in its name.
+/// The text that replaces the cluster name in the names of failover slices. No cluster has a dot in its name, so the
+/// names cannot collide.
 const FAILOVER: &str = "global.failover";
 /// Endpoints of one slice (a limit of the API).
 const MAX_ENDPOINTS: usize = 1000;
@@ -74,6 +76,7 @@ pub(crate) fn slices(
     if !local.is_empty() {
         backends.entry(own).or_default().extend(local);
     }
+
     let v6_only = !ips.is_empty() && ips.iter().all(|ip| ip.contains(':'));
     let slices = backends.into_iter().flat_map(|(cluster, backends)| {
         let mut slices = of_source(cluster.as_str(), &backends, metadata);
@@ -134,6 +137,7 @@ pub(crate) fn headless_slices(service: &ClustersetService, metadata: &ObjectMeta
             slices.push(slice(metadata, cluster.as_str(), (Family::IPv4, 0), Vec::new(), Vec::new()));
         }
     }
+
     for labels in slices.iter_mut().filter_map(|slice| slice.metadata.labels.as_mut()) {
         labels.remove(KUBERNETES_SERVICE_NAME);
         labels.insert(HEADLESS.to_owned(), String::new());
@@ -173,7 +177,7 @@ impl Family {
     }
 }
 
-/// The slices of a cluster, or of [`FAILOVER`].
+/// Builds the slices for the backends of one `source`, which is a cluster name or [`FAILOVER`].
 fn of_source(source: &str, backends: &[Backends], metadata: &ObjectMeta) -> Vec<EndpointSlice> {
     let mut slices = Vec::new();
     for family in [Family::IPv4, Family::IPv6] {

@@ -38,7 +38,8 @@ impl InForce {
         injection::Options { merge_metrics: config.merge_metrics, drain: config.drain, ..installed.clone() }
     }
 
-    /// What analysis would say about an object if it were applied to an inventory, which may be newer than this one.
+    /// Returns the findings that `candidate` would have if it were applied to `newest`, which may be newer than the
+    /// inventory in effect.
     pub(crate) fn findings_of(&self, candidate: &Manifest, newest: &SharedInventory) -> Vec<Finding> {
         self.analyzed().map(|it| it.of_candidate(candidate, &self.inventory, newest)).unwrap_or_default()
     }

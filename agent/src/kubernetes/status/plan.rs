@@ -107,6 +107,7 @@ pub(crate) fn plan(
 ) -> Vec<StatusChange> {
     let exports = LazyCell::new(|| inputs.signed_exports.exports());
     let losses = Losses::new(&inputs.in_force.inventory, inputs.local);
+
     let change = |key: ManifestKey| {
         // The rejected generation is unknown, and an earlier generation may be in effect.
         let manifest = match inputs.refused.contains_key(&key) {
@@ -116,6 +117,7 @@ pub(crate) fn plan(
         let generation = manifest.and_then(|manifest| manifest.metadata().generation);
         let previous = known.get(&key).map_or(&[][..], Vec::as_slice);
         let awaits_analysis = manifest.is_some_and(|manifest| !inputs.analysis.covers(manifest));
+
         let states = match (inputs.refused.get(&key), key.kind.descriptor().status) {
             (Some(why), StatusShape::Export) => vec![ConditionState::new("Valid", false, "Invalid", why)],
             (Some(why), _) => vec![ConditionState::new("Programmed", false, "Invalid", why)],
@@ -136,15 +138,18 @@ pub(crate) fn plan(
                 [programmed].into_iter().chain(found).collect()
             }
         };
+
         let mut conditions = dated(&states, previous, generation, now);
         keep_revision(&mut conditions, previous);
         // The earlier condition stays, and its `observedGeneration` shows which content it is about.
         conditions.extend(previous.iter().filter(|known| awaits_analysis && known.type_ == "Findings").cloned());
+
         let has = |conditions: &[Condition], kind: &str| conditions.iter().any(|it| it.type_ == kind);
         let has_lost_one = [RESOLVED, GLOBAL_ADDRESSES].iter().any(|it| has(previous, it) && !has(&conditions, it));
         let is_new = has_lost_one || conditions.iter().any(|it| !previous.contains(it));
         is_new.then(|| StatusChange { events: events(previous, &conditions), key, generation, conditions })
     };
+
     keys.into_iter().filter(|key| key.kind.descriptor().is_configuration()).filter_map(change).collect()
 }
 

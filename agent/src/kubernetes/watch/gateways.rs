@@ -37,7 +37,8 @@ pub(super) struct GatewayPod {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// It takes flows. Its pod may not be ready before other clusters reach it, and they dial only what is announced.
+    /// The gateway accepts flows, even if its pod is not ready yet. The pod's readiness may wait until other clusters
+    /// reach the gateway, and they dial only announced gateways.
     Ready,
     /// It starts, or it started again.
     NotReady,

@@ -7,7 +7,8 @@ use tokio::sync::{Notify, watch};
 
 use super::Objects;
 
-/// A handle to the source for a reader that somebody waits for.
+/// A handle that reads the source's newest objects, for a reader that a client is waiting for, such as the validating
+/// webhook.
 #[derive(Debug, Clone)]
 pub(crate) struct Newest {
     pub(crate) objects: watch::Receiver<Arc<Objects>>,
@@ -16,7 +17,8 @@ pub(crate) struct Newest {
 }
 
 impl Newest {
-    /// An inventory with every change that the source had taken over before this call. `None` until it is complete.
+    /// Returns an inventory with every change that the source had processed before this call. `None` until the
+    /// inventory is complete.
     pub(crate) async fn inventory(&self) -> Option<Arc<SharedInventory>> {
         let mut objects = self.objects.clone();
         objects.mark_unchanged();

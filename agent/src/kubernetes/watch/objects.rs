@@ -36,7 +36,7 @@ pub(crate) struct Objects {
     pub(crate) gateway_api_releases: BTreeSet<Option<String>>,
     /// When the agent lost the ability to watch some or all objects. The last known state stays in effect.
     pub(crate) lost_since: Option<SystemTime>,
-    /// Whether that loss includes the pods.
+    /// Whether the agent has lost the ability to watch pods, so that the known pods may be out of date.
     pub(crate) are_pods_stale: bool,
 }
 

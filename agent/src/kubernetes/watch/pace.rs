@@ -8,7 +8,7 @@ use tokio::time::Instant;
 const SETTLE: Duration = Duration::from_millis(40);
 /// The least time between two updates: a rollout changes EndpointSlices many times a second.
 const INTERVAL: Duration = Duration::from_millis(250);
-/// The time for which an urgent change waits for others.
+/// How long an urgent change waits, so that it is published together with the changes that follow it.
 const URGENT_SETTLE: Duration = Duration::from_millis(10);
 
 /// Whether something waits to be handed on, and until when.
@@ -25,8 +25,8 @@ impl Pace {
         self.due.get_or_insert((now + SETTLE).max(earliest));
     }
 
-    /// Records a change that somebody waits for, such as a change of a route, which is cheap to compile. What else is
-    /// waiting goes with it, because the change may depend on it.
+    /// Records a change that a user is waiting for, such as a change of a route, which is cheap to compile. All other
+    /// pending changes are published with it, because it may depend on them.
     pub(super) fn handle_urgent_change(&mut self, now: Instant) {
         self.due = self.due.into_iter().chain([now + URGENT_SETTLE]).min();
     }

@@ -20,8 +20,9 @@ use crate::kubernetes::watch::Newest;
 
 /// How long an answer waits for findings. An object such as MeshConfig concerns the whole cluster.
 const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long after a review the watches may still report an object that was stored before it. A watch cannot tell that it
-/// has caught up, and the object's own review may have gone to another agent, or to none.
+/// How long a review waits for the watches to report objects that were stored before it began. The delay is fixed
+/// because a watch cannot tell that it has caught up, and such an object's own review may have gone to another agent,
+/// or to none.
 const WATCH_DELAY: Duration = Duration::from_millis(100);
 /// Findings that one answer names. The API server cuts warnings beyond 4 KiB.
 const MAX_WARNINGS: usize = 10;
@@ -68,8 +69,9 @@ impl Validator {
         }
     }
 
-    /// The configuration in effect lacks what the same `kubectl apply` has just created, so findings are checked again
-    /// against the newest objects. An object without findings does not wait for that.
+    /// Analyzes an object, and checks any findings again against the newest objects. The second check is needed because
+    /// the configuration in effect lacks what the same `kubectl apply` has just created. An object without findings
+    /// does not wait for it.
     async fn confirmed_findings(
         &self,
         manifest: Arc<Manifest>,

@@ -55,10 +55,12 @@ impl Analyzer {
         all
     }
 
-    /// The findings that an object would have if it were applied to `newest`. The input was built from `analyzed`.
+    /// Returns the findings that `candidate` would have if it were applied to `newest`. `analyzed` is the inventory
+    /// from which the analyzer's input was built.
     ///
-    /// Two kinds are left out, because they do not show a mistake at that moment. An agent reads a Secret only once an
-    /// object names it, and the pods of a Deployment in the same file start later.
+    /// Findings about Secrets and about missing pods are left out, because they do not show a mistake at that moment.
+    /// An agent reads a Secret only once an object refers to it, and the pods of a Deployment in the same file start
+    /// later.
     pub fn of_candidate(
         mut self,
         candidate: &Manifest,
@@ -69,6 +71,7 @@ impl Analyzer {
         with.manifests.set(&candidate.key(), Some(candidate));
         let local = Arc::new(local::update(&self.input.local, analyzed, &with, &self.input.mesh.trust_domain));
         self.update(SharedInput { manifests: with.manifests, local, ..self.input.clone() });
+
         let secrets = credentials(candidate);
         let own = self.configured().findings.of(crate::reference_of(candidate.key()));
         let is_about_secret = |finding: &Finding| secrets.iter().any(|secret| secret.path == finding.path);

@@ -10,7 +10,7 @@ use super::findings::Findings;
 use crate::LocalService;
 use crate::finding::codes;
 
-/// The labels that tell groups apart, unless the agent is configured with others.
+/// The labels that divide an export's endpoints into groups, unless the agent is configured with others.
 const GROUP_LABELS: [&str; 2] = ["app", "version"];
 
 /// What is wrong, and what to do about it.
@@ -19,7 +19,8 @@ struct Problem {
     hint: &'static str,
 }
 
-/// `subsets` are the labels of the subsets that the export carries.
+/// Reports the limits that an export exceeds, and a request for global addresses that has no effect. `subsets` are the
+/// labels of the subsets that the export carries.
 pub(super) fn check(export: &ObjectRef, service: &LocalService, subsets: &[Labels], found: &mut Findings) {
     let name = &format!("{}/{}", export.namespace, export.name);
     let problems = [of_ports(name, service), of_pods(name, service), of_groups(name, service, subsets)];
@@ -69,7 +70,7 @@ fn of_groups(name: &str, service: &LocalService, subsets: &[Labels]) -> Option<P
     Some(Problem { message: format!("{name} has {limit}, so other clusters {effect}"), hint })
 }
 
-/// What an export says of an endpoint, apart from its locality.
+/// Returns the key by which an export groups an endpoint, without the locality.
 fn group_of<'a>(endpoint: &'a Endpoint, selecting: &BTreeSet<&String>) -> impl Ord + use<'a> {
     let label = |key: &str| endpoint.labels.get(key);
     let configured = GROUP_LABELS.map(|key| label(key).or_else(|| label(canonical_labels::recommended_for(key)?)));

@@ -22,7 +22,7 @@ const HINT: &str = "allow these callers from every cluster, with a principal suc
 pub(super) struct SharedServices {
     cluster: ClusterName,
     pub(super) access: ClusterAccess,
-    /// For each Service whose calls can leave the cluster: the clusters that they can go to.
+    /// The clusters that calls can go to, for each Service whose calls can leave this cluster.
     destinations: BTreeMap<ServiceName, Vec<ClusterName>>,
 }
 
@@ -52,7 +52,7 @@ impl SharedServices {
         Self { cluster: input.mesh.cluster.clone(), access, destinations }
     }
 
-    /// Reports the policies of this cluster that deny callers whom their own cluster, `home`, allows.
+    /// Reports the policies of this cluster that deny callers from the cluster `home`, although `home` allows them.
     pub(super) fn report_denied_calls(&self, home: &Self, found: &mut Findings) {
         for (service, _) in home.destinations.iter().filter(|(_, clusters)| clusters.contains(&self.cluster)) {
             let service = &service.to_string();

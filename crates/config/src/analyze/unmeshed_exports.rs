@@ -20,7 +20,8 @@ pub(super) fn check(store: &Store, name: &ServiceName, found: &mut Findings) {
     found.add(object("ServiceExport", name), codes::EXPORT_NOT_CALLABLE, "", message, hint);
 }
 
-/// Reports the annotation for hosts on the export of a Service that has pods.
+/// Reports `isthmus.dev/external: allow` on the export of a Service that is not of type ExternalName, where it has no
+/// effect.
 fn check_external_annotation(store: &Store, name: &ServiceName, found: &mut Findings) {
     let key = crate::object::key(Kind::ServiceExport, name.namespace().as_str(), name.name());
     let Some(Manifest::ServiceExport(export)) = store.object(&key) else { return };

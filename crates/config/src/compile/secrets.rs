@@ -105,7 +105,7 @@ pub(crate) fn material(key: &str, secret: &Secret) -> mesh::model::Secret {
     let first = |names: [&str; 2]| names.into_iter().find_map(|name| value(secret, name)).unwrap_or_default();
     let ca = without_keys(first(["ca.crt", "cacert"]));
 
-    // Proxies before 0.6.0 read revocation lists only from there.
+    // Copy the revocation lists in `ca` to `crl`, because proxies before 0.6.0 read them only from `crl`.
     let mut crl = first(["ca.crl", "crl"]);
     for list in pem_blocks::revocation_lists(&ca).unwrap_or_default() {
         crl.extend(format!("\n{}", list.to_pem()).into_bytes());
@@ -120,7 +120,8 @@ pub(crate) fn material(key: &str, secret: &Secret) -> mesh::model::Secret {
     }
 }
 
-/// A file of roots without the CA's private key, which proxies must not get. An invalid file stays as it is, for its finding.
+/// Removes the CA's private key from a file of root certificates, because proxies must not get it. An invalid file is
+/// returned unchanged, so that it still causes its finding.
 pub(crate) fn without_keys(roots: Vec<u8>) -> Vec<u8> {
     let has_key = !pem_blocks::private_key(&roots).is_err_and(|error| error.is_absence());
     let lists = match pem_blocks::revocation_lists(&roots) {

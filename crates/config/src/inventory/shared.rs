@@ -47,10 +47,12 @@ impl SharedInventory {
             allows_all_external_hosts,
             unread,
         } = inventory;
+
         let (slices, others): (Vec<_>, Vec<_>) =
             manifests.into_iter().partition(|manifest| matches!(manifest, Manifest::EndpointSlice(_)));
         let manifests = self.manifests.followed_by(&others);
         let slices = self.slices.followed_by(slices);
+
         Self {
             manifests,
             slices,

@@ -23,7 +23,7 @@ pub struct PodAddresses {
     claims: OrdMap<IpAddr, Vec<Claim>>,
     /// The addresses of nodes, each with the number of pods that use the node's network.
     of_nodes: OrdMap<IpAddr, usize>,
-    /// By node, the number of pods that report no address yet. They may already have one.
+    /// The number of pods on each node that report no address yet. Such a pod may already have an address.
     starting: OrdMap<String, usize>,
 }
 
@@ -130,7 +130,8 @@ impl PodAddresses {
         }
     }
 
-    /// Counts a pod that has no address of its own, or takes it out of the count.
+    /// Adds `change` to the count that includes a pod without an address of its own: `of_nodes` if the pod uses its
+    /// node's network, or `starting` if it reports no address yet.
     fn count(&mut self, pod: &Pod, change: isize) {
         if pod.host_network {
             pod.addresses.iter().for_each(|address| add_to_count(&mut self.of_nodes, *address, change));

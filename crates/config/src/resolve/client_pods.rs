@@ -1,6 +1,8 @@
-//! Which pod has opened a connection from an address, for the gateways of clients without a sidecar (ADR 48).
+//! Finds the pod that has opened a connection from an address, so that gateways can identify clients without a sidecar
+//! (ADR 48).
 //!
-//! Addresses are reused, and a pod can connect before it reports its address. No pod is named while another one may have it.
+//! Addresses are reused, and a pod can connect before it reports its address. A lookup therefore returns no pod while
+//! another pod may have the address.
 
 use std::net::IpAddr;
 
@@ -9,7 +11,7 @@ use mesh::model::{ClientLookup, ClientPod, SYSTEM_NAMESPACE, SpiffeId, TrustDoma
 use super::local::LocalCluster;
 use crate::inventory::Pod;
 
-/// The unmeshed pod that has an address.
+/// Returns the unmeshed pod that has an address, or the reason why no pod can be identified.
 pub fn client_pod(local: &LocalCluster, trust_domain: &TrustDomain, address: IpAddr) -> ClientLookup {
     let (key, pod) = owner(local, address)?;
     let (namespace, name) = key.split_once('/').ok_or(Unidentified::UnknownAddress)?;
@@ -29,7 +31,7 @@ pub fn client_pod(local: &LocalCluster, trust_domain: &TrustDomain, address: IpA
     })
 }
 
-/// The only pod that can have an address, with its key.
+/// Returns the pod that has an address, with its key. Fails if another pod or a node may have the address.
 fn owner(local: &LocalCluster, address: IpAddr) -> Result<(&str, &Pod), Unidentified> {
     let addresses = &local.pod_addresses;
     if addresses.is_of_node(address) {
@@ -39,7 +41,7 @@ fn owner(local: &LocalCluster, address: IpAddr) -> Result<(&str, &Pod), Unidenti
     let mut reporting = addresses.pods_at(address).filter_map(|key| Some((key, local.pods.get(key)?)));
     let (key, newest) = reporting.next().ok_or(Unidentified::UnknownAddress)?;
 
-    // A terminating pod may go on reporting an address that a newer pod has got.
+    // A terminating pod may continue to report an address that a newer pod has received.
     if !reporting.all(|(_, older)| older.is_terminating && !newest.is_terminating) {
         return Err(Unidentified::SharedAddress);
     }
@@ -58,7 +60,8 @@ mod tests {
 
     const ADDRESS: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 1, 0, 7));
 
-    /// Pods as `<namespace>/<name>` and words, the oldest first. Each has `ADDRESS` unless it is `starting`.
+    /// Builds pods from descriptions, the oldest first. A description is `<namespace>/<name>`, followed by words such
+    /// as `terminating`. Each pod has `ADDRESS` unless it is `starting`.
     fn pods(descriptions: &[&str]) -> OrdMap<String, Pod> {
         let pod = |(description, created_at): (&&str, i64)| {
             let words = Vec::from_iter(description.split(' '));

@@ -202,7 +202,7 @@ fn add_service(local: &mut LocalCluster, object: &Service, scoping: &Scoping) {
     local.services.insert(name, service);
 }
 
-/// What decides about an export, besides its own content.
+/// The settings and Services that determine how a ServiceExport is compiled, in addition to its own content.
 struct ExportRules<'a> {
     /// Whether gateways serve unmeshed pods unless the export says otherwise.
     unmeshed_servers: bool,
@@ -225,7 +225,8 @@ impl<'a> ExportRules<'a> {
     }
 }
 
-/// Exports a service, or notes why it cannot be exported. Returns the host, if the export is that of a host.
+/// Exports a service, or records why it cannot be exported. Returns the external host if the Service is of type
+/// ExternalName.
 fn add_export(local: &mut LocalCluster, export: &ServiceExport, rules: &ExportRules<'_>) -> Option<HostExport> {
     let Some(name) = service_name(&export.metadata.namespace, &export.metadata.name) else {
         let name = export.metadata.name.as_deref().unwrap_or_default();
@@ -262,7 +263,8 @@ fn add_export(local: &mut LocalCluster, export: &ServiceExport, rules: &ExportRu
     }
 }
 
-/// Whether gateways serve an export's unmeshed pods. `by_default` applies unless the export says.
+/// Decides whether gateways serve an export's unmeshed pods. `by_default` applies unless the export has the annotation
+/// `isthmus.dev/unmeshed`.
 fn unmeshed(export: &ServiceExport, by_default: bool) -> Unmeshed {
     let says = export.metadata.annotations.iter().any(|all| all.contains_key(federation_crds::UNMESHED_ANNOTATION));
     match federation_crds::unmeshed(export) {

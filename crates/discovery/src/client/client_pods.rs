@@ -1,7 +1,8 @@
 //! Asks the agent which pods have the addresses of unmeshed clients, on the connection of discovery (ADR 48).
 //!
-//! No answer is kept, so each one is from a call that began after its question. One call is in flight at a time, and takes all
-//! questions that have waited for it. A flood of connections therefore makes calls larger, but not more frequent.
+//! Answers are not cached, so each answer comes from a call that began after its question was asked. One call is in
+//! flight at a time, and carries the questions that have waited for it. A flood of connections therefore makes calls
+//! larger, but not more frequent.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -17,18 +18,20 @@ use tonic::transport::Channel;
 
 use super::shared::lock;
 
-/// The most addresses in one call.
+/// Maximum number of addresses in one call to the agent.
 pub const ADDRESSES_PER_LOOKUP: usize = 256;
-/// The most questions that wait for a call. Their connections bound them too, except those that have given up.
+/// Maximum number of questions that wait for a call. The number of client connections also limits them, but a question
+/// stays queued after its connection has given up.
 const QUESTIONS_MAX: usize = 16 * 1024;
-/// After this time a call is abandoned, so that later questions can go to another agent.
+/// Timeout of a call to the agent. The call is then abandoned, so that later questions can go to another agent.
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A handle for lookups; clones share it.
+/// A handle for looking up the pods of unmeshed clients. Clones share one queue of questions.
 #[derive(Debug, Clone)]
 pub struct ClientPods {
     questions: mpsc::Sender<Question>,
-    /// When the first call began that has neither been answered nor failed since.
+    /// Since when the agent has been silent: the start of the first call after the last one that was answered or
+    /// failed. A timeout does not reset it.
     unanswered_since: Arc<Mutex<Option<Instant>>>,
 }
 
@@ -50,7 +53,7 @@ impl ClientPods {
         Self { questions, unanswered_since }
     }
 
-    /// The pod that has an address, if the agent answers by `deadline`.
+    /// Looks up the pod that has an address. Fails unless the agent answers by `deadline`.
     pub async fn look_up(&self, address: IpAddr, deadline: Instant) -> ClientLookup {
         let (answer, answered) = oneshot::channel();
         self.questions.try_send(Question { address, answer }).map_err(|_| Unidentified::NoAgent)?;
@@ -58,8 +61,8 @@ impl ClientPods {
         timeout_at(deadline, answered).await.ok().and_then(Result::ok).unwrap_or(Err(Unidentified::NoAgent))
     }
 
-    /// Like [`Self::look_up`], but waits only until the agent has been silent for `silence_timeout`. An agent that hangs thus delays
-    /// no later question.
+    /// Looks up the pod that has an address, but waits only until the agent has been silent for `silence_timeout`.
+    /// Unlike with [`Self::look_up`], an agent that hangs thus delays no later question.
     pub async fn look_up_briefly(&self, address: IpAddr, silence_timeout: Duration) -> ClientLookup {
         let silent_since = lock(&self.unanswered_since).unwrap_or_else(Instant::now);
         self.look_up(address, silent_since + silence_timeout).await
@@ -92,7 +95,8 @@ async fn make_calls<F: Future<Output = Vec<ClientLookup>>>(
     }
 }
 
-/// One call on the current connection. It has no answers if there is no connection, or if the agent is older than 0.6.0.
+/// Makes one call to the agent on the current connection. Returns no answers if there is no connection, or if the call
+/// fails, as it does with an agent older than 0.6.0.
 pub(super) async fn call_agent(channel: Option<Channel>, addresses: Vec<IpAddr>) -> Vec<ClientLookup> {
     let Some(channel) = channel else { return Vec::new() };
     let request = LookUpRequest { addresses: addresses.iter().map(IpAddr::to_string).collect() };

@@ -98,13 +98,15 @@ async fn an_object_that_was_just_created_is_not_reported_as_missing() {
     let server = json!({"port": {"number": 80, "name": "http", "protocol": "HTTP"}, "hosts": ["*"]});
     let mut bound = to(json!({"host": "web"}));
     bound["gateways"] = json!(["a"]);
+
     for (earlier, route) in [
         (istio("DestinationRule", subsets), to(json!({"host": "web", "subset": "stable"}))),
         (object("v1", "Service", &json!({"ports": [{"name": "http", "port": 80}]})), to(json!({"host": "a"}))),
         (istio("ServiceEntry", external), to(json!({"host": "api.example.com"}))),
         (istio("Gateway", json!({"selector": {"istio": "ingressgateway"}, "servers": [server]})), bound),
     ] {
-        let (world, route) = (World::new().await, istio("VirtualService", route));
+        let world = World::new().await;
+        let route = istio("VirtualService", route);
         assert!(world.apply(&route, None).await.unwrap().contains("[IST0101]"), "{route}");
 
         world.received.send_replace(cluster_with(&earlier.to_string()).inventory);
@@ -114,8 +116,10 @@ async fn an_object_that_was_just_created_is_not_reported_as_missing() {
 
 #[tokio::test]
 async fn labels_may_select_pods_that_have_not_started() {
-    let (world, labels) = (World::new().await, json!({"app": "new"}));
+    let world = World::new().await;
+    let labels = json!({"app": "new"});
     let server = json!({"port": {"number": 80, "name": "http", "protocol": "HTTP"}, "hosts": ["*"]});
+
     for (group, kind, spec) in [
         ("security", "AuthorizationPolicy", json!({"selector": {"matchLabels": labels}})),
         ("networking", "Sidecar", json!({"workloadSelector": {"labels": labels}, "egress": [{"hosts": ["./*"]}]})),

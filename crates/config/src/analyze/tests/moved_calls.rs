@@ -11,7 +11,7 @@ use crate::resolve::input::Input;
 const EXPORT: &str = "{apiVersion: multicluster.x-k8s.io/v1alpha1, kind: ServiceExport, metadata: {name: reviews}}";
 const LOCAL_WEB: &str = "rules: [{from: [{source: {principals: [cluster.local/ns/default/sa/web]}}]}]";
 
-/// One policy for each `;` of `specs`.
+/// Returns the manifests of one AuthorizationPolicy for each spec in `specs`, which are separated by `;`.
 fn policies(specs: &str) -> String {
     let policy = |(index, spec)| {
         format!(
@@ -29,7 +29,7 @@ fn west(objects: &str) -> ClusterManifests {
     cluster("west", &[&SERVICES.replace("10.0.0.1", "10.2.0.1"), EXPORT, objects])
 }
 
-/// The callers that `west` denies and those that it admits, unlike `east`.
+/// Returns the callers that only `west` denies, and the callers that only `west` admits, compared with `east`.
 fn changes(in_east: &str, in_west: &str) -> [String; 2] {
     let clusters = [east(&policies(in_east)), west(&policies(in_west))];
     let [east, west] = clusters.each_ref().map(|ClusterManifests { manifests, local, mesh, gaps, .. }| {

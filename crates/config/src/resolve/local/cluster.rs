@@ -83,7 +83,8 @@ pub struct LocalExport {
     pub annotations: BTreeMap<String, String>,
     /// Whether gateways serve its unmeshed endpoints.
     pub unmeshed: Unmeshed,
-    /// Whether its pods' policies see an unmeshed client as the pod that the client's gateway names.
+    /// Whether the policies of the exported pods see an unmeshed client as the pod that the client's gateway has
+    /// identified.
     pub identifies_clients: bool,
     /// Whether its weights and consistent hashing apply to other clusters.
     pub has_routing: bool,
@@ -104,9 +105,9 @@ pub enum Unmeshed {
 /// The host of an exported Service of type ExternalName.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExportedHost {
-    /// Its DNS name, in lower case and without a trailing dot.
+    /// The host's DNS name, in lower case and without a trailing dot.
     pub name: String,
-    /// What DNS has said of it.
+    /// The outcome of resolving the name.
     pub status: HostStatus,
 }
 
@@ -127,14 +128,15 @@ pub enum HostStatus {
     Rejected(IpAddr, AddressOwner),
 }
 
-/// What has an address that an exported host must not resolve to.
+/// The owner of an address that an exported host must not resolve to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AddressOwner {
     /// A pod of this cluster.
     Pod,
     /// A Service of this cluster, or an import.
     Service,
-    /// A gateway, its own host or its link; or no single host.
+    /// A gateway. This also covers loopback and link-local addresses, and addresses of no single host, such as
+    /// multicast addresses.
     Gateway,
 }
 

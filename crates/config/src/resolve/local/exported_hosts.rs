@@ -16,7 +16,7 @@ use super::cluster::{ExportedHost, HostStatus, InvalidExport, LocalCluster, Unme
 use super::workload_entries::add_ports;
 use crate::mesh_config::ExternalHosts;
 
-/// The address of a host for which DNS has given none. Gateways never dial it.
+/// The placeholder address of a host that DNS has given no address for. Gateways never dial it.
 const NO_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::UNSPECIFIED);
 
 /// The service account of a host whose export names none.
@@ -126,7 +126,8 @@ fn endpoint_name(service: &ServiceName) -> String {
     format!("{}_external", service.name())
 }
 
-/// The port of the host. `None` if gateways cannot forward the port: they carry only TCP, and a host has no port names.
+/// Returns the host's port for a port of the Service. `None` if gateways cannot forward the port: they carry only TCP,
+/// and a host has no port names.
 fn target_port(port: &ServicePort) -> Option<u16> {
     let number = match &port.target_port {
         None | Some(IntOrString::Int(0)) => port.port,

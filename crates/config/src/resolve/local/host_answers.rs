@@ -15,10 +15,10 @@ const ADDRESSES_MAX: usize = 16;
 /// The first octet from which IPv4 addresses are reserved (class E). The mesh's virtual addresses are among them.
 const RESERVED_FROM: u8 = 240;
 
-/// What DNS has said of each exported host, by its name.
+/// The DNS answer for each exported host, by host name.
 pub type HostAnswers = BTreeMap<String, HostAnswer>;
 
-/// What DNS has said of one host.
+/// The DNS answer for one host.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct HostAnswer {
     /// The addresses in the newest response.
@@ -36,7 +36,8 @@ pub struct MeshAddresses<'a> {
     pub imports: &'a BTreeMap<ServiceName, Vec<IpAddr>>,
 }
 
-/// The cluster with addresses for its exported hosts. `declared` is the result of [`super::build`].
+/// Returns a copy of the cluster in which the exported hosts have the addresses from `answers`. `declared` is the
+/// result of [`super::build`].
 pub fn with_host_answers(declared: &LocalCluster, answers: &HostAnswers, mesh: MeshAddresses<'_>) -> LocalCluster {
     let answered: BTreeSet<&IpAddr> = answers.values().flat_map(|answer| &answer.addresses).collect_tree();
     let of_services = declared.services.values().map(|service| &service.addresses).chain(mesh.imports.values());
@@ -88,11 +89,12 @@ fn set_addresses(local: &mut LocalCluster, service: &ServiceName, addresses: &[I
     }
 }
 
-/// Finds the addresses that are not outside the cluster. Through those, an export would bypass the policies of their owner.
+/// Finds the owners of addresses inside the cluster. A host that resolves to such an address would let its export
+/// bypass the owner's policies.
 struct Owners<'a> {
     declared: &'a LocalCluster,
     gateways: &'a [IpAddr],
-    /// The answered addresses that Services have.
+    /// The addresses in the DNS answers that belong to Services.
     of_services: BTreeSet<IpAddr>,
 }
 

@@ -70,8 +70,8 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
             ready: true,
             other_addresses: Vec::new(),
             plain_ports: BTreeSet::new(),
-            // Until the export is read.
             pod_number: None,
+            // Until the export is read.
             unmeshed_identity: identity
                 .is_none()
                 .then(|| account_identity(&entry.spec, &namespace, trust_domain))

@@ -3,8 +3,8 @@
 //! Policies are written for the trust domain that the cluster had in Istio, usually `cluster.local`. A list that grants access
 //! matches no more than it did there. A list that restricts also matches what its author probably meant.
 //!
-//! A value that would mean the local trust domain in any cluster also gets the name [`HOME_TRUST_DOMAIN`]. With that name, a
-//! proxy reads a request that has moved as the caller's own cluster would (ADR 39).
+//! A value that would mean the local trust domain in any cluster also gets the name [`HOME_TRUST_DOMAIN`]. With that
+//! name, a proxy evaluates a request that has moved from another cluster as the caller's own cluster would (ADR 39).
 
 use std::collections::BTreeSet;
 
@@ -64,7 +64,8 @@ impl<'a> LocalNames<'a> {
         self.with_every_name(&names, value, "", effect)
     }
 
-    /// The names for which a trust domain stands, apart from aliases. It may have a star at one end. Empty if it is not local.
+    /// Returns the names that a trust domain in a policy stands for, apart from aliases. `domain` may have a `*` at one
+    /// end. The result is empty if `domain` does not mean the local trust domain.
     fn names_meant(&self, domain: &str, effect: Effect, with_aliases: bool) -> Vec<&'a str> {
         if self.is_local_in_any_cluster(domain, effect, with_aliases) {
             vec![self.own, HOME_TRUST_DOMAIN]

@@ -58,7 +58,7 @@ fn compile(policies: &str) -> Compiled {
     compiled
 }
 
-/// The objects of the cluster above, and these policies.
+/// Returns the manifests of the test cluster, together with `policies`.
 fn manifests_with(policies: &str) -> Vec<federation_crds::Manifest> {
     let slices = [slice("default", "backend"), slice("default", "frontend"), slice("shop", "cart")];
     let text = format!("{CLUSTER}{}---\n{policies}", slices.concat());
@@ -297,6 +297,7 @@ fn principals_have_every_name_of_the_own_trust_domain() {
         ("namespaces: ['a*']", vec![StringMatch::Prefix("a".into())]),
         ("requestPrincipals: ['*']", vec![StringMatch::Present]),
     ];
+
     for (source, expected) in cases {
         let spec = format!("{{rules: [{{from: [{{source: {{{source}}}}}]}}]}}");
         let compiled = compile(&[policy("default", "", &spec).as_str(), MESH_CONFIG].concat());

@@ -69,7 +69,9 @@ fn inherit_imports(policies: &mut BTreeMap<Scope, Arc<ClusterTraffic>>, findings
     findings.extend(reported);
 }
 
-/// A policy about something else must not open a service to the unmeshed clients that a wider policy has excluded.
+/// Copies `unmeshedClientsFrom` from the next wider policy that has it to each policy that allows unmeshed clients but
+/// has no list. A policy about something else must not open a service to the unmeshed clients that a wider policy has
+/// excluded.
 fn inherit_unmeshed_clients(policies: &mut BTreeMap<Scope, Arc<ClusterTraffic>>) {
     let mut lists: BTreeMap<Scope, ScopeList> = BTreeMap::new();
     for (scope, rules) in policies.iter_mut().rev() {

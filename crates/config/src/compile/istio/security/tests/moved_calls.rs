@@ -184,6 +184,7 @@ impl Call {
             doubts: Some(&doubts),
             ..AccessRequest::default()
         };
+
         authorize(policy, &request)
     }
 }
