@@ -127,7 +127,8 @@ impl Forwarder {
         }
     }
 
-    /// Like [`Self::ask`], but never a stale response.
+    /// Answers a question as [`Self::ask`] does, but asks the upstreams instead of returning a stale response from the
+    /// cache.
     pub(crate) async fn ask_fresh(&self, question: &Query, flags: Flags) -> Result<Message, ForwardError> {
         let key = Key::of(question, flags);
 

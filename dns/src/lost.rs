@@ -28,7 +28,7 @@ struct Losses {
     cached: Option<CachedView>,
 }
 
-/// The result for one view of the agent.
+/// One view of the agent, and the view without the pods of lost clusters that was derived from it.
 #[derive(Debug)]
 struct CachedView {
     of_agent: Arc<View>,
@@ -42,7 +42,7 @@ impl From<watch::Receiver<Arc<View>>> for AnsweredView {
 }
 
 impl AnsweredView {
-    /// The newest one.
+    /// Returns the agent's newest view, without the pods of lost clusters.
     pub(crate) fn current(&self) -> Arc<View> {
         let of_agent = self.of_agent();
         let Losses { clusters, cached } = &mut *self.losses.lock().unwrap_or_else(PoisonError::into_inner);
@@ -56,7 +56,7 @@ impl AnsweredView {
         Arc::clone(&cached.get_or_insert_with(derive).answered)
     }
 
-    /// The view with all pods.
+    /// Returns the agent's newest view, including the pods of lost clusters.
     pub(crate) fn of_agent(&self) -> Arc<View> {
         Arc::clone(&self.of_agent.borrow())
     }
@@ -73,7 +73,8 @@ impl AnsweredView {
         }
     }
 
-    /// Listens to the gateways while any name has pods in another cluster. Without gateways, no cluster counts as lost.
+    /// Keeps the set of lost clusters up to date from the gateways' reports. Connects to the gateways only while some
+    /// name has pods in another cluster. Without gateways, no cluster counts as lost.
     pub(crate) async fn follow_gateways(&self, credentials: Credentials) {
         let mut views = self.of_agent.clone();
         let of_gateways = views.clone();

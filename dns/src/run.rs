@@ -75,7 +75,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let zones = Zones { cluster: config.serve_cluster_domain };
     let shim = Shim::new(client.view(), zones, forwarder, metrics);
 
-    let (answered, credentials, ended) = (Arc::clone(&shim.view), client.credentials(), shutdown.ended());
+    let answered = Arc::clone(&shim.view);
+    let credentials = client.credentials();
+    let ended = shutdown.ended();
     telemetry::spawn(async move { ended.run_until_cancelled(answered.follow_gateways(credentials)).await });
 
     let watched = client.clone();

@@ -27,7 +27,7 @@ pub(crate) struct ClientQuery {
     pub(crate) dnssec_ok: bool,
     /// The client is a proxy that must not be given the address of a ServiceEntry.
     pub(crate) without_entries: bool,
-    /// The client wants a failure instead of an expired answer.
+    /// Whether the client wants a failure instead of an expired answer.
     pub(crate) fresh_only: bool,
 }
 

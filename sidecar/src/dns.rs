@@ -1,6 +1,6 @@
-//! Captured DNS queries. Those for `clusterset.local` and for `hostNames` go to the DNS shim, so that the application does
-//! not depend on the cluster's DNS for them. All others go to the name server that they were sent to. Messages are relayed
-//! unchanged.
+//! Captured DNS queries. Queries for `clusterset.local` and for `hostNames` go to the DNS shim, so that the application
+//! does not depend on the cluster's DNS for those names. All other queries go to the name server that they were sent
+//! to. Messages are relayed unchanged.
 
 mod exchange;
 mod listeners;

@@ -143,9 +143,9 @@ struct Caller {
     destination_ip: Option<IpAddr>,
     /// What the peer's proxy has said about its workload.
     claimed: OnceLock<WorkloadMetadata>,
-    /// The global address that the peer has named as its pod's. It is not verified.
+    /// The number of the global address that the peer claims for its pod. The claim is not verified here.
     global_number: OnceLock<PodNumber>,
-    /// Set for one flow of an east-west gateway: the pod without a sidecar for which it calls.
+    /// The pod without a sidecar on whose behalf an east-west gateway calls. Set only in the `Caller` of a single flow.
     client_pod: Option<ClientClaim>,
     /// The two ends of the connection, cached by the workload's own identity and by whether there is a claim.
     ends: PerView<(Option<SpiffeId>, bool), Arc<Ends>>,
@@ -179,7 +179,8 @@ impl Caller {
         Arc::new(Self { peer, source, destination_ip, claimed, global_number, client_pod: None, ends, port })
     }
 
-    /// The caller of one flow. It differs from that of the connection if a gateway names a client's pod in the flow's `head`.
+    /// Returns the caller of one flow. This is the caller of the connection, unless a gateway names a client's pod in
+    /// the flow's `head`.
     fn of_flow(self: Arc<Self>, view: &View, head: &HeaderMap) -> Arc<Self> {
         let client_pod = self.peer.authenticated().and_then(|peer| ClientClaim::read(view, &peer.id, head));
         if client_pod.is_none() {
@@ -200,7 +201,7 @@ impl Caller {
         })
     }
 
-    /// The client without a sidecar behind the peer, as policies see it at a port.
+    /// Returns the client without a sidecar on whose behalf the peer calls, as policies see that client at `port`.
     fn unmeshed_client(&self, view: &View, port: &WorkloadPort) -> Option<UnmeshedClient> {
         let claimed = self.client_pod.as_ref().map(|claim| &claim.identity);
         UnmeshedClient::at_port(view, &self.peer.authenticated()?.id, claimed, port)
@@ -219,7 +220,8 @@ impl Caller {
         }
     }
 
-    /// The global address that the peer has named, if the view confirms that it belongs to a pod with the peer's identity.
+    /// Returns the global address that the peer claims, as the source for connections to the application. Returns
+    /// `None` unless the view confirms that the address belongs to a pod with the peer's identity.
     fn global_source(&self, view: &View) -> Option<Source> {
         let number = *self.global_number.get()?;
         let peer = self.peer.authenticated()?;
@@ -247,7 +249,7 @@ struct AdmittedPort {
     upstream: Arc<str>,
     protocol: Protocol,
     load: Arc<PortLoad>,
-    /// The client without a sidecar behind the peer.
+    /// The client without a sidecar on whose behalf the peer calls, if there is one.
     unmeshed_client: Option<UnmeshedClient>,
 }
 

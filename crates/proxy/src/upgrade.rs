@@ -89,18 +89,21 @@ pub(crate) async fn forward_upgrade(
     if let Switch::Protocol(protocol) = &switch {
         set_upgrade_headers(request.headers_mut(), protocol.clone());
     }
+
     let abort_server = CancellationToken::new();
     let io = abortable(io, abort_server.clone());
     let mut response = match Box::pin(unpooled::send(io, request, authority.as_str())).await {
         Ok(response) => response,
         Err(error) => return Err((error, record)),
     };
+
     let status = response.status();
     record.count_response_head(status, response.headers());
     record.update(|record| {
         record.status = status.as_u16();
         record.keep_response_headers(response.headers());
     });
+
     let agreed = response.headers().get(UPGRADE).cloned().filter(|_| status == StatusCode::SWITCHING_PROTOCOLS);
     let reason = response.extensions().get().map_or(&[][..], hyper::ext::ReasonPhrase::as_bytes);
     let switched = match switch {
@@ -112,6 +115,7 @@ pub(crate) async fn forward_upgrade(
         }
         Switch::Tunnel { .. } => return Ok(refuse_tunnel(record)),
     };
+
     headers::strip_hop_by_hop(response.headers_mut());
     if !switched {
         return Ok(response.map(|body| {
@@ -121,12 +125,14 @@ pub(crate) async fn forward_upgrade(
             })
         }));
     }
+
     record.list_as_stream();
     let server = hyper::upgrade::on(&mut response);
     telemetry::spawn(async move {
         join(client, (server, abort_server), record, denied).await;
         drop(hold);
     });
+
     if let Some(agreed) = agreed {
         set_upgrade_headers(response.headers_mut(), agreed);
     }
@@ -174,17 +180,20 @@ async fn join(
         Ok(both) => both,
         Err(outcome) => return record.finish(&BodyEnd { bytes: 0, outcome, grpc_status: None }),
     };
+
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
     let mut server = TokioIo::new(server);
     let share = record.share();
     let activity = record.list_as_stream().clone();
     let report = |_| activity.note();
     let (copied, denied) = copy_reporting(&mut *client, &mut server, &share, None, report.into(), denied).await;
+
     if copied.error.is_some() {
         client.abort();
         abort_server.cancel();
     }
     drop((client, server));
+
     record.count_received(move || copied.a_to_b);
     let error = copied.error.filter(|_| denied.is_none());
     if let Some(denied) = denied {

@@ -83,7 +83,10 @@ fn with_global_addresses(options: &Options) -> Options {
     Options { global_addresses: true, ..options.clone() }
 }
 
-/// A pod must start on a kernel without source NAT too, because few applications need the global addresses of clients.
+/// Replaces the rules, including the rules for global addresses. If that fails, tries again without the rules for
+/// global addresses.
+///
+/// A pod must start even on a kernel without source NAT, because few applications need the global addresses of clients.
 fn replace_with_fallback(backend: Backend, options: &Options) -> Result<(), String> {
     let Err(output) = replace(backend, Some(&with_global_addresses(options))) else { return Ok(()) };
     replace(backend, Some(options))?;

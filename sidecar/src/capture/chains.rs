@@ -118,7 +118,8 @@ pub(super) fn stand_in_networks() -> [IpNet; 2] {
     [IpNet::new_assert(dial::FIRST_STAND_IN.0.into(), four), IpNet::new_assert(dial::FIRST_STAND_IN.1.into(), six)]
 }
 
-/// The sidecar's connections to the application from those networks (ADR 50).
+/// Returns the source NAT rules for the sidecar's connections to the application. The rules map each address in
+/// [`stand_in_networks`] to the corresponding global address (ADR 50).
 fn global_sources(options: &Options) -> Rules {
     let of_family = |(stand_ins, global): (IpNet, IpNet)| {
         of_sidecar(options).map(move |own| Action::MapSource(global).when([Condition::Source(stand_ins), own]))

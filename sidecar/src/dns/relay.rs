@@ -20,7 +20,7 @@ const SHIM_HEAD_START: Duration = Duration::from_millis(300);
 const MESH_TIMEOUT: Duration = Duration::from_secs(3);
 /// After this time a query for another name is forgotten. Its client has sent it again by then.
 const NAME_SERVER_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long the shim may take for the name of an address, before the name server is asked.
+/// How long the shim may take to answer a reverse lookup before the name server is asked.
 const REVERSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Answers the DNS queries of the application; clones share it.
@@ -28,7 +28,7 @@ const REVERSE_TIMEOUT: Duration = Duration::from_secs(1);
 pub struct DnsRelay {
     shim: Shim,
     pub(super) dialer: Dialer,
-    /// For the cluster's `hostNames`.
+    /// The proxy's current view, from which the relay reads the cluster's `hostNames`.
     views: watch::Receiver<Arc<View>>,
     /// Whether the name server answered the last query for the mesh before the shim did.
     is_shim_slow: Arc<AtomicBool>,
@@ -59,7 +59,8 @@ impl DnsRelay {
         response.or_else(|| message::server_failure(query))
     }
 
-    /// The shim's PTR record for a global address. Some pod networks use the same range, so the name server gets the rest.
+    /// Asks the shim for the PTR record of a global address. Returns `None` for any other query, and if the shim has no
+    /// record in time. The name server then gets the query, because some pod networks use the same range.
     async fn name_of_global_address(&self, query: &[u8], transport: Transport) -> Option<Vec<u8>> {
         if !message::is_for_global_address(query) {
             return None;

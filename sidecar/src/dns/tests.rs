@@ -89,6 +89,7 @@ async fn without_the_shim_only_a_name_server_that_has_the_zone_is_believed() {
 async fn a_host_name_goes_to_the_shim_and_never_gets_its_real_address() {
     let shim = Server::Answers(1);
     let name_server = Server::Answers(2);
+
     assert_eq!(resolve("DB.example.org.", shim, name_server).await, "192.0.2.1");
     assert_eq!(resolve("db.example.org.", Server::Silent, name_server).await, "ServFail");
     for other in ["a.db.example.org.", "db.example.org.default.svc.cluster.local."] {

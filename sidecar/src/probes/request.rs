@@ -53,17 +53,17 @@ pub(super) struct GrpcRequest {
     pub(super) mode: GrpcMode,
 }
 
-/// `httpGet.protocol`.
+/// The HTTP version of a probe, from its field `httpGet.protocol`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub(super) enum HttpProtocol {
     #[default]
     Http1,
-    /// With prior knowledge, not by an upgrade.
+    /// HTTP/2 with prior knowledge, not by an upgrade.
     Http2,
 }
 
-/// `grpc.mode`.
+/// Whether a gRPC probe uses TLS, from its field `grpc.mode`.
 #[derive(Debug, Clone, Copy, Default, Deserialize)]
 pub(super) enum GrpcMode {
     #[default]
@@ -112,14 +112,17 @@ impl Application {
             ("https", HttpProtocol::Http2) => self.connect_tls(port, &[b"h2"]).await?,
             _ => Box::new(self.connect(port).await?),
         };
+
         let get = to_http(url, request, kubelet).map_err(|error| error.to_string())?;
         exchange(stream, get, request.protocol).await.map_err(|error| error.to_string())
     }
 
-    /// Accepts any certificate, like the kubelet, which does not know whom to trust.
+    /// Connects to a port of the application with TLS. Accepts any certificate, like the kubelet, which does not know
+    /// whom to trust.
     async fn connect_tls(&self, port: u16, alpn: &[&[u8]]) -> Result<Box<dyn Stream>, String> {
         let tls = OriginateTls { insecure_skip_verify: true, ..OriginateTls::default() };
-        let (stream, host) = (self.connect(port).await?, self.address.to_string());
+        let stream = self.connect(port).await?;
+        let host = self.address.to_string();
         let stream = self.tls.connect(stream, &tls, &host, &View::default(), alpn).await;
         Ok(Box::new(stream.map_err(|error| error.to_string())?))
     }
@@ -181,6 +184,7 @@ async fn exchange(
         HttpProtocol::Http1 => http1_client::send(stream, request).await?,
         HttpProtocol::Http2 => http2(stream).await?.send_request(request).await?,
     };
+
     let (head, body) = response.into_parts();
     match Limited::new(body, MAX_BODY).collect().await {
         Err(error) if !error.is::<LengthLimitError>() => Err(error),

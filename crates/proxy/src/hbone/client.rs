@@ -135,7 +135,8 @@ async fn await_answer(
     connection: Arc<ClientState>,
 ) {
     let result = tokio::select! {
-        // A refusal also ends the flow. It must not be lost, because it decides whether another attempt is made.
+        // Poll the response first. A refusal also ends the flow, and the refusal must not be lost, because it decides
+        // whether another attempt is made.
         biased;
         response = response => response,
         // The flow was dropped; dropping the response too lets h2 forget the stream.

@@ -41,7 +41,7 @@ impl Unserved {
 #[derive(Debug)]
 pub(crate) struct DeclineTokens {
     pub(crate) declinable: DeclineToken,
-    /// A token with a plus sign asks for a decline at the first sign of a queue.
+    /// The token with a plus sign, which asks the pod to decline at the first sign of a queue.
     pub(crate) if_idle: DeclineToken,
     /// A negative token permits no decline.
     pub(crate) refusable: DeclineToken,
@@ -78,7 +78,8 @@ impl DeclineToken {
         request.remove(&MAY_DECLINE).map(Self)
     }
 
-    /// The response that declines the request. It tells the client how much time to leave to the application.
+    /// Builds the response that declines the request. The response reports the application's usual latency, so that the
+    /// client knows how much of its timeout to leave for the application.
     pub(crate) fn decline(&self, why: Decline, usual_latency: Duration) -> Response<Body> {
         let mut response = Response::new(body::empty());
         *response.status_mut() = StatusCode::SERVICE_UNAVAILABLE;
@@ -105,7 +106,8 @@ impl DeclineToken {
     }
 }
 
-/// The usual latency that a decline reports. Zero if the sidecar is too old for that.
+/// Reads the application's usual latency from the headers of a decline. Returns zero if the sidecar is too old to
+/// report a latency.
 pub(crate) fn usual_latency(decline: &HeaderMap) -> Duration {
     Duration::from_millis(decline.get(&USUAL_LATENCY).and_then(parse_value::<u32>).unwrap_or(0).into())
 }

@@ -24,11 +24,14 @@ pub(crate) const CLIENT: HeaderName = HeaderName::from_static("x-isthmus-client"
 pub(crate) const GATEWAY: HeaderName = HeaderName::from_static("x-isthmus-gateway");
 /// Between proxies: the result of `mesh::request::reported_server_name`.
 pub(crate) const SNI: HeaderName = HeaderName::from_static("x-isthmus-sni");
-/// To a server in another cluster: the caller's own cluster has the Service too (`mesh::request::HomeReport`).
+/// Header that tells a server in another cluster that the caller's own cluster has the Service too
+/// (`mesh::request::HomeReport`).
 pub(crate) const HOME: HeaderName = HeaderName::from_static("x-isthmus-home");
-/// From an east-west gateway to a server: the pod of a client without a sidecar (`records::access::ClientClaim`).
+/// Header in which an east-west gateway tells a server the pod of a client without a sidecar
+/// (`records::access::ClientClaim`).
 pub(crate) const CLIENT_POD: HeaderName = HeaderName::from_static("x-isthmus-client-pod");
-/// From a sidecar to a server's sidecar: the number of its pod's global address. The server checks it (ADR 50).
+/// Header in which a client's sidecar tells the server's sidecar the number of the client pod's global address. The
+/// server verifies the number (ADR 50).
 pub(crate) const GLOBAL_NUMBER: HeaderName = HeaderName::from_static("x-isthmus-global-number");
 /// Set on a local reply that a limit has caused.
 pub(crate) const OVERLOADED: HeaderName = HeaderName::from_static("x-envoy-overloaded");

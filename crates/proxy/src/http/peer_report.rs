@@ -7,9 +7,9 @@ use mesh::request::{Forwarder, HomeReport, list_contains, list_elements, parse_v
 
 use super::headers::{CLIENT, GATEWAY, HOME, SNI, address_value};
 
-/// In [`HOME`], stands for an address that the client's proxy does not know.
+/// Placeholder in the [`HOME`] header for an address that the client's proxy does not know.
 const UNKNOWN_ADDRESS: &str = "unknown";
-/// In [`HOME`], follows the address if the call would have no mTLS in the caller's cluster.
+/// Flag that follows the address in the [`HOME`] header if the call would have no mTLS in the caller's cluster.
 const PLAIN_TEXT: &str = "plain";
 
 /// Read it only from the head of a peer's own stream: a request inside a flow is written by the peer's application.
@@ -19,7 +19,8 @@ pub struct PeerReport {
     pub forwarder: Forwarder,
     /// The SNI that Istio would send, in lower case.
     pub sni: Option<Arc<str>>,
-    /// Set if the call has moved from a cluster that has the Service too.
+    /// How the call would look in the caller's own cluster. `None` unless the call comes from another cluster that has
+    /// the Service too.
     pub home: Option<HomeReport>,
 }
 
@@ -46,7 +47,7 @@ impl PeerReport {
     }
 }
 
-/// The value of [`HOME`]: a list of the caller's address and flags.
+/// Encodes a report as the value of the [`HOME`] header: a comma-separated list of the caller's address and flags.
 pub(crate) fn home_value(report: HomeReport) -> HeaderValue {
     let address = report.address.map_or(HeaderValue::from_static(UNKNOWN_ADDRESS), address_value);
     if !report.is_plain_text {

@@ -40,7 +40,7 @@ pub fn serve<'a>(
     Box::pin(serve_connection(io, limits, life, handle, None, None))
 }
 
-/// Like [`serve`], and drains this one connection when `closing` resolves.
+/// Serves a connection as [`serve`] does, and also drains this one connection when `closing` resolves.
 pub(crate) fn serve_until<'a>(
     io: BoxedStream,
     limits: &'a ListenerLimits,
@@ -80,6 +80,7 @@ async fn serve_connection(
             activity.idle(limits.header_timeout).await;
         }
     };
+
     let closing = async {
         let Some(closing) = closing else { return idle.await };
         tokio::select! {

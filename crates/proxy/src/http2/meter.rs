@@ -51,7 +51,7 @@ impl ConnectionMeter {
         self.bulk().as_ref().is_none_or(|bulk| bulk.class(Instant::now()) == FlowClass::Small)
     }
 
-    /// When a stream last added to the bulk, however little.
+    /// Returns when a stream of the connection last transferred bytes that count as bulk, however few.
     pub(crate) fn carried_bulk_at(&self) -> Option<Instant> {
         self.bulk().as_ref().map(DecayingByteCount::added_at)
     }

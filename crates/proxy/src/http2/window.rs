@@ -24,7 +24,8 @@ enum Phase {
     Fixed,
     /// It has its initial size. A measurement begins when readers become busy.
     Resting,
-    /// The same on a long path, where a transfer may end before a measurement does. It can double after half a round trip.
+    /// The window has its initial size on a long path, where a transfer may end before a full measurement does. The
+    /// window can therefore double half a round trip after readers become busy.
     Ready,
     /// Memory is tight, and it has the smallest size. It grows as soon as readers become busy.
     Smallest,
@@ -86,6 +87,7 @@ impl StreamWindow {
         let meter = self.meter.clone();
         let phase = self.phase;
         let round_trip = self.round_trip;
+
         let due = async move {
             let delay = match phase {
                 Phase::Fixed => std::future::pending().await,
@@ -104,6 +106,7 @@ impl StreamWindow {
             // Boxed, because most connections never need it.
             Box::pin(sleep(delay)).await;
         };
+
         async move {
             tokio::select! {
                 () = due => {}
@@ -126,6 +129,7 @@ impl StreamWindow {
             }
             Phase::Fixed | Phase::Resting | Phase::Ready | Phase::Smallest | Phase::Measuring => self.measure(now),
         };
+
         let size = if is_tight { while_tight } else { self.full };
         if size == self.current || set(size).is_ok() {
             self.settle(size, is_tight);

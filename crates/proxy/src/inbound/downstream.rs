@@ -51,7 +51,8 @@ pub(super) fn add_server_names(
         workload.map(|workload| server_names_at_sidecar(workload, &admitted.port, authority, report.sni.as_deref()));
 }
 
-/// Adds how the caller's own cluster would have seen a flow that has moved.
+/// Adds to `downstream` how a server in the caller's own cluster would have seen the flow. Applies only to a flow from
+/// another cluster that has the Service too.
 pub(super) fn add_home_of_flow(
     downstream: &mut DownstreamInfo,
     view: &View,

@@ -67,6 +67,7 @@ impl Engine {
         else {
             return incoming.refuse(StatusCode::BAD_REQUEST, Vec::new());
         };
+
         let view = self.config.directory.view();
         let caller = caller.of_flow(&view, incoming.request.headers());
         let (decision, admitted) = self.authorize_port(&view, &caller, port, false);
@@ -78,9 +79,11 @@ impl Engine {
                 return self.record_refused(record, denial, flag::NONE);
             }
         };
+
         let connection = self.connection(caller, admitted, record, view, incoming.request.headers());
         let share = connection.share.clone();
         let Some(connection) = self.admit_flow(connection) else { return refuse_connect(incoming, Denial::Overloaded) };
+
         match connection.admitted.protocol {
             Protocol::Tcp | Protocol::TcpServerFirst => Box::pin(self.serve_opaque_connect(incoming, connection)).await,
             _ => match incoming.accept(Vec::new()) {

@@ -52,6 +52,7 @@ impl Engine {
         let view = self.config.directory.view();
         let ends = self.ends(&view, caller);
         let listener_port = flow.map(|(port, _)| port);
+
         let policy = view.workload.as_ref().map(|workload| &workload.config.inbound);
         // Most workloads have no policy that could read it.
         let policy = policy.filter(|policy| !policy.authorization.is_empty() || !policy.rate_limits.is_empty());
@@ -59,6 +60,7 @@ impl Engine {
         let named = request.headers().get(headers::PORT).and_then(parse_value);
         let decline_token = DeclineToken::take(request.headers_mut()).filter(|_| flow.is_none());
         target::keep_absolute_form(&mut request);
+
         // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
         // workloads. The bytes of a flow may come from the workload itself.
         let (rules, sender) = match listener_port {
@@ -75,6 +77,7 @@ impl Engine {
                 Err(rejection) => return Box::pin(ready(*rejection)),
             };
         record.join_trace(&view, request.headers_mut(), "http");
+
         let Some(port) = listener_port.or(named).or_else(|| authority.port_u16()) else {
             return Box::pin(ready(
                 record.local_reply(reply::text(StatusCode::BAD_REQUEST, "the request does not specify a port")),
@@ -82,6 +85,7 @@ impl Engine {
         };
         let (decision, admitted) = self.authorize_request_port(&view, caller, port);
         record.update(|record| Self::apply_decision(record, &view, port, &decision));
+
         let is_proxy = admitted.as_ref().is_ok_and(|admitted| admitted.port.name.starts_with(FORWARD_PROXY_PORT));
         let switch = Switch::of(&request, is_proxy);
         headers::strip_hop_by_hop(request.headers_mut());
@@ -90,6 +94,7 @@ impl Engine {
             headers::append_xfcc(request.headers_mut(), element);
         }
         let grpc = reply::is_grpc(request.headers());
+
         let admitted = match admitted {
             Ok(admitted) => admitted,
             Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
@@ -98,12 +103,14 @@ impl Engine {
         if let Err(error) = record.admit(&self.config.life.shares, share, source) {
             return Box::pin(ready(record.refuse_overload(&error, grpc)));
         }
+
         if ends.is_remote() {
             record.set_across_clusters(Direction::ToServer);
         }
         if let Some(span) = record.span() {
             span.set_port(admitted.port.number);
         }
+
         let protocol = select_upstream_protocol(&admitted, &request, &caller.peer);
         if !request.body().is_end_stream() {
             let received = Arc::new(AtomicU64::new(0));
@@ -112,6 +119,7 @@ impl Engine {
             request = request.map(|body| record.count_request_messages(TrackedBody::wrap(body, count)));
             record.count_received(move || received.load(Ordering::Relaxed));
         }
+
         let mut downstream = caller.downstream_info(&ends, &admitted);
         if let Some(report) = flow.map(|(_, report)| report).or(own_report.as_ref()) {
             add_forwarded_client(&mut downstream, &view, request.headers(), report);
@@ -121,6 +129,7 @@ impl Engine {
                 add_server_names(&mut downstream, &view, &admitted, authority.as_str(), report);
             }
         }
+
         let decline = decline_token
             .as_ref()
             .filter(|it| it.permits_decline())
@@ -204,6 +213,7 @@ impl Engine {
             }
             Err(refusal) => return refused_response(*refusal, record, decline_token.as_ref()),
         };
+
         request = request.map(|body| record.watch_upload(body));
         if let Some(switch) = switch {
             let upgrade = Upgrade { request, switch, authority: authority.clone(), record, hold: Box::new(permit) };
@@ -211,12 +221,14 @@ impl Engine {
             response_headers.apply(response.headers_mut());
             return response;
         }
+
         if grpc {
             // A server may send no headers until its first message, or until the client's last.
             record.list_as_stream();
         } else {
             record.list();
         }
+
         load.begin();
         let oversize = Oversize::of(request.extensions());
         // `select!` would copy it.
@@ -227,6 +239,7 @@ impl Engine {
             answered = sending => answered,
             never = test_when_slow(self.remote_pod.get(), admitted.app.address) => never,
         };
+
         match answered {
             Err(error) => {
                 self.remote_pod.get().inspect(|pod| pod.test(admitted.app.address));
@@ -237,6 +250,7 @@ impl Engine {
                 } else {
                     load.end(Answer::Void);
                 }
+
                 let is_reset = self.remote_pod.get().is_some()
                     && matches!(error.failure, Failure::Broken | Failure::Reset)
                     && is_of_server;
@@ -252,6 +266,7 @@ impl Engine {
                 headers::strip_hop_by_hop(&mut head.headers);
                 headers::strip_trusted_headers(&mut head.headers);
                 response_headers.apply(&mut head.headers);
+
                 let grpc_status = body::grpc_status(&head.headers);
                 let answer = answer_of(head.status.as_u16(), grpc_status.as_deref());
                 load.end(answer);
@@ -261,6 +276,7 @@ impl Engine {
                     record.keep_response_headers(&head.headers);
                     record.grpc_status = grpc_status;
                 });
+
                 let body = TrackedBody::wrap(record.count_response_messages(body), move |ending| {
                     load.finish(ending.grpc_status.as_deref().map_or(answer, |status| answer_of(200, Some(status))));
                     record.finish(&ending);

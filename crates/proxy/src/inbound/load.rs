@@ -78,7 +78,7 @@ pub(super) fn answer_of(status: u16, grpc: Option<&str>) -> Answer {
     Answer::of_status(response.effective())
 }
 
-/// Why a request has come to this pod.
+/// Classifies why a request has come to this pod, by the caller's cluster and the request's decline token.
 pub(super) fn visit_of(is_remote: bool, decline_token: Option<&DeclineToken>) -> Visit {
     Visit::of(is_remote, decline_token.is_some_and(DeclineToken::needs_spare_room))
 }

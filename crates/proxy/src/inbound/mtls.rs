@@ -27,7 +27,7 @@ use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel};
 /// How long a connection to a terminating pod takes new requests. Meanwhile gateways learn to pick another pod for the next.
 const TERMINATING_LIFETIME: Duration = Duration::from_secs(1);
 
-/// How long a stream waits for the agent to say whose global address its peer has named.
+/// How long a stream waits for the agent to report the owner of the global address that the peer claims.
 const GLOBAL_ADDRESS_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(1);
 
 impl Engine {
@@ -153,7 +153,8 @@ impl Engine {
         }
     }
 
-    /// The task of one stream. If the peer names a global address, the stream waits until the view has that address's owner.
+    /// Returns the task that serves one stream. If the peer claims a global address, the task first waits until the
+    /// view has the owner of that address, for at most [`GLOBAL_ADDRESS_TIMEOUT`].
     fn dispatch(
         self: &Arc<Self>,
         incoming: Incoming,
@@ -161,12 +162,14 @@ impl Engine {
         side_channel: &Mutex<Option<DatagramChannel>>,
     ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
         caller.note_introduction(incoming.request.headers());
+
         let task = self.task_of_stream(incoming, caller, side_channel);
         let Some(number) = caller.global_number.get().filter(|_| self.config.application.is_some()) else {
             return task;
         };
 
-        let (engine, [address, _]) = (Arc::clone(self), number.addresses());
+        let engine = Arc::clone(self);
+        let [address, _] = number.addresses();
         Box::pin(async move {
             let lookup = engine.demand_services_at(address);
             // Without an answer, the application sees the placeholder address.
@@ -185,7 +188,8 @@ impl Engine {
         }
     }
 
-    /// Flows have large futures, and requests must not carry room for them.
+    /// Returns the task that serves a stream as a UDP flow, a TCP flow or an HTTP request. Each kind is boxed
+    /// separately, because flows have large futures, and requests must not carry room for them.
     fn task_of_stream(
         self: &Arc<Self>,
         mut incoming: Incoming,
@@ -193,6 +197,7 @@ impl Engine {
         side_channel: &Mutex<Option<DatagramChannel>>,
     ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
         let (engine, caller) = (Arc::clone(self), Arc::clone(caller));
+
         if incoming.is_connect_udp() {
             // They belong to the first flow, the only one.
             let datagrams = side_channel.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -206,6 +211,7 @@ impl Engine {
         if incoming.request.method() == Method::CONNECT {
             return Box::pin(engine.serve_connect(incoming, caller));
         }
+
         crate::http::target::read_headers(&mut incoming.request);
         Box::pin(h2body::serve(incoming, move |request, share| {
             crate::http::timing::report_duration(request, |request| {

@@ -32,6 +32,7 @@ impl Engine {
         else {
             return incoming.refuse(StatusCode::BAD_REQUEST, Vec::new());
         };
+
         let view = self.config.directory.view();
         let (decision, admitted) = self.authorize_port(&view, &caller, port, true);
         let mut record = self.begin_record("udp", authority.to_string(), &view, &caller);
@@ -43,6 +44,7 @@ impl Engine {
                 return self.record_refused(record, denial, flag::NONE);
             }
         };
+
         let app = admitted.app.address;
         let source = Some(admitted.app.source).filter(|it| matches!(it, Source::Global(_))).unwrap_or(Source::Default);
         let connection = self.connection(caller, admitted, record, view, incoming.request.headers());
@@ -56,6 +58,7 @@ impl Engine {
                 return self.record_refused(connection.record, denial, flag);
             }
         };
+
         let socket = match self.config.dialer.connect_udp_from(source, app).await {
             Ok(socket) => socket,
             Err(error) => {
@@ -63,6 +66,7 @@ impl Engine {
                 return self.record_unreachable(connection.record, &error);
             }
         };
+
         let capsules = (hbone::CAPSULE_PROTOCOL, HeaderValue::from_static("?1"));
         if let Ok(io) = incoming.accept(vec![capsules]) {
             let denied = self.until_denied(&connection, FlowContent::Opaque);

@@ -51,11 +51,11 @@ pub struct CopyProgress {
     pub b_to_a: u64,
 }
 
-/// Who is told about a copy while it runs.
+/// Callbacks that report on a copy while it runs.
 pub(crate) struct CopyReports<'a, F> {
     /// Gets the [`CopyProgress`] every [`REPORT_INTERVAL`].
     pub(crate) progress: F,
-    /// Called once, when the first bytes of the second stream have been passed on.
+    /// Callback that runs once, when the first bytes of the second stream have been passed on.
     pub(crate) on_answer: Option<&'a mut (dyn FnMut() + Send)>,
 }
 
@@ -130,6 +130,7 @@ pub(crate) async fn copy_reporting<T>(
     let on_answer = on_answer.map(|it| it as &mut (dyn FnMut() + Send));
     let mut copy = BidirectionalCopy { share: Some(share), on_answer, ..BidirectionalCopy::default() };
     let (mut moved, mut quiet_since) = (copy.progress(), Instant::now());
+
     loop {
         let (report_at, deadline) = (Instant::now() + REPORT_INTERVAL, idle.map(|idle| quiet_since + idle));
         let wake = deadline.map_or(report_at, |deadline| deadline.min(report_at));

@@ -55,8 +55,11 @@ fn has_common_method(first: &[u8]) -> bool {
     METHODS.iter().any(|method| first.starts_with(method))
 }
 
-/// Other protocols use HTTP's methods too, such as NATS (`CONNECT {…}`), RTSP and Redis, so the whole line decides. A line that
-/// a lenient server could read as HTTP counts as HTTP, so that the proxy rejects it if it is malformed.
+/// Classifies a stream that begins with a common HTTP method. Returns `None` while more of the first line is needed.
+///
+/// The whole line decides, because other protocols use HTTP's methods too, such as NATS (`CONNECT {…}`), RTSP and
+/// Redis. A line that a lenient server could read as HTTP counts as HTTP, so that the proxy rejects the request if it
+/// is malformed.
 fn classify_after_common_method(first: &[u8]) -> Option<DetectedProtocol> {
     let Some(end) = first.iter().position(|byte| *byte == b'\n') else {
         return (first.len() >= HEAD_MAX).then_some(DetectedProtocol::Http1);

@@ -120,7 +120,7 @@ pub struct OriginalDestination {
     pub transparent: bool,
     /// A UDP flow.
     pub udp: bool,
-    /// At an east-west gateway, the pod of the client.
+    /// The pod of a client without a sidecar. Set only at an east-west gateway.
     pub claim: Option<Arc<ClientClaim>>,
 }
 

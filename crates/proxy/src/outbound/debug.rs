@@ -115,7 +115,8 @@ pub fn describe_route(
     }
 }
 
-/// What the proxy would tell a server in another cluster, if the decision has one as a target.
+/// Returns the value of the `x-isthmus-home` header that the proxy would send to a server in another cluster. Returns
+/// `None` if the decision has no target in another cluster, or the local cluster lacks the Service.
 fn reported_home(view: &View, decision: &RouteDecision) -> Option<String> {
     let RouteOutcome::Forward { tiers } = &decision.outcome else { return None };
     tiers.iter().flat_map(|tier| &tier.targets).find_map(|target| target.cluster())?;
@@ -133,6 +134,7 @@ pub fn describe_authorization(
     let Some(workload) = view.workload.as_deref() else {
         return Err(Failure::new("the proxy has not received its configuration yet", ""));
     };
+
     let (peer, port) = (debug_request.peer.as_ref(), debug_request.request.port);
     let inbound_peer = peer.map_or(InboundPeer::Plain, InboundPeer::Mutual);
     let mut transport = match debug_request.udp {
@@ -142,13 +144,16 @@ pub fn describe_authorization(
     let own_port = transport.outcome.as_ref().map_or(port, |port| port.number);
     let opaque =
         |port: &WorkloadPort| matches!(port.protocol, Protocol::Tcp | Protocol::TcpServerFirst | Protocol::Udp);
+
     let debug_request = &debug_request.at_sidecar(view, workload, transport.outcome.as_ref().ok());
     if let Some(client) = &debug_request.doubts.unmeshed_client {
         transport.outcome = client.check(view, &mut transport.reasons).and(transport.outcome);
     }
+
     let scheme = mesh::request::client_scheme(&debug_request.request.headers, "http", debug_request.hops);
     let http = (!transport.outcome.as_ref().is_ok_and(opaque)).then_some(scheme);
     let answer = describe_policy(view, workload, debug_request, own_port, http, None);
+
     // That no policy forbids the transport adds nothing to the policies' reasons on the request.
     let of_transport = transport.reasons.iter().filter(|reason| **reason != Reason::AllowedByDefault).cloned();
     let mut because = reason_texts(&of_transport.collect::<Vec<_>>());

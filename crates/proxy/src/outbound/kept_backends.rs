@@ -12,9 +12,9 @@ use crate::per_view::PerView;
 /// Interval at which checks mark the backends as used, so that the directory keeps them.
 const KEEP_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The backends of the newest view, so that a check does not route again.
+/// A cache of the gateway's backends in the newest view, so that a health check does not evaluate the routes again.
 pub(super) struct KeptBackends {
-    /// The key counts the [`KEEP_INTERVAL`]s since `created_at`.
+    /// The cached backends. The cache key is the number of [`KEEP_INTERVAL`]s since `created_at`.
     last: PerView<u64, Arc<Backends>>,
     created_at: Instant,
 }
@@ -22,7 +22,7 @@ pub(super) struct KeptBackends {
 /// The backends in one view.
 pub(super) struct Backends {
     pub(super) known: GatewayBackends,
-    /// The Services that routes name and the view lacks. They may not exist.
+    /// The Services that routes refer to but that the view lacks. These Services may not exist.
     pub(super) missing: Vec<ServiceName>,
 }
 

@@ -22,21 +22,23 @@ use crate::transport::health::SharedHealth;
 /// How long DNS can still omit the pods of a cluster that has returned.
 const DNS_DELAY: Duration = Duration::from_secs(DNS_TTL as u64 + 1);
 
-/// One such connection. Each of its requests has it as an extension.
+/// An HTTP connection of the workload to one pod of a headless Service. Each request on the connection carries this
+/// value as an extension.
 #[derive(Clone)]
 pub(crate) struct PodConnection {
     /// The health of the pod.
     health: SharedHealth,
-    /// `None` for the local cluster.
+    /// The cluster of the pod; `None` for the local cluster.
     cluster: Option<ClusterName>,
     service: ServiceName,
     is_http2: Arc<AtomicBool>,
-    /// Closes the connection once its other requests have ended.
+    /// Cancelled to close the connection once its other requests have ended.
     closing: CancellationToken,
 }
 
 impl PodConnection {
-    /// `None` unless `decision`, which is that of the connection, leads to a pod that the client has chosen.
+    /// Creates the state for a connection from the connection's route decision. Returns `None` unless `decision` leads
+    /// to a pod that the client has chosen.
     pub(super) fn of(engine: &Engine, decision: &RouteDecision) -> Option<Self> {
         let pod = targets(decision).next().filter(|_| decision.client_choice == Some(ClientChoice::Pod))?;
         Some(Self {
@@ -48,7 +50,7 @@ impl PodConnection {
         })
     }
 
-    /// Adds the connection to one of its requests.
+    /// Adds the connection to the extensions of one of its requests, and notes the request's HTTP version.
     pub(super) fn attach(&self, request: &mut Request<Body>) {
         self.is_http2.store(request.version() == Version::HTTP_2, Ordering::Relaxed);
         request.extensions_mut().insert(self.clone());
@@ -59,7 +61,8 @@ impl PodConnection {
         self.health.lock().has_reset_client(Instant::now())
     }
 
-    /// Closes the connection, and returns what stands for the response to a request that the pod has not got.
+    /// Starts to close the connection after a request has failed to reach the pod. Returns a placeholder response,
+    /// which the listener turns into a network error.
     pub(super) fn reset(&self, reset: Reset) -> Response<Body> {
         self.health.lock().record_client_reset();
         self.closing.cancel();
@@ -74,7 +77,8 @@ impl PodConnection {
         let gateways = &engine.remote_dialer.gateways;
         let is_lost = || self.cluster.as_ref().is_some_and(|cluster| gateways.lost_clusters().contains(cluster));
 
-        // A client that reconnects to a lost pod is not sent away again, because other pods may serve its requests.
+        // Only a new loss closes the connection. A client that reconnects to a lost pod keeps its connection, because
+        // other pods may serve its requests.
         let becomes_lost = async {
             let mut reports = gateways.loss_reports();
             let mut was_lost = is_lost();
@@ -93,14 +97,15 @@ impl PodConnection {
         }
     }
 
-    /// Resolves for HTTP/2 when DNS has the pods of a lost cluster again.
+    /// Resolves when DNS lists the pods of a previously lost cluster again. Never resolves for an HTTP/1 connection.
     ///
-    /// A gRPC client resolves its name only when a connection ends, so it would never find them. GOAWAY fails no request, but
-    /// closing an HTTP/1 connection can.
+    /// A gRPC client resolves its name only when a connection ends, so it would otherwise never find those pods. GOAWAY
+    /// fails no request, but closing an HTTP/1 connection can.
     async fn until_pods_return(&self, engine: &Engine) {
         let gateways = &engine.remote_dialer.gateways;
         let lost_exporters = || {
-            let (view, mut lost) = (engine.view(), gateways.lost_clusters());
+            let view = engine.view();
+            let mut lost = gateways.lost_clusters();
             lost.retain(|cluster| view.services.get(&self.service).is_some_and(|it| it.imports.contains_key(cluster)));
             lost
         };
@@ -114,7 +119,7 @@ impl PodConnection {
                 continue;
             }
 
-            // Without remote requests, the connections to the gateways would end.
+            // Stay connected to the gateways. Without remote requests, those connections would close.
             gateways.follow_reports(&engine.view());
             sleep(DNS_DELAY).await;
             if !lost.is_subset(&lost_exporters()) && self.is_http2.load(Ordering::Relaxed) {

@@ -12,10 +12,11 @@ use crate::directory::Lookup;
 const LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
 
 impl Outbound {
-    /// Whether load balancers should send visitors to other clusters. If the agent does not say in time who exports a
-    /// backend, they should not: this gateway can still serve them.
+    /// Whether load balancers should send visitors to other clusters. Returns false if the agent does not report in
+    /// time which clusters export a backend, because this gateway can still serve the visitors.
     pub async fn turns_visitors_away(&self) -> bool {
-        let (engine, view) = (&self.0, self.0.view());
+        let engine = &self.0;
+        let view = self.0.view();
         if view.evacuation().is_none() {
             return false;
         }

@@ -135,7 +135,7 @@ impl Share {
         self.0.has_client_closed.store(true, Ordering::Relaxed);
     }
 
-    /// Whether the client has probably given up.
+    /// Whether an HTTP/1 client has closed its side of the connection, and so has probably given up.
     pub(crate) fn has_client_closed(&self) -> bool {
         self.0.has_client_closed.load(Ordering::Relaxed)
     }
@@ -223,7 +223,7 @@ impl Shares {
         Self::new(Cost { bytes: u64::MAX, handles: streams as u64 }, Resource::Streams, report)
     }
 
-    /// Whether a flow is charged to it, or a clone exists.
+    /// Whether a flow is charged to this capacity, or a clone of this value exists.
     pub fn is_in_use(&self) -> bool {
         self.0.as_ref().is_some_and(|account| Arc::strong_count(account) > 1)
     }

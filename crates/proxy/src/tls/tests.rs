@@ -259,7 +259,9 @@ async fn a_client_may_present_the_root_itself() {
 
 #[tokio::test]
 async fn a_revocation_list_applies_in_its_own_file_and_after_the_roots() {
-    let (ca, key, serial) = (Ca::new("ca"), KeyPair::generate().unwrap(), rcgen::SerialNumber::from(7));
+    let ca = Ca::new("ca");
+    let key = KeyPair::generate().unwrap();
+    let serial = rcgen::SerialNumber::from(7);
     let mut params = CertificateParams::default();
     params.serial_number = Some(serial.clone());
     let revoked = Secret {
@@ -267,7 +269,9 @@ async fn a_revocation_list_applies_in_its_own_file_and_after_the_roots() {
         private_key: key.serialize_pem().into_bytes(),
         ..ca.secret("ns/revoked", &[])
     };
-    let (past, future) = (rcgen::date_time_ymd(2020, 1, 1), rcgen::date_time_ymd(2120, 1, 1));
+
+    let past = rcgen::date_time_ymd(2020, 1, 1);
+    let future = rcgen::date_time_ymd(2120, 1, 1);
     let entry = rcgen::RevokedCertParams {
         serial_number: serial,
         revocation_time: past,
@@ -284,7 +288,8 @@ async fn a_revocation_list_applies_in_its_own_file_and_after_the_roots() {
     };
     let both = (ca.0.pem() + &list.signed_by(&ca.0).unwrap().pem().unwrap()).into_bytes();
 
-    let (own, tls) = (ca.secret("ns/server", &["shop"]), server(ServerTlsMode::Mutual, &["ns/server"]));
+    let own = ca.secret("ns/server", &["shop"]);
+    let tls = server(ServerTlsMode::Mutual, &["ns/server"]);
     for own in [Secret { crl: both.clone(), ..own.clone() }, Secret { ca: both, ..own }] {
         let view = view([own, revoked.clone(), ca.secret("ns/valid", &["client"])]);
         for (name, expected) in [("ns/valid", true), ("ns/revoked", false)] {

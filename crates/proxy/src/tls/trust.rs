@@ -53,13 +53,15 @@ impl TrustStore {
     }
 }
 
-/// The lists in `ca.crl`, and those that follow the roots in `ca.crt`, where OpenSSL and Envoy also read them.
+/// Reads the certificate revocation lists in `ca.crl`, and the lists that follow the roots in `ca.crt`, where OpenSSL
+/// and Envoy also read them.
 fn revocations(material: &Secret) -> Result<Vec<CertificateRevocationListDer<'static>>, MaterialError> {
     let invalid = |file| MaterialError::new(&material.name, format!("the revocation list is not valid PEM ({file})"));
     let mut lists = match identity::decode_revocation_lists(&material.ca) {
         Err(error) if error.is_absence() => Vec::new(),
         lists => lists.map_err(|_| invalid("ca.crt"))?,
     };
+
     if !material.crl.is_empty() {
         lists.extend(identity::decode_revocation_lists(&material.crl).map_err(|_| invalid("ca.crl"))?);
     }

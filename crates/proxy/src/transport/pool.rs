@@ -47,8 +47,8 @@ pub use policy::{Policy, Preconnect, Sharing};
 pub use reported_paths::LinkQuality;
 pub(crate) use spread::{PickPod, PodChoice};
 
-/// For how long a destination that has sent or received bulk is expected to do so again. Rarer transfers delay the requests of one
-/// round trip in that time, which is too few for the 99th percentile.
+/// How long a destination that has sent or received bulk data is expected to do so again. Rarer transfers delay only
+/// the requests of one round trip in that time, which are too few to affect the 99th percentile.
 const BULK_MEMORY: Duration = Duration::from_secs(60);
 
 /// A connection for several requests or flows at once.
@@ -71,12 +71,12 @@ pub trait Pooled: Send + Sync + 'static {
         true
     }
 
-    /// When one of its streams last carried more than a message.
+    /// Returns when a stream of the connection last carried bulk data, which is more than a small message.
     fn carried_bulk_at(&self) -> Option<Instant> {
         None
     }
 
-    /// Until when the gateway lets it take new requests.
+    /// Returns the time until which the gateway allows new requests on the connection, if there is a limit.
     fn usable_until(&self) -> Option<Instant> {
         None
     }
@@ -106,9 +106,9 @@ struct SlotState<C> {
     found_no_new_pod: Option<Instant>,
     /// When the dials that are under way began, or one last succeeded.
     progressed_at: Instant,
-    /// When a stream last carried more than a message, also on connections that have ended.
+    /// When a stream to the destination last carried bulk data, including on connections that have since closed.
     carried_bulk_at: Option<Instant>,
-    /// How many pods the last caller knew of.
+    /// The number of pods of the destination, as the last caller knew it.
     pod_count: usize,
 }
 
@@ -119,12 +119,12 @@ impl<C: Pooled> SlotState<C> {
         self.connections.retain(|_| stays.next() == Some(true));
     }
 
-    /// Whether the destination has lately sent or received more than messages.
+    /// Whether the destination has sent or received bulk data within [`BULK_MEMORY`].
     fn expects_bulk(&self, now: Instant) -> bool {
         self.carried_bulk_at.is_some_and(|at| now.saturating_duration_since(at) < BULK_MEMORY)
     }
 
-    /// Remembers the bulk of the connections, before they can be removed.
+    /// Remembers when any of the connections last carried bulk data. Call this before removing connections.
     fn note_bulk(&mut self) {
         let of_connections = self.connections.iter().filter_map(|member| member.connection.carried_bulk_at());
         self.carried_bulk_at = of_connections.chain(self.carried_bulk_at).max();
@@ -141,7 +141,7 @@ struct PooledConnection<C> {
     last_used: Mutex<Instant>,
     /// Closed when it is unused for this long.
     idle: Duration,
-    /// The same if it is the last one to its pod.
+    /// The idle timeout that replaces `idle` if this is the last connection to its pod.
     idle_last: Duration,
 }
 
@@ -294,6 +294,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
                 AcquireStep::Wait => changed.await,
             }
         };
+
         // Boxed: a handshake is large and rare, and every request would carry room for it.
         match Box::pin(dial()).await {
             Ok(connection) => {

@@ -25,9 +25,9 @@ where
     })
 }
 
-/// An extension of a response: the client gets a network error in its place.
+/// A response extension that makes the listener give the client a network error instead of the response.
 ///
-/// HTTP/1 closes the connection. HTTP/2 resets the stream.
+/// An HTTP/1 listener closes the connection. An HTTP/2 listener resets the stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Reset {
     /// No application has seen the request, so an HTTP/2 client may send it elsewhere by itself.

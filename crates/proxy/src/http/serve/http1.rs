@@ -74,6 +74,7 @@ fn respond(
     let mut relay = InterimRelay::of(&request);
     let request_body = RequestBody::share(&mut request);
     let mut handler = handle(request, share);
+
     async move {
         if relay.awaits_continue() {
             // The server decides on the body. An earlier response may still be in hyper's buffer.
@@ -81,11 +82,13 @@ fn respond(
             poll_fn(|_| outbox.poll_flushed()).await;
             outbox.suppress_continue();
         }
+
         let mut response = poll_fn(|cx| relay.poll_response(cx, handler.as_mut(), |head| outbox.push(&head))).await;
         poll_fn(|_| outbox.poll_flushed()).await;
         if let Some(reset) = response.extensions().get() {
             return Err(*reset);
         }
+
         if let Some(body) = request_body.filter(|_| response.status() != StatusCode::SWITCHING_PROTOCOLS) {
             body.settle(response.headers_mut(), relay.awaits_continue());
         }

@@ -59,25 +59,30 @@ fn spawn_stream(
         false => (H2Body::wrap(received, &head.headers, meter), None),
     };
     let error_headers = error_headers.filter(|_| websocket.is_some()).cloned();
+
     let request = Request::from_parts(head, body);
     let relay = InterimRelay::of(&request);
     let share = Share::default();
     let mut handler = handle(request, share.clone());
+
     // Reset streams do not count against the stream limit, so one read could otherwise start thousands of tasks.
     if respond.poll_reset(&mut Context::from_waker(Waker::noop())).is_ready() {
         return;
     }
+
     tokio::spawn(async move {
         let Some(mut response) = h2body::await_response(&mut respond, relay, handler.as_mut(), &share).await else {
             return;
         };
         drop(handler);
         active.mark_answered();
+
         match response.extensions().get() {
             Some(Reset::Unprocessed) => return respond.send_reset(h2::Reason::REFUSED_STREAM),
             Some(Reset::MayBeProcessed) => return respond.send_reset(h2::Reason::INTERNAL_ERROR),
             None => {}
         }
+
         if let Some(websocket) = websocket {
             let status = response.status();
             let Some(declined) = websocket.complete(&mut respond, response) else { return };
@@ -87,6 +92,7 @@ fn spawn_stream(
                 edit(response.headers_mut());
             }
         }
+
         complete_head(&mut response);
         if let Some((stream, body)) = h2body::send_head(&mut respond, response) {
             h2body::send_response_body(stream, body, &share, peer).await;

@@ -124,7 +124,7 @@ impl ChunkBuffer {
         Poll::Ready(Ok(room.split().freeze()))
     }
 
-    /// Gives up its memory while the flow waits for bytes, unless queued chunks still point into it.
+    /// Releases the buffer's memory while the flow waits for bytes, unless queued chunks still point into that memory.
     pub(crate) fn release_if_unshared(&mut self) {
         let size = self.size;
         if let Some(room) = self.room.take_if(|room| room.try_reclaim(size)) {

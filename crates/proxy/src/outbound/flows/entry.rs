@@ -31,7 +31,8 @@ impl Outbound {
     pub fn stream(&self, io: BoxedStream, original_dst: OriginalDestination) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
-            let (original_dst, accepted_at) = (Arc::new(original_dst), Instant::now());
+            let original_dst = Arc::new(original_dst);
+            let accepted_at = Instant::now();
             let handling = loop {
                 let handling = Box::pin(self.0.inspect(&mut io, Arc::clone(&original_dst))).await;
                 let may_wait = matches!(&handling, Ok(Handling::Opaque(flow)) if flow.has_no_answer(accepted_at));
@@ -59,7 +60,8 @@ impl Outbound {
         })
     }
 
-    /// Serves a connection to one pod of a headless Service. `decision` is that of the connection.
+    /// Serves an HTTP connection to one pod of a headless Service. `decision` is the route decision for the connection
+    /// itself.
     async fn http_to_pod(&self, mut io: Rewind<BoxedStream>, ingress: IngressKind, decision: Box<RouteDecision>) {
         let pod = PodConnection::of(&self.0, &decision);
         if pod.as_ref().is_some_and(PodConnection::follows_reset)
@@ -72,7 +74,9 @@ impl Outbound {
     }
 
     async fn http(&self, io: BoxedStream, ingress: IngressKind, pod: Option<PodConnection>) {
-        let (outbound, of_requests, pod_of_requests) = (self.clone(), ingress.clone(), pod.clone());
+        let outbound = self.clone();
+        let of_requests = ingress.clone();
+        let pod_of_requests = pod.clone();
         let handle = move |mut request: http::Request<Body>, share| {
             if let Some(pod) = &pod_of_requests {
                 pod.attach(&mut request);
@@ -80,7 +84,8 @@ impl Outbound {
             outbound.proxy_request(request, share, of_requests.clone())
         };
 
-        let (limits, life) = (&self.0.limits, &self.0.config.life);
+        let limits = &self.0.limits;
+        let life = &self.0.config.life;
         let served = match &pod {
             None => serve::serve(io, limits, life, Box::new(handle)),
             Some(pod) => serve::serve_until(io, limits, life, Box::new(handle), Box::pin(pod.until_closing(&self.0))),

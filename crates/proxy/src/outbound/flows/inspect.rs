@@ -29,7 +29,8 @@ const LATE_CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How a stream is proxied.
 pub(super) enum Handling {
-    /// With the decision for the connection itself, if the client has chosen a pod.
+    /// The stream is served as HTTP. The second field is the route decision for the connection itself, and is set if
+    /// the client has dialled one pod of a headless Service.
     Http(IngressKind, Option<Box<RouteDecision>>),
     Opaque(Box<OpaqueFlow>),
 }
@@ -144,6 +145,7 @@ impl Engine {
             }
             protocol => protocol.is_http() || captured.detects_http(io).await?,
         };
+
         let to = captured.original_dst.clone();
         if is_http {
             let by_host = captured.inspection.needs_host_header || to.transparent;
@@ -151,6 +153,7 @@ impl Engine {
             let to_pod = captured.decision.client_choice.map(|_| Box::new(captured.decision));
             return Ok(Handling::Http(ingress, to_pod));
         }
+
         let (decision, ingress) = match captured.sni(io).await? {
             Some(name) => {
                 let ingress = IngressKind::CapturedWithSni(to.clone(), name);

@@ -39,7 +39,7 @@ struct RelayedFlow<'a> {
     of_server: Bytes,
     decision: &'a RouteDecision,
     share: &'a Share,
-    /// Called when the server's first bytes have arrived.
+    /// Callback that runs when the server's first bytes have arrived.
     on_answer: &'a mut (dyn FnMut() + Send),
 }
 
@@ -143,6 +143,7 @@ impl Engine {
         let mut upstream = Rewind::new(of_server, upstream);
         record.set_server(&server);
         self.config.recorder.connection_opened(&record);
+
         let progress = |moved| self.config.recorder.connection_progress(&mut record, moved);
         let pool = &decision.policy.pool;
         let idle = idle_timeout(decision);
@@ -152,11 +153,13 @@ impl Engine {
             None => Some(copy.await),
             Some(most) => tokio::time::timeout(most, copy).await.ok(),
         };
+
         if outcome.as_ref().is_none_or(|(outcome, _)| outcome.error.is_some()) {
             upstream.abort();
             io.abort();
         }
         drop((io, upstream, hold));
+
         let closed_by = outcome.as_ref().map_or(Side::Us, |(outcome, _)| outcome.closed_by);
         match outcome {
             Some((outcome, denied)) => {

@@ -35,7 +35,7 @@ impl UnmeshedCall {
         self.client.as_ref().ok().map(ClientClaim::of_pod)
     }
 
-    /// Puts the client into a record whose source is the gateway.
+    /// Adds what is known about the client to a record whose source is the gateway.
     fn describe_client(&self, claim: Option<&ClientClaim>, record: &mut Record) {
         record.unmeshed_client = Some(access::unmeshed(&self.gateway));
         if let Some(claim) = claim {

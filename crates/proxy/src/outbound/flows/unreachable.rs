@@ -22,10 +22,11 @@ use crate::overload::Source;
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Engine {
-    /// Whether an HTTP/2 client that comes back after a reset finds its pod still unreachable.
+    /// Returns whether the client speaks HTTP/2 and its pod is still unreachable. Used when a client reconnects after a
+    /// reset.
     ///
-    /// A gRPC client takes a completed HTTP/2 handshake for a healthy server, so the pod is tried before that. An HTTP/1 client
-    /// learns it from its first request.
+    /// A gRPC client treats a completed HTTP/2 handshake as proof of a healthy server, so the proxy tries to connect to
+    /// the pod before the handshake. An HTTP/1 client learns about the failure from its first request.
     pub(super) async fn is_still_unreachable(
         &self,
         io: &mut Rewind<BoxedStream>,
@@ -51,6 +52,7 @@ impl OpaqueFlow {
     /// Whether the server has not answered at all, so that a client without a mesh would still be connecting.
     pub(super) fn has_no_answer(&self, accepted_at: Instant) -> bool {
         let Err(error) = &self.established else { return false };
+
         let waited = accepted_at.elapsed();
         let has_timed_out =
             mesh::request::blame(&error.facts()).is_unreachable && waited >= self.decision.connect_timeout;
@@ -59,9 +61,10 @@ impl OpaqueFlow {
     }
 }
 
-/// Keeps a client waiting that would not try its next host after a reset. Returns whether to connect again.
+/// Delays the failure of a connection if its client would not try its next host after a reset. Returns whether the
+/// proxy should try to connect again.
 ///
-/// The client then sees what it would without a mesh: no answer until its timeout, or until the server is back.
+/// The client then sees what it would see without a mesh: no answer until its timeout, or until the server is back.
 pub(super) async fn keep_waiting(io: &mut Rewind<BoxedStream>) -> bool {
     let _may_be_silent = timeout(PROTOCOL_DETECTION_TIMEOUT, first_bytes(io)).await;
     let first = io.peek_now();
@@ -69,7 +72,7 @@ pub(super) async fn keep_waiting(io: &mut Rewind<BoxedStream>) -> bool {
         return false;
     }
 
-    // The client says nothing more before an answer, so the second read ends only when it leaves.
+    // The client sends nothing more until it gets an answer, so the second read ends only when the client leaves.
     let mut read = BytesMut::with_capacity(first.len() + 1);
     let has_left =
         io.read_buf(&mut read).await.is_err() || timeout(RETRY_INTERVAL, io.read_buf(&mut read)).await.is_ok();

@@ -38,7 +38,7 @@ enum Held {
     Exclusive(Exclusive<PeerConnection>),
     Shared(Lease<PeerConnection>),
     Near(Lease<PeerConnection>),
-    /// Shared with other brief flows on a clean path.
+    /// A connection that brief flows share on a clean path.
     Clean(Lease<PeerConnection>),
 }
 
@@ -47,10 +47,11 @@ impl FlowLease {
         matches!(self.connection, Held::Dedicated(_) | Held::Exclusive(_))
     }
 
-    /// Whether the connection may have waited unused, and died meanwhile. The flow must then stay able to take another one.
+    /// Whether the connection may have died while it was unused in the pool. If so, the flow must remain able to retry
+    /// on another connection.
     pub(crate) fn may_be_dead(&self) -> bool {
         match &self.connection {
-            // A round trip costs little there.
+            // On a near path, waiting one round trip for the server's answer costs little.
             Held::Near(_) => true,
             Held::Exclusive(Exclusive::Reused(connection)) | Held::Clean(connection) => !connection.has_just_answered(),
             Held::Dedicated(_) | Held::Exclusive(Exclusive::Dialled(_)) | Held::Shared(_) => false,
@@ -110,7 +111,8 @@ impl RemoteFlows {
         let has_other_pings = |connection: &PeerConnection| connection.client.state.liveness.pings() != Some(pings);
         let mut lease = FlowLease { connection: self.connection(dialer, servers, pings, ended).await?, _counted };
         if has_other_pings(&lease) {
-            // The connection is older than the policy. Its open flows keep their pings.
+            // The connection predates the current keep-alive policy, so replace it. Its open flows keep their ping
+            // settings.
             self.shared.evict(|known| known == key, has_other_pings);
             lease.connection = Box::pin(self.connection(dialer, servers, pings, ended)).await?;
             // A dial for the earlier policy may have ended meanwhile.
@@ -119,7 +121,7 @@ impl RemoteFlows {
         Ok(lease)
     }
 
-    /// A connection that suits the path and the number of open flows.
+    /// Leases or dials a connection that suits the quality of the path and the number of open flows.
     async fn connection(
         &self,
         dialer: &RemoteDialer,

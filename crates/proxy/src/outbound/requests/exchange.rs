@@ -116,11 +116,13 @@ impl Engine {
             let timing = outgoing.span.map(|span| (span, TimingRequest::add(request.headers_mut())));
             (lease.send(request, upstream), timing)
         };
+
         let mut response = tokio::select! {
             biased;
             response = sent => response?,
             error = path_down(attempts, lease, outgoing) => return Err(error),
         };
+
         // HTTP/2 answers with 431 by itself, before the sidecar has seen the request.
         if introduces && response.status() != StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE {
             lease.set_introduced();
@@ -130,6 +132,7 @@ impl Engine {
         {
             span.server_timed(waited, at_server);
         }
+
         // A rejection that is not retriable is the response: its text is from the server's sidecar.
         let refusal = UpstreamError::from_response(response.status(), response.headers(), upstream);
         // An ingress or egress gateway answers with 403 for a port that no Gateway gives it.

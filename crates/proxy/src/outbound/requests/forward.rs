@@ -57,7 +57,7 @@ pub(crate) struct ForwardError {
     pub(crate) error: UpstreamError,
     pub(crate) attempts: u32,
     pub(crate) why: Option<&'static str>,
-    /// An application may have seen the request, in any attempt.
+    /// Whether an application may have seen the request in any attempt.
     pub(crate) may_be_processed: bool,
 }
 
@@ -115,6 +115,7 @@ impl Engine {
         {
             attempts.set_marked();
         }
+
         let expired = outgoing.body.timeout(decision.timeout);
         tokio::pin!(expired);
         let mut may_be_processed = false;
@@ -126,6 +127,7 @@ impl Engine {
                     ..attempts.no_target_error().into()
                 });
             };
+
             outgoing.attempt.store(attempts.made, Ordering::Relaxed);
             if attempts.made > 1 {
                 outgoing.attempted.retry();
@@ -135,6 +137,7 @@ impl Engine {
             if let Some(span) = outgoing.span {
                 span.attempt_started();
             }
+
             let tried = {
                 let attempt = pin!(self.attempt(&attempts, &chosen, decision, outgoing));
                 tokio::select! {
@@ -143,6 +146,7 @@ impl Engine {
                     () = expired.as_mut() => Err(UpstreamError::timeout(decision.timeout.unwrap_or_default())),
                 }
             };
+
             let (error, blame, failed_response) = match tried {
                 Ok((mut exchange, permit)) => {
                     if attempts.take_decline(&chosen, exchange.response.headers_mut()) {
@@ -175,11 +179,13 @@ impl Engine {
                     (error, blame, None)
                 }
             };
+
             may_be_processed |= blame.may_be_processed;
             tracing::debug!(%error, attempt = attempts.made, "an attempt failed");
             if let Some(span) = outgoing.span {
                 span.attempt_failed(attempts.made, chosen.key.to_string(), error.message.clone());
             }
+
             let repeatable = RetrySafety { idempotent: outgoing.idempotent, replayable: outgoing.body.is_replayable() };
             let again = tokio::select! {
                 biased;
@@ -191,6 +197,7 @@ impl Engine {
                 }
             };
             let Err(given_up) = again else { continue };
+
             let (attempts, why) = (attempts.made, Some(given_up.why));
             let flag = given_up.flag.or((attempts > 1).then_some(flag::UPSTREAM_RETRY_LIMIT_EXCEEDED));
             return match failed_response {

@@ -31,7 +31,7 @@ pub(crate) struct OutgoingRequest<'a> {
     pub(crate) authority: &'a Authority,
     pub(crate) body: &'a Replay,
     pub(crate) upload: &'a UploadWatch,
-    /// `None` for a call of the proxy itself.
+    /// The request's share of the proxy's capacity; `None` for a call that the proxy itself makes.
     pub(crate) share: Option<&'a Share>,
     pub(crate) idempotent: bool,
     /// How it entered.

@@ -124,10 +124,12 @@ impl Pipeline {
             record.count_received(counter);
         }
         mirror::send_copies(engine, decision, (head, authority), ingress, &body);
+
         OutgoingRequest::prepare(head, ingress);
         if decision.spills_on_load() {
             OutgoingRequest::reserve_port_header(head);
         }
+
         let idempotent = is_idempotent(&head.method);
         let attempt = AtomicU32::new(1);
         let attempted = record.attempted();
@@ -146,10 +148,12 @@ impl Pipeline {
             attempted,
             span,
         };
+
         let sent = Instant::now();
         let expired = decision.timeout.map(|timeout| body.timeout(Some(timeout)));
         let outcome = engine.dispatch(decision, &outgoing).await;
         body.mark_response_started();
+
         match outcome {
             Ok(mut answered) => {
                 if let Some(expired) = expired {
@@ -164,6 +168,7 @@ impl Pipeline {
                     record.attempts = attempts;
                     record.error = why.map(|why| format!("{error}; not retried: {why}"));
                 });
+
                 if let Some(pod) = unreachable_pod(&head.extensions, decision, &error, &record) {
                     let reset = if may_be_processed { Reset::MayBeProcessed } else { Reset::Unprocessed };
                     return reset_reply(pod, reset, &error, record);
@@ -207,6 +212,7 @@ impl Pipeline {
         head.headers.remove(headers::XFCC);
         let request = Request::from_parts(std::mem::replace(head, Request::new(()).into_parts().0), body);
         let mut upgrade = Upgrade { request, switch, authority: authority.clone(), record, hold: Box::new(()) };
+
         let host = ingress.server_name(&upgrade.authority).to_owned();
         let early = &mut EarlyData::default();
         let attempted = upgrade.record.attempted();
@@ -223,6 +229,7 @@ impl Pipeline {
                     return without_session(routed, ingress, &error, response);
                 }
             };
+
         connected.adjust(&upgrade.record.share());
         upgrade.record.update(|record| {
             record.attempts = attempts;
@@ -232,6 +239,7 @@ impl Pipeline {
             tokens.header(&chosen.as_ref()?.target, &connected.server.party.workload, ingress.scheme())
         });
         upgrade.hold = Box::new((connected.hold, chosen.map(|chosen| chosen.load), permit));
+
         let carried = upgrade::forward_upgrade(connected.upstream, upgrade).await;
         let mut response = carried.unwrap_or_else(|(error, record)| error_reply(&error, record, ingress, false));
         if let Some(token) = token {
@@ -322,7 +330,8 @@ fn note_error(record: &mut OpenRecord, error: &UpstreamError) {
     });
 }
 
-/// The connection of a request, if its client has chosen a pod that the error shows to be unreachable.
+/// Returns the connection on which a request arrived, if the client has chosen a pod and `error` shows that this pod is
+/// unreachable.
 fn unreachable_pod<'a>(
     extensions: &'a Extensions,
     decision: &RouteDecision,

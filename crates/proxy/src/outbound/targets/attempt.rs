@@ -43,9 +43,9 @@ pub(crate) struct Attempts<'a> {
     deprioritized_tiers: usize,
     /// The clusters that warm up, and whether this request tries the others first.
     returning: Vec<(Option<ClusterName>, bool)>,
-    /// It is an HTTP request, which every working server answers.
+    /// Whether the attempts are for an HTTP request, which every working server answers.
     is_request: bool,
-    /// Set with `overflow.onLoad`.
+    /// The request's entry in its destination's detour account. Set only with `overflow.onLoad`.
     account: Option<AccountEntry>,
     marking: Marking,
     must_stay_local: bool,
@@ -66,13 +66,13 @@ pub(crate) struct Attempts<'a> {
     counted: u32,
 }
 
-/// What a server's sidecar may say about a request that its application has not seen.
+/// What the request's decline token allows a server's sidecar to report if the application has not seen the request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Marking {
     None,
-    /// Only that a policy or a limit has refused it.
+    /// The sidecar may report only that a policy or a limit has rejected the request.
     Refusable,
-    /// Also that the pod declines it.
+    /// The sidecar may decline the request, or report that a policy or a limit has rejected it.
     Declinable,
 }
 
@@ -84,7 +84,7 @@ struct Declined {
     failed_targets: usize,
     /// It has not left the local cluster yet, and `cap.maxSharePercent` applies.
     needs_budget: bool,
-    /// The pod of the current attempt should decline it at the first sign of a queue.
+    /// Whether the pod of the current attempt should decline the request at the first sign of a queue.
     needs_spare_room: bool,
     /// One number for all attempts, so that a full cluster stays skipped.
     draw: f64,
@@ -146,7 +146,7 @@ impl<'a> Attempts<'a> {
         }
     }
 
-    /// The attempts at an HTTP request.
+    /// Creates the state for the attempts at an HTTP request.
     pub(crate) fn of_request(
         engine: &'a Engine,
         decision: &'a RouteDecision,
@@ -157,7 +157,8 @@ impl<'a> Attempts<'a> {
         attempts.is_request = true;
         attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination, share));
 
-        // Only the request that finds the backoff over asks the dialled pod again.
+        // While the dialled pod is in backoff, use the newest targets instead. Only the request that finds the backoff
+        // expired tries that pod again.
         if matches!(decision.client_choice, Some(ClientChoice::PodOrService(_))) {
             let now = std::time::Instant::now();
             if targets(decision).all(|pod| !attempts.load_of(pod, now).is_preferred()) {
@@ -331,7 +332,7 @@ impl<'a> Attempts<'a> {
             && (self.permit.is_some() || self.destination.circuit_breaker.admit_retry(&self.decision.policy).is_some())
     }
 
-    /// Whether an attempt has met a long outage of its cluster.
+    /// Determines whether an attempt has failed because of a long outage of the target's cluster.
     fn cluster_loss(&self, target: &Target, error: &UpstreamError) -> ClusterLoss {
         let Some(cluster) = target.cluster().filter(|_| error.denial == Some(Denial::ClusterUnreachable)) else {
             return ClusterLoss::None;
@@ -355,6 +356,7 @@ impl<'a> Attempts<'a> {
         if let Some(propagation) = blame.propagation {
             return self.after_stale_target(key, propagation, repeatable).await;
         }
+
         let policy = &self.decision.retry;
         let unreachable = blame.is_unreachable;
         if unreachable {
@@ -369,6 +371,7 @@ impl<'a> Attempts<'a> {
         if unreachable {
             self.take_newest_targets();
         }
+
         let untried = self.has_untried_target();
         let loss = self.cluster_loss(&target, error);
         let no_healthy_upstream = NoHealthyUpstream {
@@ -396,6 +399,7 @@ impl<'a> Attempts<'a> {
             }
             UpstreamWait::Retry { .. } | UpstreamWait::DoNotWait => {}
         }
+
         let failed = FailedAttempt {
             failure: error.failure,
             denial: error.denial,
@@ -405,6 +409,7 @@ impl<'a> Attempts<'a> {
         if mesh::request::counts_as_attempt(&failed) {
             self.counted += 1;
         }
+
         let attempt = Attempt {
             blame,
             attempts_made: self.counted.max(1),
@@ -416,12 +421,14 @@ impl<'a> Attempts<'a> {
             RetryDecision::No { why } => return Err(NoRetry { why, flag: None }),
             RetryDecision::Again { pause } => pause,
         };
+
         self.permit = None;
         self.permit = self.destination.circuit_breaker.admit_retry(&self.decision.policy);
         if self.permit.is_none() {
             self.count(MetricEvent::RetryOverflow);
             return Err(NoRetry { why: "too many retries in flight", flag: Some(flag::UPSTREAM_OVERFLOW) });
         }
+
         if let Some(required) = policy.required_backoff(rand::random()) {
             tokio::time::sleep(required).await;
         } else if !untried || !pause.is_zero() {
@@ -464,7 +471,7 @@ impl Engine {
     }
 }
 
-/// All targets of a decision, from the best.
+/// Returns all targets of a decision, starting with the best tier.
 pub(crate) fn targets(decision: &RouteDecision) -> impl Iterator<Item = &Target> {
     let tiers = match &decision.outcome {
         RouteOutcome::Forward { tiers } => &tiers[..],

@@ -163,7 +163,7 @@ impl Spillover {
         }
     }
 
-    /// Whether detours help this proxy's requests.
+    /// Locks and returns the account that tracks whether detours help this proxy's requests.
     pub(crate) fn account(&self) -> MutexGuard<'_, DetourAccount> {
         lock(&self.account)
     }

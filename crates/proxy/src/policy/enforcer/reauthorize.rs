@@ -91,6 +91,7 @@ impl Reauthorizer {
     async fn check(&self, view: &View, previous: Option<&Workload>, flow: &mut OpenFlow) -> Result<(), Denied> {
         // A terminating pod may lose its workload while it still serves.
         let Some(workload) = &view.workload else { return Ok(()) };
+
         check_unmeshed_client(view, workload, flow)?;
         let peer = flow.downstream.peer.as_ref().map(|peer| &peer.id);
         if let Some((opened, requested)) = &flow.port {
@@ -105,6 +106,7 @@ impl Reauthorizer {
                 vec![Reason::OutsideScope { cluster: cluster.name.clone(), list: "may-call-as" }],
             ));
         }
+
         let mut policy = mesh::request::policy_for_peer(view, &workload.config.inbound, peer).into_owned();
         if let Some(previous) = previous {
             skip_consulted_authorizers(&mut policy, &previous.config.inbound, flow);
@@ -113,6 +115,7 @@ impl Reauthorizer {
             let before = previous.map_or(&[][..], |previous| &previous.config.inbound.tokens);
             claims.take_if(|claims| !is_issuer_still_configured(claims, before, &policy.tokens));
         }
+
         match &mut flow.content {
             FlowContent::Requests => Ok(()),
             FlowContent::Undeclared if evades_authorizer(&policy, &flow.downstream) => {
@@ -157,8 +160,8 @@ impl Reauthorizer {
     }
 }
 
-/// Reads a gateway's claim by the current export of the flow's port, and checks it. A pod that has left its Services keeps the
-/// port as it last was.
+/// Checks a gateway's claim about a client without a sidecar again, against the current export of the flow's port. If
+/// the pod has left its Services, the last known settings of the port still apply.
 fn check_unmeshed_client(view: &View, workload: &Workload, flow: &mut OpenFlow) -> Result<(), Denied> {
     let Some(((opened, _), peer)) = flow.port.as_ref().zip(flow.downstream.peer.as_ref()) else { return Ok(()) };
     let client = &mut flow.downstream.doubts.unmeshed_client;

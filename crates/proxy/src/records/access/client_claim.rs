@@ -27,7 +27,8 @@ impl ClientClaim {
         Self { identity: pod.identity.clone(), pod: WorkloadMetadata::of_pod(&pod.name, &pod.labels) }
     }
 
-    /// The claim in the head of a peer's own stream; `None` if it has none, or if the peer may not make it.
+    /// Reads the claim from the head of a peer's own stream. Returns `None` if the head has no claim, or if the peer
+    /// may not make the claim.
     pub(crate) fn read(view: &View, peer: &SpiffeId, head: &HeaderMap) -> Option<Self> {
         let header = head.get(CLIENT_POD)?;
         let text = str::from_utf8(header.as_bytes()).ok()?;
@@ -42,7 +43,7 @@ impl ClientClaim {
         self.to_string().try_into().ok()
     }
 
-    /// The client in records. Its cluster and its authenticated identity are those of the `gateway`.
+    /// Describes the client for records. The cluster and the authenticated identity are taken from `gateway`.
     pub(crate) fn describe(&self, gateway: &WorkloadMetadata) -> WorkloadMetadata {
         WorkloadMetadata {
             namespace: self.identity.namespace().to_string(),
@@ -54,7 +55,7 @@ impl ClientClaim {
     }
 }
 
-/// As in the header.
+/// Formats the claim as the value of the `x-isthmus-client-pod` header.
 impl fmt::Display for ClientClaim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "namespace={},account={}", self.identity.namespace(), self.identity.account())?;

@@ -35,9 +35,9 @@ pub struct OpenRecord {
     messages: Option<[MessageCount; 2]>,
     /// Only the metrics count heads. The record's byte counts are those of the bodies.
     heads: HeadSizes,
-    /// Set for a request that is or will be listed as open.
+    /// When the request last carried data. Set for a request that is or will be listed as open.
     activity: Option<Activity>,
-    /// Set once it is.
+    /// Keeps the request in the list of open requests; `None` until the request is listed.
     listing: Option<Listing>,
 }
 
@@ -163,7 +163,7 @@ impl OpenRecord {
         activity
     }
 
-    /// The same for a request that is no stream so far.
+    /// Lists the request as open until it ends, without marking it as a stream. The record must name the server by now.
     pub(crate) fn list(&mut self) -> &Activity {
         let activity = self.activity.get_or_insert_default();
         if let (None, Some(record)) = (&self.listing, &self.record) {
@@ -223,7 +223,7 @@ impl OpenRecord {
         self.local_reply(response)
     }
 
-    /// Records a failure after which the client gets a network error, and so no status.
+    /// Records a failure for which the client gets a network error. The record therefore has no status.
     pub(crate) fn reset(mut self) {
         self.update(|record| {
             record.retriable = true;

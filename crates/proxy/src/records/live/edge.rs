@@ -17,7 +17,8 @@ pub(super) fn key(record: &Record) -> EdgeKey {
     let is_relayed = is_from_unmeshed_client(record);
     EdgeKey {
         observer: if record.reporter == Reporter::Source { Observer::Client } else { Observer::Server },
-        // Unless it names a pod, the gateway too knows only the cluster of such a client.
+        // Report only the cluster of a client without a sidecar, unless the gateway has named its pod. The gateway
+        // knows no more than that either.
         source: if is_relayed && !record.has_claimed_source() {
             Peer { cluster: source.cluster, ..Peer::default() }
         } else {
@@ -97,7 +98,7 @@ fn service(record: &Record) -> String {
     record.service.as_ref().map_or_else(|| outside_host(record).to_ascii_lowercase(), service_name)
 }
 
-/// `<namespace>/<name>`, or the host of a ServiceEntry.
+/// Formats a service as `<namespace>/<name>`, or as the host of a ServiceEntry.
 pub(super) fn service_name(service: &ServiceName) -> String {
     if service.is_service_entry() { service.name().to_owned() } else { service.to_string() }
 }

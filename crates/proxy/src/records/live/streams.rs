@@ -1,6 +1,7 @@
-//! The requests that are open. Live traffic counts them only when they end.
+//! Lists the requests that are open, because live traffic counts a request only when it ends.
 //!
-//! Upgrades, gRPC calls and responses of unknown length are streams, which may be idle for long. Only a server lists other requests.
+//! Upgrades, gRPC calls and responses of unknown length are streams, which may be idle for a long time. Other requests
+//! are listed only by the server's proxy.
 
 use std::collections::{BTreeMap, HashMap};
 use std::pin::Pin;
@@ -22,7 +23,8 @@ use crate::http::body::{Body, BodyError};
 use crate::records::access::party::Party;
 use crate::records::access::record::{Record, Reporter};
 
-/// When a stream last carried data. Clones share the time. The default has none, and is for a request that is no stream.
+/// The time at which a stream last carried data. Clones share the time. The default value has no time, and stands for a
+/// request that is not a stream.
 #[derive(Clone, Default)]
 pub(crate) struct Activity(Arc<Mutex<Option<Instant>>>);
 
@@ -163,7 +165,8 @@ mod tests {
         let record = Record::begin(Reporter::Destination, "grpc", "api".to_owned());
         let seen = || Vec::from_iter(streams.rows().iter().map(|it| (it.open, it.idle_seconds >= 60)));
         let quiet = || Activity(Arc::new(Mutex::new(Instant::now().checked_sub(Duration::from_secs(60)))));
-        let (first, second) = (quiet(), quiet());
+        let first = quiet();
+        let second = quiet();
 
         let listings = (streams.list(&record, &first), streams.list(&record, &second));
         assert_eq!(seen(), [(2, true)]);

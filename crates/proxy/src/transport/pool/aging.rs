@@ -11,18 +11,21 @@ use mesh::transport::INNER_LIFETIME;
 
 use super::policy::Policy;
 
-/// The part of a connection's life after which it should be replaced.
+/// The fraction of a connection's lifetime after which the connection should be replaced.
 const YOUNG: f64 = 0.75;
-/// A handshake costs about as much as a few requests, so after this many it hardly counts.
+/// The number of requests from which a connection counts as busy and is rotated. A handshake costs about as much as a
+/// few requests, so after this many its cost is negligible.
 const ROTATION_REQUESTS: usize = 100;
 
 /// The limits of one connection's life.
 pub(super) struct Life {
-    /// Set by the destination's policy or the gateway.
+    /// The lifetime that the destination's policy or the gateway imposes, if any.
     limit: Option<Span>,
-    /// Applies only to a busy connection, whose load must follow gateways and pods.
+    /// The lifetime after which a busy connection is replaced, so that its load follows changes of gateways and pods.
+    /// Does not apply to a quiet connection.
     rotation: Option<Span>,
-    /// Its group has pods that its pool would not otherwise reach.
+    /// Whether the connection should be replaced because its group has gained pods that the pool would not otherwise
+    /// reach.
     is_outdated: AtomicBool,
 }
 
@@ -39,8 +42,8 @@ impl Span {
 }
 
 impl Life {
-    /// For a new connection, which its gateway lets be used `until` some time. `jitter`, from 0 to 1, shortens its life by up to
-    /// a third, so that connections do not end together.
+    /// Computes the limits of a new connection. `until` is the time until which the gateway allows new requests on it.
+    /// `jitter`, from 0 to 1, shortens the lifetime by up to a third, so that connections do not end together.
     pub(super) fn new(now: Instant, policy: &Policy, until: Option<Instant>, jitter: f64) -> Self {
         let span = |length: Duration| Span::new(now, length.mul_f64(1.0 - jitter / 3.0));
         let limits = [policy.lifetime, until.map(|until| until.saturating_duration_since(now))];
@@ -51,20 +54,20 @@ impl Life {
         }
     }
 
-    /// Whether a connection that has had so many requests accepts more.
+    /// Whether the connection accepts more requests, given the number of `requests` that it has had.
     pub(super) fn is_usable(&self, now: Instant, requests: usize) -> bool {
         let rotation = self.rotation.filter(|_| requests >= ROTATION_REQUESTS);
         self.limit.into_iter().chain(rotation).all(|span| now < span.usable_until)
     }
 
-    /// Whether it needs no successor yet.
+    /// Whether the connection needs no successor yet, given the number of `requests` that it has had.
     pub(super) fn is_young(&self, now: Instant, requests: usize) -> bool {
         let rotation = self.rotation.filter(|_| requests as f64 >= ROTATION_REQUESTS as f64 * YOUNG);
         let is_outdated = self.is_outdated.load(Ordering::Relaxed);
         !is_outdated && self.limit.into_iter().chain(rotation).all(|span| now < span.young_until)
     }
 
-    /// Asks for a successor, which may lead to another pod.
+    /// Marks the connection as due for replacement. Its successor may lead to another pod.
     pub(super) fn outdate(&self) {
         self.is_outdated.store(true, Ordering::Relaxed);
     }
@@ -74,15 +77,16 @@ impl Life {
 #[derive(Clone, Copy)]
 pub(super) struct Usage<'a> {
     pub(super) pod: &'a str,
-    /// `None` while it has requests.
+    /// How long the connection has been unused; `None` while it has requests.
     pub(super) unused_for: Option<Duration>,
-    /// For how long it may be unused.
+    /// The idle timeout of the connection.
     pub(super) idle: Duration,
-    /// The same if no connection to its pod was used later. `None` if it is due for replacement.
+    /// The idle timeout that replaces `idle` if this is the most recently used connection to its pod. `None` if the
+    /// connection is due for replacement.
     pub(super) idle_last: Option<Duration>,
 }
 
-/// Which connections of a destination stay open.
+/// Returns, for each connection of a destination, whether the connection stays open.
 pub(super) fn stay_open(connections: &[Usage<'_>]) -> Vec<bool> {
     let mut last_used: BTreeMap<&str, usize> = BTreeMap::new();
     for (index, usage) in connections.iter().enumerate().filter(|(_, usage)| usage.idle_last.is_some()) {

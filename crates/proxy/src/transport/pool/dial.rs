@@ -57,6 +57,7 @@ pub async fn remote(
     request: &RemoteRequest<'_>,
 ) -> Result<PeerConnection, UpstreamError> {
     wait_for_identity(credentials).await?;
+
     let RemoteKey { cluster, service, .. } = request.key;
     let failures = &gateways.failures;
     let order = gateways.order(view, cluster, service);
@@ -65,6 +66,7 @@ pub async fn remote(
     let mut left = order.iter();
     let over = tokio::time::sleep(request.timeout);
     tokio::pin!(over);
+
     loop {
         // Reached whenever the next gateway is due: at first, after a failure, and after the hedge delay.
         match left.next() {
@@ -79,6 +81,7 @@ pub async fn remote(
             }
             None => {}
         }
+
         let is_doubtful =
             pending.last().is_some_and(|it| failures.is_in_doubt(it.gateway.hbone_address, cluster, service));
         let hedge_delay = if is_doubtful { DOUBTFUL_HEDGE_DELAY } else { GATEWAY_HEDGE_DELAY };
@@ -86,7 +89,8 @@ pub async fn remote(
         let (gateway, outcome) = tokio::select! {
             answered = first_answer(&mut pending) => answered,
             () = tokio::time::sleep(hedge_delay), if left.len() > 0 || has_no_path => {
-                // A gateway that has connected by now would report a path. One that is frozen must not hide the loss.
+                // If the cluster is lost, stop waiting for the pending gateways. A gateway that has connected to the
+                // cluster by now would report a path, and a frozen gateway must not hide the loss.
                 if left.len() == 0 && gateways.lost_clusters().contains(cluster) {
                     pending.drain(..).for_each(|it| failures.record_stall(it.gateway.hbone_address, cluster, service));
                 }
@@ -98,6 +102,7 @@ pub async fn remote(
                 return Err(UpstreamError::connect_timeout(&format!("{} through {}", request.key.cluster, names.join(", "))));
             }
         };
+
         let error = match outcome {
             Ok(remote) => {
                 // Only this success shows that the pods were not to blame.
@@ -108,6 +113,7 @@ pub async fn remote(
             }
             Err(error) => error,
         };
+
         tracing::debug!(gateway = gateway.name, %error, "a gateway did not forward the flow");
         if !error.denial.is_none_or(Denial::is_retriable) {
             return Err(error);
@@ -154,6 +160,7 @@ async fn open_through(
     let requested_at = Instant::now();
     let path_down_token = |path: &str| (request.path_down_token)(&gateway.name, path, requested_at);
     let tunnel = gateways.open(gateway, &key.authority(), headers, timeout).await?;
+
     // A gateway that calls for an unmeshed client takes its connections with it when it exits.
     let is_gateway = credentials.svid().is_some_and(|own| *own.id() == gateway.identity);
     let alpn: &[&[u8]] = if is_gateway { &[b"h2"] } else { &[api::MOVABLE_ALPN, b"h2"] };
@@ -163,6 +170,7 @@ async fn open_through(
     let framing = if key.udp { Framing::Capsules } else { Framing::Tls };
     let (io, handle) = Movable::new(Laned::new(tunnel.connecting.io, LaneSwitch::after(0, 0)), framing);
     let (io, raw) = MaybeSideChannel::of(io, framing);
+
     // The ClientHello is sent at once; the gateway's response and the ServerHello race.
     let handshake = renewal::connect_tls(credentials, config, io, timeout);
     let answer = tunnel.connecting.answer;
@@ -198,6 +206,7 @@ async fn open_through(
         },
     };
     let (mut io, peer) = tls.map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+
     let session = io.tls().get_ref().1;
     let export = |output, label: &[u8]| session.export_keying_material(output, label, None);
     let datagrams = raw.map(|raw| raw.protect(TlsRole::Client, export)).transpose();
@@ -208,11 +217,13 @@ async fn open_through(
     {
         gateways.take_lane_offer(flow, gateway, &accepted);
     }
+
     let path_down = lost.unwrap_or_else(|| path_down_token(&accepted.path));
     let move_key = MoveKey::of(io.tls().get_ref().1);
     // The mover follows the path of a connection that can change it.
     let follows_first_path = move_key.is_none() || path_down.is_cancelled();
     let lost = Arc::new(if follows_first_path { path_down.child_token() } else { CancellationToken::new() });
+
     // The time of the handshake includes the gateways' search for a path.
     let round_trip = match accepted.round_trip_us {
         0 => io.round_trip(),
@@ -225,6 +236,7 @@ async fn open_through(
         round_trip,
         key.udp.then(|| Arc::clone(&lost)),
     );
+
     let link_rate = Some(accepted.link_rate).filter(|rate| *rate > 0);
     let mut lease = tunnel.hold;
     let own_address = lease.own_address();
@@ -252,6 +264,7 @@ async fn open_through(
             mover.start(lease)
         }
     };
+
     let settings =
         Settings { round_trip: io.round_trip(), link_rate, watchdog: Some(watchdog), ..request.settings.clone() };
     let mut connection = PeerConnection::handshake(io, &settings.for_client_across_clusters()).await?;

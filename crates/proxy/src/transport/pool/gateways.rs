@@ -58,7 +58,7 @@ pub struct Gateways {
     pub(super) view: CurrentView,
     on_path_event: OnPathEvent,
     near: NearClusters,
-    /// Changes whenever a gateway lists its lost clusters.
+    /// Notifies subscribers whenever a gateway lists its lost clusters, or its reports end.
     loss_reports: watch::Sender<()>,
     /// Where lanes are charged.
     shares: Shares,
@@ -126,7 +126,7 @@ impl Gateways {
         })
     }
 
-    /// What may share inner connections to a cluster.
+    /// Returns the quality of the paths to a cluster, which decides what traffic may share inner connections.
     pub fn link_quality(&self, cluster: &ClusterName) -> LinkQuality {
         self.near.quality(cluster.as_str())
     }
@@ -145,7 +145,8 @@ impl Gateways {
         has_path
     }
 
-    /// The clusters that every connected gateway reports as lost, unless it is silent. One gateway alone may have a broken link.
+    /// Returns the clusters that every connected gateway reports as lost. Silent gateways are ignored. The gateways
+    /// must agree, because a single gateway may have a broken link.
     pub fn lost_clusters(&self) -> BTreeSet<ClusterName> {
         let mut lost: Option<BTreeSet<ClusterName>> = None;
         self.pool.for_each(|_, connection, _| {
@@ -155,7 +156,7 @@ impl Gateways {
         lost.unwrap_or_default()
     }
 
-    /// Changes when [`Self::lost_clusters`] may have.
+    /// Returns a receiver that is notified whenever [`Self::lost_clusters`] may have changed.
     pub fn loss_reports(&self) -> watch::Receiver<()> {
         self.loss_reports.subscribe()
     }
@@ -237,7 +238,9 @@ impl Gateways {
         let key = LocalKey { address, expected: gateway.identity.clone() };
         let connection =
             local::connect(self.dialer, &self.credentials, (&key, &upstream), timeout, None, settings).await?;
-        let (hbone, own_address) = (connection.client, connection.own_address);
+        let hbone = connection.client;
+        let own_address = connection.own_address;
+
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
         let paths = UsablePaths::new(self.near.clone());
         let reported = paths.reported.clone();
@@ -248,6 +251,7 @@ impl Gateways {
             follow_events(&watched, &name, &on_path_event, paths, &announced, &loss_reports).await;
             loss_reports.send_replace(());
         });
+
         Ok(GatewayConnection {
             hbone,
             own_address,
@@ -288,10 +292,12 @@ async fn follow_events(
         on_path_event(gateway, &event);
         paths.update(event);
     };
+
     tokio::select! {
         () = read_events(hbone, gateway, on_event) => return,
         () = hbone.silent() => {}
     }
+
     for event in paths.to_vec() {
         on_path_event(gateway, &PathEvent { usable: false, ..event });
     }

@@ -45,6 +45,7 @@ pub async fn connect(
     settings: Settings,
 ) -> Result<PeerConnection, UpstreamError> {
     wait_for_identity(credentials).await?;
+
     let mut own_address = None;
     let dial = async {
         // A workload can be an endpoint of the service that it calls.
@@ -55,6 +56,7 @@ pub async fn connect(
         if let Some(keep_alive) = keep_alive {
             set_keep_alive(&stream, keep_alive).map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
         }
+
         let config = credentials
             .client_config(PeerPolicy::only(key.expected.clone()), &[b"h2"])
             .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))?;
@@ -64,6 +66,7 @@ pub async fn connect(
     };
     let (io, identity) =
         tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(peer))??;
+
     let settings = Settings { round_trip: io.round_trip(), ..settings };
     let mut connection = PeerConnection::handshake(io, &settings).await?;
     connection.own_address = own_address;

@@ -176,7 +176,8 @@ impl PeerConnection {
         *super::lock(&self.accepted_flow_at) = Some(Instant::now());
     }
 
-    /// Whether the peer has accepted a flow within the last round trip, which says as much as a new handshake would.
+    /// Whether the peer has accepted a flow within the last round trip. That shows that the connection is alive as
+    /// reliably as a new handshake would.
     pub(crate) fn has_just_answered(&self) -> bool {
         super::lock(&self.accepted_flow_at).is_some_and(|at| at.elapsed() < self.round_trip)
     }

@@ -24,7 +24,7 @@ pub struct Policy {
     pub rotates: bool,
     /// An unused connection is closed after this time.
     pub idle: Duration,
-    /// The same for the last connection to a pod.
+    /// The idle timeout that replaces `idle` for the last connection to a pod.
     pub idle_last: Duration,
     /// A connection accepts nothing new after this many requests; `None` = no limit.
     pub max_requests: Option<u32>,
@@ -50,7 +50,8 @@ pub struct Preconnect {
 pub enum Sharing {
     /// Short requests, while no other connection is ready.
     ShortRequests,
-    /// All requests, unless the destination has lately sent or received more than messages. Then like `ShortRequests`.
+    /// All requests share, unless the destination has recently sent or received bulk data. In that case only short
+    /// requests share, as with `ShortRequests`.
     RequestsWithoutBulk,
     /// All requests.
     Requests,
@@ -78,9 +79,9 @@ impl Policy {
         max_streams: None,
         preconnect: None,
     };
-    /// To another cluster over a lossy path: a connection serves one request at a time, so that each has its own QUIC stream.
-    /// A new connection costs a round trip, so an unused connection is kept ready, and short requests share a connection rather
-    /// than wait for another.
+    /// The policy for requests to another cluster over a lossy path. A connection serves one request at a time, so that
+    /// each request has its own QUIC stream. A new connection costs a round trip, so an unused connection is kept
+    /// ready, and short requests share a connection rather than wait for another.
     pub const REMOTE: Self = Self {
         per_worker: false,
         max_connections: 64,
@@ -102,9 +103,12 @@ impl Policy {
         preconnect: Some(Preconnect::of(Sharing::Requests)),
         ..Self::REMOTE
     };
-    /// Like [`Policy::NEAR`], but over a long path that loses no packets. A request there would wait long behind a download.
+    /// The policy for requests to another cluster over a long path that loses no packets. Requests are multiplexed as
+    /// with [`Policy::NEAR`], except while the destination transfers bulk data, because on such a path a request would
+    /// wait a long time behind a download.
     pub const CLEAN: Self = Self { preconnect: Some(Preconnect::of(Sharing::RequestsWithoutBulk)), ..Self::NEAR };
-    /// For TCP flows over a path that is not near: each has a connection to itself, which a later flow can take again.
+    /// The policy for TCP flows over a path that is not near. Each flow has a connection to itself, which a later flow
+    /// can reuse.
     pub(crate) const EXCLUSIVE_FLOWS: Self =
         Self { lifetime: None, idle_last: FLOWS_IDLE_LAST, ..Self::for_remote_flows(1) };
     /// Like [`Policy::NEAR`], but for TCP flows. They may stay for long, so their connections have no limit.
@@ -116,8 +120,8 @@ impl Policy {
         ..Self::NEAR
     };
 
-    /// For flows to another cluster, of which this many share a connection. A connection gets new flows only for a short
-    /// time, so that they reach new pods.
+    /// Returns the policy for flows to another cluster, where up to `flows` flows share a connection. A connection gets
+    /// new flows only for a short time, so that later flows reach new pods.
     pub(crate) const fn for_remote_flows(flows: usize) -> Self {
         Self {
             max_connections: usize::MAX,
@@ -135,7 +139,8 @@ impl Policy {
 
 /// How long a connection for flows is kept without any.
 const FLOWS_IDLE: Duration = Duration::from_secs(5);
-/// The same for the last one to a pod. After a pause it saves a flow only CPU, and no round trip.
+/// How long the last connection to a pod is kept without any flow. After a pause, reusing the connection saves a flow
+/// only CPU time, and no round trip.
 const FLOWS_IDLE_LAST: Duration = Duration::from_secs(30);
 
 impl Preconnect {
@@ -146,7 +151,7 @@ impl Preconnect {
 }
 
 impl Policy {
-    /// The same with a connection for each request, as far as there are enough.
+    /// Returns this policy with a separate connection for each request, as long as there are enough connections.
     pub(super) fn unshared(self) -> Self {
         let preconnect = self.preconnect.map(|it| Preconnect { sharing: Sharing::ShortRequests, ..it });
         Self { soft_max_streams: Self::REMOTE.soft_max_streams, preconnect, ..self }
@@ -156,9 +161,11 @@ impl Policy {
     /// at once (`maxConcurrentStreams`) and in total (`maxRequestsPerConnection`).
     pub fn within(self, pool: &ConnectionPool) -> Self {
         let mut policy = self;
-        // Connections to other clusters take streams of the gateways, so only the last one to a pod may stay longer.
+        // Connections to other clusters occupy streams of the gateways, so only the last connection to a pod may stay
+        // idle for longer than the default.
         policy.idle = idle_of(pool, self.idle).min(if self.rotates { self.idle } else { IDLE_LONGEST });
         policy.idle_last = idle_of(pool, policy.idle_last);
+
         if let Some(most) = pool.max_connection_duration {
             policy.lifetime = Some(policy.lifetime.map_or(most, |lifetime| lifetime.min(most)));
         }
@@ -169,6 +176,7 @@ impl Policy {
             policy.max_dials = policy.max_dials.max(16);
             policy.max_connections = policy.max_connections.max(64);
         }
+
         // When the limit of streams is reached, further connections are dialled, as in Envoy.
         if let Some(most) = pool.max_concurrent_streams.and_then(|most| usize::try_from(most).ok()) {
             policy.max_streams = Some(most.clamp(1, policy.max_streams.unwrap_or(usize::MAX)));

@@ -35,7 +35,8 @@ pub struct PoolRequest<'a> {
 }
 
 impl PoolRequest<'_> {
-    /// The same request, with a connection of its own if it might otherwise wait behind bulk.
+    /// Adapts the request to the destination's recent traffic. The returned request asks for a dedicated connection if
+    /// it might otherwise wait behind bulk data.
     fn for_traffic_of<C: Pooled>(&self, slot: &Slot<C>, now: Instant) -> Self {
         if self.policy.preconnect.is_none_or(|it| it.sharing != Sharing::RequestsWithoutBulk) {
             return *self;
@@ -158,7 +159,8 @@ fn record_dial<C: Pooled>(
     Ok(slot.admit(policy, connection))
 }
 
-/// A gateway picks a pod that the dial has avoided only if it has no other.
+/// Notes that the destination has no new pod, if a new connection leads to one of the `avoided` pods. A gateway picks
+/// an avoided pod only if it has no other.
 pub(super) fn note_pick<C: Pooled>(slot: &Slot<C>, avoided: &[String], connection: &C) {
     if avoided.iter().any(|pod| pod == connection.pod()) {
         lock(&slot.state).found_no_new_pod = Some(Instant::now());
@@ -189,6 +191,7 @@ fn try_acquire<C: Pooled>(
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
     pods.follow_count(&mut state);
+
     let usable = pods.arrange(&mut state, now);
     let mut snapshot = PoolSnapshot::of(policy, preconnect, &state, now);
     snapshot.candidates.truncate(usable);
@@ -200,6 +203,7 @@ fn try_acquire<C: Pooled>(
     if dialling == 0 {
         state.progressed_at = now;
     }
+
     let shared = |missing_pods, caller| {
         select_shared_connection(candidates, (dialling, missing_pods), *backing_off, caller, bounds)
     };
@@ -213,6 +217,7 @@ fn try_acquire<C: Pooled>(
             (shared(missing_pods, caller), policy.max_dials)
         }
     };
+
     if let SelectionStep::Use { index, dial_ahead } = &mut chosen {
         // A request does not wait for the pod that was chosen for it, but the next one should find a connection there.
         let pod = |index: usize| state.connections[index].connection.pod();
@@ -220,6 +225,7 @@ fn try_acquire<C: Pooled>(
         let wanted = missing_pods.max(has_missed.into()).min(searches_max);
         *dial_ahead |= dialling < wanted && !backing_off && state.connections.len() < policy.max_connections;
     }
+
     // Callers that wait for the dials of others share their failure, as long as there is nothing else.
     let failed = state.failed.as_ref().filter(|_| !caller.has_own_dial && usable == 0);
     if let Some((_, error)) = failed.filter(|(at, _)| *at >= began)
@@ -227,6 +233,7 @@ fn try_acquire<C: Pooled>(
     {
         return PreconnectStep::Fail(error.clone());
     }
+
     if matches!(chosen, SelectionStep::Dial | SelectionStep::Use { dial_ahead: true, .. }) {
         state.dialling += 1;
     }

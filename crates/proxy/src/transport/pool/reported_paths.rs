@@ -1,4 +1,5 @@
-//! What the local gateways report about their usable paths: to which clusters all are near or clean, and the state of each.
+//! What the local gateways report about their usable paths: the state of each path, and the clusters to which all paths
+//! are near or clean.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -21,19 +22,20 @@ struct PathCounts {
     round_trips_ms: Vec<u32>,
 }
 
-/// What the paths to a cluster allow to share.
+/// The quality of the paths to a cluster, which decides what traffic may share an inner connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LinkQuality {
-    /// They are short and lose few packets: requests and TCP flows.
+    /// The paths are short and lose few packets. Requests and TCP flows share connections.
     Near,
-    /// They lose next to no packets: requests.
+    /// The paths lose almost no packets. Requests share connections, and so do brief TCP flows.
     Clean,
-    /// Nothing. This also holds before a gateway has reported on them, and if it allows no sharing.
+    /// The paths are not good enough for sharing. This value also applies before a gateway has reported on the paths,
+    /// and if a gateway allows no sharing.
     Lossy,
 }
 
 impl NearClusters {
-    /// A gateway may put a flow on any of its paths, so the worst one decides for all.
+    /// Returns the quality of the worst path to a cluster, because a gateway may put a flow on any of its paths.
     pub(super) fn quality(&self, cluster: &str) -> LinkQuality {
         match self.counts().get(cluster) {
             Some(paths) if paths.near == paths.usable => LinkQuality::Near,
@@ -86,7 +88,8 @@ struct Reports {
     usable: BTreeMap<String, PathEvent>,
     has_reported: bool,
     lost: Vec<String>,
-    /// The gateway is silent or gone, so nobody would report the return of a cluster.
+    /// Whether the reports have ended because the gateway is silent or gone. The gateway would then not report the
+    /// return of a cluster.
     has_ended: bool,
 }
 
@@ -110,9 +113,10 @@ impl ReportedPaths {
         }
     }
 
-    /// The clusters that the gateway has given up on. The report of a usable path comes sooner than the next list.
+    /// Returns the clusters that the gateway reports as lost, or `None` if the gateway's reports have ended.
     ///
-    /// `None` if its reports have ended.
+    /// A cluster with a usable path is left out, because the report of that path arrives sooner than the next list of
+    /// lost clusters.
     pub(super) fn lost(&self) -> Option<BTreeSet<ClusterName>> {
         let reports = self.reports();
         let has_no_path = |name: &&String| reports.usable.values().all(|path| path.cluster != **name);
@@ -204,6 +208,7 @@ mod tests {
     fn a_cluster_is_clean_while_all_its_paths_are_clean_or_near() {
         let clusters = NearClusters::default();
         let mut paths = UsablePaths::new(clusters.clone());
+
         for (path, near, clean, expected) in [
             ("a", true, false, LinkQuality::Near),
             ("b", false, true, LinkQuality::Clean),

@@ -11,9 +11,9 @@ use crate::error::UpstreamError;
 
 /// A connection that a flow has to itself.
 pub(crate) enum Exclusive<C: Pooled> {
-    /// It has just answered the handshake.
+    /// A new connection, whose peer has just answered the handshake.
     Dialled(Lease<C>),
-    /// It has carried other flows, and may have died since.
+    /// A pooled connection that has carried other flows, and may have died since.
     Reused(Lease<C>),
 }
 
@@ -32,10 +32,11 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         !state.expects_bulk(now) && are_flows_brief(turnovers)
     }
 
-    /// An unused connection to one of the least busy pods, or else a new connection. `dial` gets the pods that it should
-    /// avoid.
+    /// Leases an unused connection to one of the least busy pods, or else dials a new connection. `dial` gets the pods
+    /// that it should avoid.
     ///
-    /// While the group has pods without a connection, one flow at a time dials for them instead.
+    /// While the group has pods without a connection, one flow at a time dials to reach those pods instead of reusing a
+    /// connection.
     pub(crate) async fn get_exclusive<F>(
         &self,
         key: &K,

@@ -42,7 +42,8 @@ impl PodChoice<'_> {
         state.connections.partition_point(|member| !rank(member).0)
     }
 
-    /// Replaces the connections if the group has gained pods that the pool has no room for. They then get their share too.
+    /// Marks all connections as due for replacement if the group has gained pods that the pool has no room for. The new
+    /// pods then get their share of the requests too.
     pub(super) fn follow_count<C: Pooled>(&self, state: &mut SlotState<C>) {
         let before = std::mem::replace(&mut state.pod_count, self.count);
         if self.count > before.max(PODS_MAX) {
@@ -50,8 +51,9 @@ impl PodChoice<'_> {
         }
     }
 
-    /// The unused connection whose pod has the fewest flows, and of those the one that has waited longest. None if
-    /// another pod has far fewer flows, because a new pod would then never catch up.
+    /// Returns the unused connection whose pod has the fewest flows. In a tie, the connection that has been unused
+    /// longest wins. Returns `None` if another pod has at least two flows fewer, because a new pod would otherwise
+    /// never catch up.
     pub(super) fn least_busy_unused<'s, C: Pooled>(
         &self,
         state: &'s SlotState<C>,

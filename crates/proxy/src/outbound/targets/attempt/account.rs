@@ -7,10 +7,11 @@ use mesh::request::Answer;
 use crate::outbound::targets::destinations::Destination;
 use crate::overload::Share;
 
-/// One request under `overflow.onLoad`. It is entered when it is dropped, so a client that gives up counts as a failure.
+/// The entry of one request under `overflow.onLoad` in its destination's detour account. The result is recorded when
+/// the entry is dropped, so a client that gives up counts as a failure.
 pub(super) struct AccountEntry {
     destination: Arc<Destination>,
-    /// Tells whether the client has left.
+    /// The request's share, which tells whether the client has closed its connection.
     share: Option<Share>,
     is_detour: bool,
     answer: Answer,
@@ -38,7 +39,7 @@ impl AccountEntry {
         }
     }
 
-    /// Notes a response. The last one counts, unless it comes too late for the client.
+    /// Notes a response. The last response counts as the result, unless the client has already closed its connection.
     pub(super) fn record_response(&mut self, answer: Answer) {
         let is_too_late = self.share.as_ref().is_some_and(Share::has_client_closed);
         self.answer = if is_too_late { Answer::Abandoned } else { answer };

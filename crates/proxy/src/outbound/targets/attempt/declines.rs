@@ -102,7 +102,7 @@ impl Attempts<'_> {
         &mut declined.detour
     }
 
-    /// Further attempts are made as without `onLoad`. Returns the detour, if there was one.
+    /// Ends the detour, so that further attempts are made as without `onLoad`. Returns the detour, if there was one.
     pub(super) fn end_detour(&mut self) -> Option<Detour> {
         let declined = self.declined.take()?;
         self.tried.truncate(declined.failed_targets);
@@ -111,13 +111,14 @@ impl Attempts<'_> {
         Some(declined.detour)
     }
 
-    /// The next target of a declined request. If there is none, the detour ends at the target that has declined first.
+    /// Picks the next target of a declined request. If there is none, the detour ends, and the request returns to the
+    /// target that declined first.
     pub(super) fn pick_on_detour(&mut self, now: Instant) -> Option<Pick> {
         let Some(pick) = self.next_to_ask(now) else {
             return self.end_detour()?.into_home().filter(|home| self.load_of(&home.target, now).is_preferred());
         };
 
-        // The time for a connection must not come out of the application's time either.
+        // Limit the wait for a connection, so that it does not use up the time that the application needs.
         let declined = self.declined.as_mut()?;
         let round_trip = pick.target.cluster().and_then(|it| self.engine.remote_dialer.gateways.round_trip(it));
         let round_trip = round_trip.unwrap_or_default();
@@ -142,7 +143,8 @@ impl Attempts<'_> {
             && (!declined.needs_budget || self.destination.spillover.has_budget(self.decision));
 
         let load = |target: &Target| {
-            let (load, health) = (self.load_of(target, now), self.health_of(target));
+            let load = self.load_of(target, now);
+            let health = self.health_of(target);
             let is_open = target.cluster().is_none() || (may_leave && health.may_have_room(now, declined.draw));
             Load { capped: load.capped || !is_open || health.serves_nothing(now), ..load }
         };

@@ -41,7 +41,7 @@ impl Attempts<'_> {
         passes_over(self.current(), target, &|target| self.health_of(target), now)
     }
 
-    /// A copy of what is known about a local pod, or about a whole group.
+    /// Returns a copy of the health of a target, which is a local pod or a whole remote group.
     pub(super) fn health_of(&self, target: &Target) -> Health {
         TargetKey::of(self.decision, target).map(|key| self.engine.health.get(&key)).unwrap_or_default()
     }

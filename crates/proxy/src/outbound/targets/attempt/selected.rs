@@ -20,7 +20,7 @@ pub(crate) struct SelectedTarget {
     /// Set in another cluster.
     pub(super) group: Option<Arc<RemoteGroup>>,
     pub(crate) load: LoadGuards,
-    /// Since when an answer is expected.
+    /// The time from which the server owes an answer; `None` if no request has been recorded.
     pub(super) asked_at: Option<Instant>,
 }
 
@@ -58,7 +58,7 @@ impl SelectedTarget {
         [Some(self.load.target.health()), self.load.pod.get().map(|(_, load)| load.health())]
     }
 
-    /// Changes the health of the target and of the pod.
+    /// Applies `update` to the health of the target, and to the health of the pod if the attempt has reached one.
     pub(super) fn update_health(&self, update: impl Fn(&mut Health)) {
         self.health().into_iter().flatten().for_each(|health| update(&mut health.lock()));
     }
