@@ -222,7 +222,7 @@ fn endpoint(name: &str, number: u8) -> Endpoint {
     }
 }
 
-/// The service `api` with three pods in each of `east`, `west` and `north`.
+/// Builds a mesh in which the service `api` has three pods in each of `east`, `west` and `north`.
 pub(crate) fn three_clusters() -> Mesh {
     Mesh::east().local("api", 3).import("api", "west", 3).import("api", "north", 3)
 }
@@ -249,17 +249,17 @@ impl Random {
         Self(seed)
     }
 
-    /// An independent generator, which repeats if this one does.
+    /// Derives an independent generator, whose numbers are reproducible from this generator's seed.
     pub(crate) fn fork(&mut self) -> Self {
         Self(self.next())
     }
 
-    /// A number from 0 to 1.
+    /// Returns a random number from 0 to 1.
     pub(crate) fn fraction(&mut self) -> f64 {
         (self.next() >> 11) as f64 / (1_u64 << 53) as f64
     }
 
-    /// One of the values.
+    /// Picks one of the values at random.
     pub(crate) fn one_of<T: Copy>(&mut self, values: &[T]) -> T {
         values[(self.next() % values.len() as u64) as usize]
     }

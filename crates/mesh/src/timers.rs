@@ -71,9 +71,9 @@ pub const DOUBTFUL_HEDGE_DELAY: Duration = Duration::from_millis(250);
 
 // Failures and recovery
 
-/// A cluster to which a gateway has had no path for this long is lost. Shorter outages are waited out.
+/// The time without a path after which a gateway counts a cluster as lost. Flows wait out shorter outages.
 pub const LOST_AFTER: Duration = Duration::from_secs(10);
-/// How long a connection waits for a server that does not answer, as Linux repeats its SYN.
+/// How long a connection waits for a server that does not answer. Linux retransmits a SYN for the same time.
 pub const CONNECT_WITHOUT_ANSWER: Duration = Duration::from_secs(127);
 /// How long an upstream is avoided after a failure to connect. Each failure in a row doubles it.
 pub const BACKOFF_FIRST: Duration = Duration::from_secs(1);
@@ -85,11 +85,12 @@ pub const SERIES_GAP: Duration = Duration::from_secs(2);
 pub const AFTER_ERROR: Duration = Duration::from_secs(1);
 /// The same after several errors in a row.
 pub const AFTER_ERRORS: Duration = Duration::from_secs(10);
-/// A TCP connection counts as such an error if its server ends it within this time after its first bytes.
+/// The time after a server's first bytes within which a close by the server makes a TCP connection count as an error.
 pub const EARLY_CLOSE: Duration = Duration::from_secs(1);
 /// The shortest time without any answer after which an application counts as silent.
 pub const SILENT_MIN: Duration = Duration::from_secs(1);
-/// How long an application counts as silent after the last request to it. The next request then shows whether it is back.
+/// How long an application counts as silent after the last request to it. The next request then shows whether it is
+/// back.
 pub const SILENCE_MEMORY: Duration = Duration::from_secs(10);
 /// How long a failure is remembered after it has stopped counting.
 pub const FAILURE_MEMORY: Duration = Duration::from_secs(60);

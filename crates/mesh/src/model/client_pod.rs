@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::{Labels, SpiffeId};
 
-/// The pod that has a client's address, or why none is named.
+/// The result of looking up a client's address: the pod that has it, or why no pod was identified.
 pub type ClientLookup = Result<ClientPod, Unidentified>;
 
 /// A pod without a sidecar. It is known by its address alone, and has presented no certificate.
@@ -12,22 +12,23 @@ pub type ClientLookup = Result<ClientPod, Unidentified>;
 pub struct ClientPod {
     /// The pod's name.
     pub name: String,
-    /// The identity that its sidecar would have.
+    /// The identity that the pod would have if it had a sidecar.
     pub identity: SpiffeId,
     /// The labels that telemetry reads.
     pub labels: Labels,
 }
 
-/// Why no pod is named for an address.
+/// Why no pod could be identified from a client's address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unidentified {
     /// No pod has the address. A pod can connect before the API server lists its address.
     UnknownAddress,
-    /// The address is a node's.
+    /// The address belongs to a node.
     NodeAddress,
     /// Several pods report the address.
     SharedAddress,
-    /// The address is a terminating pod's, and a pod that is starting on the same node may have got it.
+    /// The address belongs to a terminating pod, and may have been reassigned to a pod that is starting on the same
+    /// node.
     TerminatingPod,
     /// The pod has a sidecar, so only its certificate proves its identity.
     MeshedPod,
@@ -52,7 +53,7 @@ impl Unidentified {
         Self::NoAgent,
     ];
 
-    /// The name in metrics, admin routes and messages between processes.
+    /// Returns the reason's name in metrics, admin routes and messages between processes.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::UnknownAddress => "unknown-address",
@@ -66,12 +67,12 @@ impl Unidentified {
         }
     }
 
-    /// The reason with this [name](Self::as_str).
+    /// Parses a name that [`Self::as_str`] returns.
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|reason| reason.as_str() == name)
     }
 
-    /// Whether asking again in a moment may name a pod.
+    /// Whether repeating the lookup in a moment may identify a pod.
     pub fn is_temporary(self) -> bool {
         !matches!(self, Self::NodeAddress | Self::MeshedPod | Self::SystemPod)
     }

@@ -6,9 +6,9 @@ use serde::Serialize;
 
 use crate::model::{ClusterName, HostPort, Labels, PortTransport, ServicePort};
 
-/// The most groups in one export. The exporter merges groups beyond that.
+/// Maximum number of groups in one export. The exporter merges groups to stay within it.
 pub const EXPORTED_GROUPS_MAX: usize = 32;
-/// The most pods in one headless export. Other clusters cannot reach the rest.
+/// Maximum number of pods in one headless export. Other clusters cannot reach the remaining pods.
 pub const EXPORTED_PODS_MAX: usize = 256;
 
 /// One cluster's export of the service.

@@ -2,16 +2,18 @@
 
 use serde::Serialize;
 
-/// What a gateway presents to show that its instance holds the cluster's name. The greatest wins.
+/// The fencing token that a gateway presents to show that its instance holds the cluster's name. The greatest epoch
+/// wins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(into = "Option<u64>")]
 pub enum HolderEpoch {
-    /// The hub or the gateway is too old to know of instances.
+    /// There is no epoch, because the hub or the gateway is too old to track instances.
     #[default]
     Untracked,
     /// The hub has not given the name to this instance, or the agent has not said so yet.
     Unconfirmed,
-    /// The hub gave it the name at this time, in Unix milliseconds. Each later holder gets a greater number.
+    /// The hub gave the name to this instance at this time, in Unix milliseconds. Each later holder gets a greater
+    /// number.
     Since(u64),
 }
 
@@ -22,7 +24,7 @@ impl HolderEpoch {
     }
 }
 
-/// Reads the form that protobuf messages have.
+/// Converts from the representation in protobuf messages.
 impl From<Option<u64>> for HolderEpoch {
     fn from(number: Option<u64>) -> Self {
         match number {

@@ -1,6 +1,6 @@
 //! The virtual addresses of the pods of headless exports (ADR 50).
 //!
-//! A pod's addresses are made from a number. A *global* number comes from the range that the hub has given the pod's
+//! A pod's addresses are derived from a number. A *global* number comes from the range that the hub has given the pod's
 //! cluster, so it is the same everywhere. Any other number is chosen by each importer.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
@@ -14,7 +14,7 @@ use super::names::{ClusterName, ServiceName};
 const BASE_V4: Ipv4Addr = Ipv4Addr::new(242, 0, 0, 0);
 const BASE_V6: Ipv6Addr = Ipv6Addr::new(0xfd49, 0x5354, 0x484d, 0, 0, 1, 0, 0);
 const NUMBER_MAX: u32 = (1 << 24) - 1;
-/// The ranges of clusters divide the numbers from this one on.
+/// The first global number. The numbers from here on are divided into the ranges of clusters.
 const FIRST_GLOBAL: u32 = 1 << 23;
 
 /// The networks that contain all global addresses.
@@ -23,17 +23,17 @@ pub const GLOBAL_POD_NETWORKS: [IpNet; 2] = [
     IpNet::V6(Ipv6Net::new_assert(Ipv6Addr::new(0xfd49, 0x5354, 0x484d, 0, 0, 1, 0x80, 0), 105)),
 ];
 
-/// The number from which a pod's virtual addresses are made.
+/// The number from which a pod's virtual addresses are derived.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct PodNumber(u32);
 
 impl PodNumber {
-    /// `None` for 0, and for a number that has no address.
+    /// Validates a pod number. Returns `None` for 0, and for a number that is too large to have an address.
     pub fn new(number: u32) -> Option<Self> {
         (1..=NUMBER_MAX).contains(&number).then_some(Self(number))
     }
 
-    /// The number of a virtual address of either family.
+    /// Returns the number behind a virtual address of either IP family, or `None` for any other address.
     pub fn of_address(address: IpAddr) -> Option<Self> {
         match address.to_canonical() {
             IpAddr::V4(address) => Self::new(address.to_bits().checked_sub(BASE_V4.to_bits())?),
@@ -41,87 +41,90 @@ impl PodNumber {
         }
     }
 
-    /// The number that every cluster tries first for a pod without a global one.
+    /// Returns the number that every cluster tries first for a pod that has no global number.
     pub fn preferred(cluster: &ClusterName, service: &ServiceName, pod: &str) -> Self {
         Self(position_of(&format!("{cluster}/{service}/{pod}"), NUMBER_MAX) + 1)
     }
 
-    /// All numbers, beginning with this one.
+    /// Iterates over all numbers, beginning with this one and wrapping around.
     pub fn and_following(self) -> impl Iterator<Item = Self> {
         (self.0..=NUMBER_MAX).chain(1..self.0).map(Self)
     }
 
-    /// The number as it is sent.
+    /// Returns the number as an integer, for protocol messages.
     pub fn get(self) -> u32 {
         self.0
     }
 
-    /// The position among the global addresses, if the number is in that half.
+    /// Returns the number's offset in the upper half, from which global numbers come, or `None` in the lower half.
     pub fn global_offset(self) -> Option<u32> {
         self.0.checked_sub(FIRST_GLOBAL)
     }
 
-    /// The range that contains the number, whether or not a cluster has it.
+    /// Returns the range that contains the number, whether or not the range is assigned to a cluster. `None` if the
+    /// number is below all ranges.
     pub fn range(self) -> Option<PodRange> {
         Some(PodRange(self.global_offset()? / PodRange::SIZE))
     }
 
-    /// The IPv4 address, in 242.0.0.0/8, and the IPv6 address, in fd49:5354:484d:0:0:1::/96.
+    /// Returns the pod's virtual addresses: IPv4 in 242.0.0.0/8, and IPv6 in fd49:5354:484d:0:0:1::/96.
     pub fn addresses(self) -> [IpAddr; 2] {
         [(BASE_V4 | Ipv4Addr::from(self.0)).into(), (BASE_V6 | Ipv6Addr::from(u128::from(self.0))).into()]
     }
 }
 
-/// The global numbers of one cluster.
+/// The range of global pod numbers that the hub assigns to one cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PodRange(u32);
 
 impl PodRange {
     /// How many clusters can have a range.
     pub const COUNT: u32 = 4096;
-    /// The numbers in a range.
+    /// How many numbers a range contains.
     const SIZE: u32 = FIRST_GLOBAL / Self::COUNT;
 
-    /// `None` if there is no such range.
+    /// Returns the range with this index, or `None` if there is no such range.
     pub fn new(range: u32) -> Option<Self> {
         (range < Self::COUNT).then_some(Self(range))
     }
 
-    /// All ranges, in the order in which a cluster wants them. The order follows from its name, so a cluster that joins again,
-    /// or whose hub was restored, nearly always gets the same range.
+    /// Iterates over all ranges in a cluster's order of preference. The order is derived from the cluster's name, so a
+    /// cluster that joins again, or whose hub was restored, nearly always gets the same range.
     pub fn candidates(cluster: &ClusterName) -> impl Iterator<Item = Self> {
         rotated(cluster.as_str(), Self::COUNT).map(Self)
     }
 
-    /// All usable positions within a range, in the order in which a pod wants them.
+    /// Iterates over all usable positions within a range, in a pod's order of preference.
     pub fn positions(service: &ServiceName, hostname: &str) -> impl Iterator<Item = u32> + use<> {
         rotated(&format!("{service}/{hostname}"), Self::SIZE).filter(|position| is_usable(*position))
     }
 
-    /// The range as it is sent.
+    /// Returns the range's index, for protocol messages.
     pub fn get(self) -> u32 {
         self.0
     }
 
-    /// The number at a position. No position leads outside the range, so a cluster cannot name another's address.
+    /// Returns the number at a position in the range, or `None` if the position is not usable. No position leads
+    /// outside the range, so a cluster cannot claim another cluster's address.
     pub fn number_at(self, position: u32) -> Option<PodNumber> {
         let is_valid = self.0 < Self::COUNT && position < Self::SIZE && is_usable(position);
         is_valid.then(|| PodNumber(FIRST_GLOBAL + self.0 * Self::SIZE + position))
     }
 }
 
-/// Some programs reject IPv4 addresses that end in 0 or 255.
+/// Whether a position may be given to a pod. Some programs reject IPv4 addresses that end in 0 or 255.
 fn is_usable(position: u32) -> bool {
     !matches!(position % 256, 0 | 255)
 }
 
-/// The numbers below `count`, beginning at the position of `key`.
+/// Iterates over the numbers below `count`, beginning at the hash of `key` and wrapping around.
 fn rotated(key: &str, count: u32) -> impl Iterator<Item = u32> + use<> {
     let first = position_of(key, count);
     (first..count).chain(0..first)
 }
 
-/// FNV-1a, folded to a number below `count`. Released addresses depend on it.
+/// Hashes `key` with FNV-1a to a number below `count`. The hash must not change, because released addresses depend on
+/// it.
 fn position_of(key: &str, count: u32) -> u32 {
     let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3);
     let hash = key.bytes().fold(0xcbf2_9ce4_8422_2325_u64, step);

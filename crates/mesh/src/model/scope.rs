@@ -161,7 +161,8 @@ impl Scope {
         }
     }
 
-    /// The options of `hubctl` that give this scope, quoted for a shell. No valid entry contains a quote.
+    /// Formats the scope as `hubctl` options, quoted for a shell. Nothing needs escaping, because no valid entry
+    /// contains a quote.
     pub fn as_options(&self) -> String {
         self.lists()
             .map(|(option, list)| format!("--{option} '{}'", Vec::from_iter(list.entries()).join(",")))

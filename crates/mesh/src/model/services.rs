@@ -133,8 +133,8 @@ pub struct Service {
 }
 
 impl Service {
-    /// Whether the local cluster has the Service object, with or without pods. An agent before 0.6.0 does not say so, but its
-    /// addresses, endpoints or export show it.
+    /// Whether the local cluster has the Service object, with or without pods. An agent before 0.6.0 does not report
+    /// this, so it is also inferred from the Service's addresses, endpoints or export.
     pub fn exists_locally(&self) -> bool {
         self.is_defined_locally
             || !self.cluster_addresses.is_empty()
@@ -152,7 +152,7 @@ impl Service {
         find_port(&self.ports, number, udp)
     }
 
-    /// The only unmeshed clients that the gateways accept; `None` if policy has no list.
+    /// Returns the allowlist of unmeshed clients that the gateways accept, or `None` if the policy has no list.
     pub fn unmeshed_clients_from(&self) -> Option<&super::ScopeList> {
         self.config.clusters.as_ref()?.unmeshed_clients_from.as_ref()
     }
@@ -229,7 +229,8 @@ pub struct Endpoint {
     pub hostname: Option<String>,
     /// Its address; the first, if it has several.
     pub address: IpAddr,
-    /// Its further addresses: a pod of both IP families has one of each. An exported host can have several of one family.
+    /// The endpoint's additional addresses. A dual-stack pod has one address of each IP family. An exported host can
+    /// have several of one family.
     pub other_addresses: Vec<IpAddr>,
     /// Service port → port of the pod. A TCP and a UDP port of the same number map to the same number.
     pub ports: BTreeMap<u16, u16>,
@@ -249,7 +250,8 @@ pub struct Endpoint {
     pub plain_ports: BTreeSet<u16>,
     /// Share among the endpoints; 1 unless a WorkloadEntry or ServiceEntry says otherwise.
     pub weight: u32,
-    /// Set for a meshed pod of a headless export: the number of the virtual addresses that other clusters have for it.
+    /// The number from which the pod's virtual addresses in other clusters are derived. Set for a meshed pod of a
+    /// headless export.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pod_number: Option<PodNumber>,
 }
@@ -277,7 +279,7 @@ impl Endpoint {
         self.other_addresses.push(address);
     }
 
-    /// The addresses of its [`Self::pod_number`], which only the mesh knows.
+    /// Returns the virtual addresses that are derived from [`Self::pod_number`]. Only the mesh knows them.
     pub fn virtual_addresses(&self) -> impl Iterator<Item = IpAddr> {
         self.pod_number.into_iter().flat_map(PodNumber::addresses)
     }
@@ -314,7 +316,8 @@ pub struct ImportPod {
     pub name: String,
     /// The first label of its DNS name; `None`: made of its address.
     pub hostname: Option<String>,
-    /// Its addresses for local workloads, which only the mesh knows. DNS has the first of each family.
+    /// The addresses at which local workloads reach the pod. Only the mesh knows them. DNS returns the first of each IP
+    /// family.
     pub addresses: Vec<IpAddr>,
     /// The group that it belongs to.
     pub group: Arc<GroupKey>,

@@ -13,7 +13,8 @@ pub fn may_dial_as_pod(view: &View, address: IpAddr) -> bool {
     may_gateways_dial(view.gateways.values().map(|gateway| gateway.hbone_address.ip()), address)
 }
 
-/// The rule of [`may_dial_as_pod`], for a caller that has the gateways' addresses but no view.
+/// Whether gateways with these addresses may dial `address` as a pod's. This is the rule of [`may_dial_as_pod`], for a
+/// caller that has no view.
 pub fn may_gateways_dial(gateways: impl Iterator<Item = IpAddr>, address: IpAddr) -> bool {
     let address = address.to_canonical();
     let mut gateways = gateways.map(|gateway| gateway.to_canonical());
@@ -25,7 +26,7 @@ pub fn may_gateways_dial(gateways: impl Iterator<Item = IpAddr>, address: IpAddr
 }
 
 impl UnmeshedWorkload {
-    /// Port of the pod → where to dial it, at one of its addresses.
+    /// Maps each port of the pod to the socket address to dial. `address` is one of the pod's addresses.
     pub fn ports_at(&self, address: IpAddr) -> BTreeMap<u16, SocketAddr> {
         let address = |number| (number, SocketAddr::new(address, number));
         self.workload.ports.iter().map(|port| address(port.number)).collect()

@@ -110,7 +110,7 @@ impl View {
         self.mesh.as_ref()?.evacuation
     }
 
-    /// See [`MeshInfo::holder_epoch`].
+    /// Returns [`MeshInfo::holder_epoch`], or [`HolderEpoch::Untracked`] while the view has no mesh information.
     pub fn holder_epoch(&self) -> HolderEpoch {
         self.mesh.as_ref().map_or(HolderEpoch::Untracked, |mesh| mesh.holder_epoch)
     }

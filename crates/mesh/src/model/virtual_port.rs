@@ -19,7 +19,8 @@ pub struct VirtualPort {
 }
 
 impl Service {
-    /// The gateways' port to which a TCP port of the cluster address leads: that of a global service without a ready pod.
+    /// Returns the gateways' listener port to which a TCP port of the cluster address fails over. `None` unless the
+    /// service is global, is not headless, and has no ready local pod for the port.
     pub fn failover_listener(&self, port: u16) -> Option<u16> {
         let serves = |endpoint: &Endpoint| endpoint.ready && endpoint.ports.contains_key(&port);
         let fails_over = self.global && !self.headless && !self.endpoints.iter().any(serves);
@@ -40,6 +41,7 @@ pub fn virtual_ports(service: &Service, gateways: &BTreeSet<IpAddr>) -> Vec<Virt
     if service.headless {
         return Vec::new();
     }
+
     let own = |endpoints: &[Endpoint], port: u16| -> BTreeSet<SocketAddr> {
         let ready = endpoints.iter().filter(|endpoint| endpoint.ready);
         let led = ready.filter_map(|endpoint| Some((endpoint, *endpoint.ports.get(&port)?)));
@@ -50,6 +52,7 @@ pub fn virtual_ports(service: &Service, gateways: &BTreeSet<IpAddr>) -> Vec<Virt
         listener.into_iter().flat_map(|port| gateways.iter().map(|ip| SocketAddr::new(*ip, *port))).collect()
     };
     let first = |one: BTreeSet<SocketAddr>, other: BTreeSet<SocketAddr>| if one.is_empty() { other } else { one };
+
     let mut found = Vec::new();
     let tcp = service.ports.iter().filter(|port| !port.protocol.is_udp());
     for port in tcp.map(|port| port.number) {
@@ -65,6 +68,7 @@ pub fn virtual_ports(service: &Service, gateways: &BTreeSet<IpAddr>) -> Vec<Virt
         found.extend(service.cluster_addresses.iter().map(at(cluster)));
         found.extend(service.clusterset_addresses.iter().map(at(clusterset)));
     }
+
     found
 }
 

@@ -88,8 +88,8 @@ pub struct WorkloadPort {
     /// The services that send traffic to it.
     #[serde(skip)]
     pub services: BTreeSet<ServiceName>,
-    /// Set if an export of the port identifies unmeshed clients: the clusters whose gateways are believed when they name a
-    /// client's pod. The local cluster's gateways are then believed too.
+    /// The clusters whose gateways are trusted when they name the pod of an unmeshed client. Set if an export of the
+    /// port identifies unmeshed clients. The local cluster's gateways are then trusted too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifies_clients: Option<ExportPolicy>,
 }

@@ -26,9 +26,9 @@ pub use zone::{Zone, Zones};
 /// Maximum length of a chain of aliases (Services of type ExternalName): in DNS, for proxies and in analysis.
 pub const ALIASES_MAX: usize = 8;
 
-/// Answers a query. Nothing inside our zones is ever forwarded. Outside of them only `hostNames`, ServiceEntry hosts
-/// with addresses and the virtual addresses of pods are answered, and,
-/// where the shim is the cluster's only DNS, the names of the cluster's addresses.
+/// Answers a query. Names inside the mesh's zones are never forwarded. Outside these zones, it answers only for
+/// `hostNames`, ServiceEntry hosts with addresses and the virtual addresses of pods. Where the shim is the cluster's
+/// only DNS, it also answers reverse queries for the cluster's addresses.
 pub fn resolve(view: &View, zones: Zones, question: &Question<'_>) -> DnsDecision {
     let mut aliases = Vec::new();
     let mut reasons = Vec::new();
@@ -77,6 +77,7 @@ fn resolve_without_aliases(view: &View, zones: Zones, question: &Question<'_>) -
     if let Some(relative_name) = Zone::Clusterset.relative_name(question.name) {
         return clusterset::answer(&zone_query(Zone::Clusterset), relative_name);
     }
+
     if zones.cluster {
         if let Some(relative_name) = Zone::Cluster.relative_name(question.name) {
             return cluster::answer(&zone_query(Zone::Cluster), relative_name);
@@ -85,9 +86,11 @@ fn resolve_without_aliases(view: &View, zones: Zones, question: &Question<'_>) -
             return decision;
         }
     }
+
     if let Some(decision) = reverse::answer_for_virtual_pod(&zone_query(Zone::Clusterset)) {
         return decision;
     }
+
     host_name::answer(view, question).or_else(|| entry::answer(view, question)).unwrap_or_else(|| DnsDecision {
         zone: None,
         outcome: DnsOutcome::Forward,

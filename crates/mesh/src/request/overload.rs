@@ -1,4 +1,4 @@
-//! Who gets what is scarce in a proxy, and what is shed when it runs out.
+//! How a proxy shares scarce resources, and what it sheds when they run out.
 
 pub(super) mod fair_share;
 pub(super) mod source_connection_cap;

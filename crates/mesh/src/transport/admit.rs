@@ -152,6 +152,7 @@ fn destination_candidates(
     if request.mode == TunnelMode::Probe {
         return Ok(Vec::new());
     }
+
     // An unknown and an unexported service look the same from outside.
     let service = view.services.get(&request.service).ok_or(Denial::NotExported)?;
     if !service.export.as_ref().is_some_and(|export| export.allows(peer)) {
@@ -160,6 +161,7 @@ fn destination_candidates(
     // The source is only a claim here. Whoever ends the inner TLS checks the real one.
     cluster.check_scope(&request.source, [&request.service].into_iter(), reasons)?;
     reasons.push(Reason::ExportAllows { cluster: peer.clone() });
+
     service.port_over(request.port, request.udp).ok_or(Denial::UnknownPort)?;
     if request.mode == TunnelMode::Unmeshed {
         if request.udp {
@@ -174,7 +176,7 @@ fn destination_candidates(
         reasons.push(Reason::Note { text: "the last hop is plain text: the pod has no sidecar".to_owned() });
     }
 
-    // The addresses of a pod lead to one server, but those of a host may each lead to another.
+    // All addresses of a pod lead to one server, but each address of an exported host may lead to a different one.
     let addresses_max = if service.is_exported_host() { usize::MAX } else { 1 };
     let candidates = service.endpoints.iter().flat_map(|endpoint| {
         endpoint.addresses().take(addresses_max).filter_map(move |address| candidate(view, endpoint, address, request))
@@ -183,7 +185,8 @@ fn destination_candidates(
     if candidates.is_empty() { Err(Denial::NoEndpoint) } else { Ok(candidates) }
 }
 
-/// One address of the endpoint as a candidate, if it fits the mode: with a sidecar, or served by a gateway.
+/// Returns one address of the endpoint as a candidate, if the endpoint fits the request's mode: with a sidecar, or
+/// served by a gateway.
 fn candidate(view: &View, endpoint: &Endpoint, address: IpAddr, request: &TunnelRequest) -> Option<EndpointCandidate> {
     let port = *endpoint.ports.get(&request.port)?;
     let (identity, port, unmeshed_identity) = match (request.mode, &endpoint.identity, &endpoint.unmeshed_identity) {
@@ -193,6 +196,7 @@ fn candidate(view: &View, endpoint: &Endpoint, address: IpAddr, request: &Tunnel
         }
         _ => return None,
     };
+
     let address = SocketAddr::new(address, port);
     let wanted = matches_request(endpoint, identity, request);
     wanted.then(|| EndpointCandidate { endpoint: endpoint.name.clone(), address, unmeshed_identity })

@@ -89,7 +89,7 @@ impl Batching {
         Self { since: now, now: PacketObservation::default(), bulk: None }
     }
 
-    /// Whether bulk arrives so fast that a network card can merge its packets.
+    /// Whether bulk data arrives so fast that a network card can merge its packets.
     pub fn is_fast(&self) -> bool {
         self.bulk.is_some_and(|bytes| bytes >= BYPASS_WINDOW_BYTES)
     }

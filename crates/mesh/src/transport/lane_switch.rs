@@ -1,7 +1,8 @@
 //! `LaneSwitch`: how one end of a hop moves a flow from its stream to a lane (ADR 30).
 //!
-//! The ends exchange one [`SwitchOffset`] each on the lane. An offset says how many bytes its sender has put on the stream, and all
-//! later bytes follow on the lane. The stream stays open. It ends a direction with a *trailer*, the number of all bytes.
+//! The ends exchange one [`SwitchOffset`] each on the lane. An offset says how many bytes its sender has put on the
+//! stream, and all later bytes follow on the lane. The stream stays open. It ends a direction with a *trailer*, the
+//! number of all bytes.
 //!
 //! **Invariant:** only the stream, which is authenticated, can end a direction cleanly. Nothing on the lane can.
 
@@ -81,7 +82,8 @@ impl LaneSwitch {
         Self { phase: Phase::OnStream, sent, received, has_finished: false, trailer: Vec::new(), total: None }
     }
 
-    /// The dialler's offset; `None` if the flow cannot move. Once the offset is sent, a failure of the lane resets the flow.
+    /// The dialler's offset; `None` if the flow cannot move. Once the offset is sent, a failure of the lane resets the
+    /// flow.
     pub fn propose(&mut self) -> Option<SwitchOffset> {
         self.may_move().then(|| {
             self.phase = Phase::Proposed;
@@ -134,8 +136,8 @@ impl LaneSwitch {
         self.sent += count as u64;
     }
 
-    /// Ends the sending direction, once [`LaneSwitch::next_write`] allows a write. Returns what to write on the stream before
-    /// its end.
+    /// Ends the sending direction, once [`LaneSwitch::next_write`] allows a write. Returns what to write on the stream
+    /// before its end.
     pub fn finish(&mut self) -> Option<Trailer> {
         let is_first = !std::mem::replace(&mut self.has_finished, true);
         (is_first && self.next_write() == Some(Carrier::Lane)).then(|| self.sent.to_be_bytes())

@@ -1,4 +1,5 @@
-//! `Nearness`: whether a connection between gateways is short and clean, so that even TCP flows may share inner connections (ADR 27).
+//! `Nearness`: whether a connection between gateways is short and clean, so that even TCP flows may share inner
+//! connections (ADR 27).
 //!
 //! Flows on one inner connection wait for each other's lost packets and queued bytes, for a few round trips at most.
 

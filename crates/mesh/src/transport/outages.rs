@@ -9,17 +9,19 @@ use crate::timers::LOST_AFTER;
 /// The lost clusters, each [`ClusterState::Unreachable`] or [`ClusterState::Dead`].
 pub type LostClusters = BTreeMap<ClusterName, ClusterState>;
 
-/// For how long a gateway has had no path to each cluster.
+/// Tracks for how long a gateway has had no path to each cluster.
 #[derive(Debug, Default)]
 pub struct Outages(BTreeMap<ClusterName, Duration>);
 
 impl Outages {
-    /// Takes the states of all clusters, and returns the lost ones.
+    /// Records the states of all clusters, and returns the lost clusters.
     ///
-    /// `period` is the planned time since the previous call. The clock is not used, so a paused gateway loses no cluster.
+    /// `period` is the planned time since the previous call. The clock is not used, so that a pause of the gateway does
+    /// not make clusters count as lost.
     pub fn observe(&mut self, states: &[(ClusterName, ClusterState)], period: Duration) -> LostClusters {
         let before = std::mem::take(&mut self.0);
         let mut lost = LostClusters::new();
+
         for (cluster, state) in states.iter().filter(|(_, state)| !state.is_used()) {
             let duration = before.get(cluster).map_or(Duration::ZERO, |it| *it + period);
             self.0.insert(cluster.clone(), duration);
@@ -27,6 +29,7 @@ impl Outages {
                 lost.insert(cluster.clone(), *state);
             }
         }
+
         lost
     }
 }

@@ -18,9 +18,9 @@ pub struct Rivals {
 pub struct Greeting {
     /// A random number.
     pub process: u64,
-    /// The holder epoch of its instance.
+    /// The holder epoch of the process's instance.
     pub holder_epoch: HolderEpoch,
-    /// A digest of its boot ID and network namespace. A restart keeps them, unlike a copy of a cluster.
+    /// A digest of the process's boot ID and network namespace. A restart keeps both, but a copy of a cluster does not.
     pub place: u64,
 }
 
@@ -30,7 +30,8 @@ struct Process {
     arrived_at: Instant,
     heard_at: Instant,
     connections: usize,
-    /// It has run beside the chosen process, so it is not that one after a reboot.
+    /// Whether the process has run at the same time as the chosen process, and so cannot be that process after a
+    /// reboot.
     is_copy: bool,
 }
 
@@ -63,8 +64,8 @@ impl Rivals {
         self.chosen == Some(id)
     }
 
-    /// Chooses a process if it may get flows now. `newest` is the greatest holder epoch that any gateway of its cluster has shown.
-    /// Before `settled_at`, the holder of the name may not have dialled yet.
+    /// Chooses a process if it may get flows now. `newest` is the greatest holder epoch that any gateway of its cluster
+    /// has shown. Before `settled_at`, the holder of the name may not have dialled yet.
     pub fn try_choose(&mut self, id: u64, newest: HolderEpoch, settled_at: Instant, now: Instant) -> bool {
         let chosen = self.chosen.and_then(|chosen| self.processes.get(&chosen)).copied();
         let running = chosen.filter(|it| now < it.heard_at + VACANT_SILENCE);

@@ -1,16 +1,19 @@
-//! When requests and flows to another cluster may share an inner connection, and for how long a connection gets requests (ADR 27).
+//! When requests and flows to another cluster may share an inner connection, and for how long a connection gets
+//! requests (ADR 27).
 
 use std::time::{Duration, Instant};
 
 use super::PacketCounts;
 
-/// A lost packet stalls a shared connection for a round trip. A path is clean while that is less than this part of the time,
-/// which leaves the 99th percentile of its requests as it is.
+/// The inverse of the share of time for which a clean path may be stalled. A lost packet stalls a shared connection for
+/// a round trip. Stalls below this share leave the 99th percentile of its requests unchanged.
 const STALLED_DIVISOR: u32 = 200;
-/// Isolated losses that do not count, however long the round trip is.
+/// The number of isolated losses that a clean path may have, however long the round trip is.
 const TOLERATED_LOSSES: u32 = 2;
-/// A path is clean again after this time and this many packets without loss. A quiet path would otherwise forget its loss.
+/// The time without loss after which a path is clean again, if it has also carried [`RECOVERY_PACKETS`].
 const RECOVERY_TIME: Duration = Duration::from_secs(15);
+/// The number of packets without loss that a path needs to be clean again. A quiet path would otherwise forget its
+/// loss.
 const RECOVERY_PACKETS: u64 = 2000;
 
 /// A connection between gateways with more streams than this is crowded, so idle inner connections must not stay on it.
@@ -18,7 +21,8 @@ const CROWDED_STREAMS: usize = 512;
 /// For how long an inner connection gets new requests if it is busy, or its path has no room for idle ones.
 pub const INNER_LIFETIME: Duration = Duration::from_secs(30);
 
-/// Whether a connection between gateways loses so few packets, in either direction, that requests may share inner connections.
+/// Tracks whether a connection between gateways loses so few packets, in either direction, that requests may share
+/// inner connections.
 #[derive(Debug, Clone)]
 pub struct Cleanness {
     state: State,
@@ -28,19 +32,20 @@ pub struct Cleanness {
 
 #[derive(Debug, Clone, Copy)]
 enum State {
-    /// The stalls so far are as much as a clean path may have until this time.
+    /// The path is clean. Its stalls so far use up its allowance until `paid_at`.
     Clean { paid_at: Instant },
-    /// The last loss was at this time, after so many packets.
+    /// The path is not clean. Its last loss was at `lost_at`, when `sent` packets had been sent.
     Lossy { lost_at: Instant, sent: u64 },
 }
 
 impl Cleanness {
-    /// A new connection, which is clean until it loses packets.
+    /// Starts tracking a new connection, which is clean until it loses packets.
     pub fn new(now: Instant) -> Self {
         Self { state: State::Clean { paid_at: now }, counts: PacketCounts::default() }
     }
 
-    /// Takes the round trip, and the sum of both directions' packets since the connection began.
+    /// Updates the state from the round trip and the packet counts. `counts` is the sum of both directions since the
+    /// connection began.
     pub fn observe(&mut self, now: Instant, round_trip: Duration, counts: PacketCounts) {
         let lost = u32::try_from(counts.lost.saturating_sub(self.counts.lost)).unwrap_or(u32::MAX);
         self.counts = counts;
@@ -69,21 +74,23 @@ impl Cleanness {
     }
 }
 
-/// Flows that end in a second, from which on their CPU matters. So many cannot stay for long.
+/// The number of flows that must end per second for flows to count as brief. From this rate on their CPU cost matters,
+/// and so many flows cannot be long-lived.
 const BRIEF_FLOWS_PER_SECOND: f64 = 32.0;
 
 /// What one inner connection has carried.
 #[derive(Debug, Clone, Copy)]
 pub struct Turnover {
-    /// The flows that have ended on it.
+    /// The number of flows that have ended on the connection.
     pub ended: usize,
-    /// For how long it has been open.
+    /// For how long the connection has been open.
     pub age: Duration,
 }
 
 /// Whether the flows to a destination come and go so quickly that they may share connections on a clean path.
 ///
-/// A flow cannot leave its connection, so one that stays, as in a database's pool, must not wait there behind another's bulk.
+/// A flow cannot leave its connection, so a long-lived flow, as in a database's pool, must not wait there behind
+/// another flow's bulk data.
 pub fn are_flows_brief(connections: impl IntoIterator<Item = Turnover>) -> bool {
     let per_second = |it: Turnover| it.ended as f64 / it.age.as_secs_f64().max(1.0);
     connections.into_iter().map(per_second).sum::<f64>() >= BRIEF_FLOWS_PER_SECOND
@@ -92,18 +99,19 @@ pub fn are_flows_brief(connections: impl IntoIterator<Item = Turnover>) -> bool 
 /// What the source gateway knows about a new inner connection.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct NewInnerConnection {
-    /// The streams of its connection between the gateways.
+    /// The number of streams on the connection between the gateways that carries the inner connection.
     pub streams: usize,
-    /// One of the two clusters is outbound-only.
+    /// Whether one of the two clusters is outbound-only.
     pub involves_site: bool,
-    /// It ends at the other gateway, which looks up the port of an unmeshed pod only once.
+    /// Whether the server is an unmeshed pod. The inner connection then ends at the other gateway, which looks up the
+    /// pod's port only once.
     pub is_unmeshed: bool,
 }
 
-/// The limit for how long a new inner connection gets requests.
+/// Returns for how long a new inner connection may get requests, or `None` if no limit is needed.
 ///
-/// An idle inner connection saves its next request a round trip. It also takes a stream, and makes the gateways probe their
-/// connection ten times as often, which a site that pays for its traffic would notice.
+/// An idle inner connection saves its next request a round trip. It also takes a stream, and makes the gateways probe
+/// their connection ten times as often, which a site that pays for its traffic would notice.
 pub fn inner_lifetime_limit(connection: NewInnerConnection) -> Option<Duration> {
     let NewInnerConnection { streams, involves_site, is_unmeshed } = connection;
     (involves_site || is_unmeshed || streams > CROWDED_STREAMS).then_some(INNER_LIFETIME)
@@ -113,8 +121,8 @@ pub fn inner_lifetime_limit(connection: NewInnerConnection) -> Option<Duration> 
 mod tests {
     use super::*;
 
-    /// Each phase has seconds, packets in a second, and the packets from one loss to the next. Returns the percentage of each
-    /// phase's seconds in which the path is clean.
+    /// Returns the percentage of each phase's seconds in which the path is clean. A phase consists of its length in
+    /// seconds, the packets per second, and the packets from one loss to the next.
     fn clean_percent<const N: usize>(round_trip_ms: u64, phases: [(u64, u64, u64); N]) -> [u64; N] {
         let mut now = Instant::now();
         let mut cleanness = Cleanness::new(now);

@@ -1,7 +1,8 @@
-//! Whether a new gateway can take over from the others of its cluster, so that a rollout may stop the next one (ADR 34).
+//! Whether a new gateway can take over from the others of its cluster, so that a rollout may stop the next one
+//! (ADR 34).
 //!
-//! A load balancer can need minutes before it forwards anything to a new pod. Only a connection from another cluster shows that
-//! it does.
+//! A load balancer can need minutes before it forwards anything to a new pod. Only a connection from another cluster
+//! shows that it does.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,13 +15,14 @@ pub const TAKEOVER_WAIT_MAX: Duration = Duration::from_secs(240);
 /// The clusters that have a connection to a gateway.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Callers {
-    /// The gateway has listed them.
+    /// The gateway has listed these clusters.
     Known(BTreeSet<ClusterName>),
     /// The gateway did not answer, or is too old to understand the question.
     Unknown,
 }
 
-/// The clusters that might be cut off if the gateway with the callers `own` were the only one left.
+/// Returns the clusters that a new gateway waits for: those that might be cut off if it were the only gateway left.
+/// `own` are its callers, and `of_others` the callers of each other gateway.
 ///
 /// A cluster that is down, or has no reason to dial, is connected to no other gateway either, and so is not awaited.
 pub fn awaited_callers(view: &View, own: &BTreeSet<ClusterName>, of_others: &[Callers]) -> BTreeSet<ClusterName> {

@@ -57,14 +57,15 @@ pub fn window_for_path(initial: u32, current: u32, demand: &WindowDemand) -> u32
     needed.max(current / 2).min(allowed).max(initial)
 }
 
-/// The window of an idle connection whose readers have then taken these bytes within half a round trip. It only doubles,
-/// because the bytes may have gone into the socket of an application that does not read.
+/// Returns the next window of a connection that was idle, and whose readers have then read `read` bytes within half a
+/// round trip. The window at most doubles, because the bytes may have gone into the socket of an application that does
+/// not read.
 pub fn window_after_first_flight(current: u32, read: u64, streams: usize) -> u32 {
     let is_limiting = read.saturating_mul(GAIN) > u64::from(current) * streams.max(1) as u64;
     if is_limiting { current.saturating_mul(2).min(largest_window(streams)).max(current) } else { current }
 }
 
-/// The size up to which the window of so many streams grows.
+/// Returns the size up to which the stream window grows on a connection with this many streams.
 fn largest_window(streams: usize) -> u32 {
     let streams = u32::try_from(streams).ok().and_then(u32::checked_next_power_of_two);
     (GROWN_TOTAL_MAX / streams.unwrap_or(u32::MAX)).min(WINDOW_MAX)

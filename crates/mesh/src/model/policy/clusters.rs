@@ -42,7 +42,8 @@ pub struct ClusterTraffic {
     /// Whether the local cluster's gateways accept connections of unmeshed clients to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unmeshed_clients: bool,
-    /// The only unmeshed clients that the gateways accept; `None` = all, also those that they cannot identify.
+    /// The allowlist of unmeshed clients that the gateways accept. `None` accepts all clients, including those that the
+    /// gateways cannot identify.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unmeshed_clients_from: Option<ScopeList>,
     /// Whether the clusterset name leads to local endpoints only if the local cluster exports the service (KEP-1645).

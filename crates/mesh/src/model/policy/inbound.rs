@@ -355,12 +355,13 @@ impl<T> AnyNot<T> {
     }
 }
 
-/// Stands for the caller's own trust domain in compiled principals and trust domains. It matches only when a request that has
-/// moved is read as in the caller's cluster (ADR 39). No identity can have this name, so it matches nothing on older proxies.
+/// Placeholder for the caller's own trust domain in compiled principals and trust domains. It matches only when a
+/// request that has moved is evaluated as it would be in the caller's cluster (ADR 39). No identity can have this name,
+/// so it matches nothing on older proxies.
 pub const HOME_TRUST_DOMAIN: &str = "(home)";
 
-/// `source`. Principals are without `spiffe://`; the compiler has replaced `cluster.local` by the local trust domain, its
-/// aliases and [`HOME_TRUST_DOMAIN`].
+/// The `source` of an authorization rule. Principals are without `spiffe://`; the compiler has replaced `cluster.local`
+/// by the local trust domain, its aliases and [`HOME_TRUST_DOMAIN`].
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SourceMatch {

@@ -37,8 +37,8 @@ pub struct ServiceConfig {
     /// How requests are divided between clusters; `None` = [`ClusterTraffic::default`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clusters: Option<Arc<ClusterTraffic>>,
-    /// Whether an export of the service identifies unmeshed clients, so that gateways wait until they know a client's pod.
-    /// It is set only where the gateways accept such clients.
+    /// Whether an export of the service identifies unmeshed clients, so that gateways wait until they know a client's
+    /// pod. It is set only where the gateways accept such clients.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub identifies_clients: bool,
     /// `sessionAffinity: ClientIP`: seconds for which a client gets the same endpoint at least. Applies where no

@@ -56,7 +56,7 @@ pub struct AccessDecision {
 /// Maximum of policies without a matching rule that the reasons name.
 const NAMED_MAX: usize = 8;
 
-/// Explains a denial that only the [`Home`] of a request causes.
+/// The note that explains a denial if the request would be allowed but for the reading at its [`Home`].
 const DENIED_AT_HOME: &str =
     "the caller's own cluster has this Service too, and these policies would deny the call there";
 
@@ -87,6 +87,7 @@ pub fn authorize_locally(policy: &InboundPolicy, request: &AccessRequest<'_>) ->
         let reasons = vec![Reason::AllowedByDefault];
         return AccessDecision { outcome: Ok(()), external_authorizers, audit: false, reasons };
     }
+
     let readings = Readings::of(policy, request);
     let client = request.doubts.and_then(|doubts| doubts.unmeshed_client.as_ref());
     let mut reasons = Vec::from_iter(client.map(UnmeshedClient::reason));

@@ -1,7 +1,8 @@
-//! Whose calls the authorization policies decide differently once they move from one cluster to another.
+//! Predicts for which callers the authorization policies decide differently once calls move from one cluster to
+//! another.
 //!
-//! The dry run of an evacuation and the analysis both use it. It runs the proxies' own decision, for each caller on sample
-//! requests that it derives from the rules of both clusters.
+//! The dry run of an evacuation and the analysis both use this module. It runs the proxies' own decision for each
+//! caller, on sample requests that it derives from the rules of both clusters.
 
 mod callers;
 mod cluster_access;
@@ -20,10 +21,10 @@ pub use cluster_access::ClusterAccess;
 use cluster_access::PodAccess;
 use samples::SampleRequest;
 
-/// The most callers that a text names.
+/// Maximum number of callers that a message lists.
 const NAMED_MAX: usize = 5;
 
-/// The calls of one cluster to a service, which go to another cluster than before.
+/// A change of the cluster that serves one cluster's calls to a service.
 #[derive(Debug, Clone, Copy)]
 pub struct Move<'a> {
     /// The service, as `<namespace>/<name>`.
@@ -39,18 +40,18 @@ pub struct Move<'a> {
 /// The callers for whom a [`Move`] changes the decision on some requests.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct MoveEffects {
-    /// Callers that are allowed today, by the policy that would deny them.
+    /// Callers that are allowed today and would be denied, keyed by the policy that would deny them.
     pub denied: BTreeMap<ObjectRef, CallerNames>,
-    /// Callers that would be allowed, by the policy that denies them today.
+    /// Callers that are denied today and would be allowed, keyed by the policy that denies them today.
     pub lifted: BTreeMap<ObjectRef, CallerNames>,
 }
 
-/// Service accounts as `<namespace>/<name>`. A star stands for any name that no rule has.
+/// Service accounts as `<namespace>/<name>`. A `*` stands for any name that no rule mentions.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CallerNames(pub BTreeSet<String>);
 
 impl fmt::Display for CallerNames {
-    /// Lists the first few, with the names before the patterns.
+    /// Lists the first few callers, with the names before the patterns.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut names = Vec::from_iter(self.0.iter().map(String::as_str));
         names.sort_by_key(|name| name.contains('*'));
@@ -91,6 +92,7 @@ impl Move<'_> {
                 names.0.extend(group.names.iter().cloned());
             }
         }
+
         effects
     }
 
@@ -109,11 +111,11 @@ impl Move<'_> {
 /// How a call reaches a cluster.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Arrival {
-    /// The caller is in that cluster.
+    /// The caller is in the cluster that serves the call.
     Local,
-    /// The caller's own cluster has the Service too.
+    /// The caller is in another cluster, which has the Service too.
     Moved,
-    /// Only other clusters than the caller's have the Service.
+    /// The caller is in another cluster, which does not have the Service.
     Remote,
 }
 
@@ -191,7 +193,7 @@ enum AllowedBy {
 }
 
 impl AllowedBy {
-    /// `None` if no pod has the port.
+    /// Summarizes the decisions of a cluster's pods. Returns `None` if no pod has the port.
     fn of(decisions: &[AccessDecision]) -> Option<Self> {
         match decisions.iter().filter(|it| it.outcome.is_ok()).count() {
             _ if decisions.is_empty() => None,
@@ -212,7 +214,8 @@ impl Change {
     }
 }
 
-/// The policy behind a denial. Of several ALLOW policies, it prefers the one that allows the call in the other cluster.
+/// Finds the policy that causes a denial. Of several ALLOW policies, it prefers the one that allows the call in the
+/// other cluster.
 fn denying_policy(denying: &[AccessDecision], allowing: &[AccessDecision]) -> Option<ObjectRef> {
     fn policies(decision: &AccessDecision) -> impl Iterator<Item = &ObjectRef> {
         decision.reasons.iter().filter_map(|reason| match reason {

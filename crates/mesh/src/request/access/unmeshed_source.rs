@@ -1,15 +1,15 @@
-//! The decision of a client's own gateway on a connection without a sidecar (ADR 48).
+//! Whether a client's own gateway accepts a connection from a client without a sidecar (ADR 48).
 
 use crate::model::{ClientLookup, Reason, Service, ServiceName, View, changed_shared_keys};
 
-/// Whether access to a service depends on the pod of an unmeshed client. A gateway then holds a connection until it knows the
-/// pod. Otherwise, calls must not depend on the agent.
+/// Whether access to a service depends on the pod of an unmeshed client. If so, a gateway holds a connection until it
+/// has identified the pod. Calls to other services must not depend on the agent.
 pub fn needs_client_pod(service: &Service) -> bool {
     service.unmeshed_clients_from().is_some() || service.config.identifies_clients
 }
 
-/// Decides whether a gateway forwards a connection of an unmeshed client to a service port, or keeps it open. The error is
-/// the reason for the denial.
+/// Decides whether a gateway forwards a connection of an unmeshed client to a service port, or keeps it open. The error
+/// is the reason for the denial.
 pub fn admit_unmeshed_client(view: &View, name: &ServiceName, port: u16, client: &ClientLookup) -> Result<(), Reason> {
     let Some(service) = view.services.get(name).filter(|service| service.listeners.contains_key(&port)) else {
         return Err(Reason::Note { text: "no ClusterTrafficPolicy allows clients without a sidecar".to_owned() });
@@ -19,6 +19,7 @@ pub fn admit_unmeshed_client(view: &View, name: &ServiceName, port: u16, client:
     if identity.zip(view.revocations.as_ref()).is_some_and(|(identity, revoked)| revoked.covers(identity)) {
         return Err(Reason::RevokedClient);
     }
+
     match service.unmeshed_clients_from() {
         Some(list) if !identity.is_some_and(|identity| list.has_account(identity)) => Err(Reason::UnlistedClient),
         _ => Ok(()),
@@ -34,6 +35,7 @@ pub fn unmeshed_access_differs(before: &View, after: &View) -> bool {
         });
         old != new
     };
+
     before.revocations != after.revocations
         || changed_shared_keys(&before.services, &after.services).into_iter().any(differs)
 }

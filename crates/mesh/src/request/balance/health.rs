@@ -11,11 +11,12 @@ use crate::timers::{
 
 /// The weight of one attempt in the share of errors.
 const ERROR_WEIGHT: f32 = 0.25;
-/// An upstream is silent when it has answered nothing for this many times its slowest recent answer.
+/// An upstream is silent when it has answered nothing for this many times the latency of its slowest recent answer.
 const SILENT_AFTER_ANSWERS: u32 = 4;
-/// An upstream serves nothing if it is silent on this many requests. Fewer may be slow by chance.
+/// The number of unanswered requests from which a silent upstream counts as serving nothing. Fewer may be slow by
+/// chance.
 const UNANSWERED_MIN: u32 = 3;
-/// An upstream also serves nothing above this share of errors, which takes eight in a row.
+/// The share of errors above which an upstream counts as serving nothing. Reaching it takes eight errors in a row.
 const ONLY_ERRORS: f32 = 0.89;
 
 /// The load and the recent failures of an upstream.
@@ -25,13 +26,13 @@ pub struct Health {
     pub active: u32,
     outage: Option<Outage>,
     failing_until: Option<Instant>,
-    /// The share of its recent attempts that have failed, from 0 to 1.
+    /// The share of the upstream's recent attempts that have failed, from 0 to 1.
     error_share: f32,
     unanswered: Option<Unanswered>,
-    /// The longest that one of its recent answers has taken.
+    /// The latency of the upstream's slowest recent answer.
     slowest_answer: Duration,
     refusing_until: Option<Instant>,
-    /// How many requests it has declined lately, and when the last.
+    /// How many requests the upstream has declined recently, and the time of the last decline.
     declines: Option<(u16, Instant)>,
 }
 
@@ -44,11 +45,11 @@ struct Outage {
     /// The first and the last of the latest failures, between which there was no [`SERIES_GAP`].
     first: Instant,
     last: Instant,
-    /// A client's connection to this very pod has been reset because of it.
+    /// Whether the connection of a client that chose this pod has been reset because of the outage.
     has_reset_client: bool,
 }
 
-/// The requests that an upstream has got since its last answer. A request stays here when its client gives up.
+/// The requests that an upstream has received since its last answer. A request still counts after its client gives up.
 #[derive(Debug, Clone, Copy)]
 struct Unanswered {
     count: u32,
@@ -74,6 +75,7 @@ impl Health {
         self.outage.take_if(|it| it.until + FAILURE_MEMORY <= now);
         let new = Outage { until: now, next_backoff: BACKOFF_FIRST, first: now, last: now, has_reset_client: false };
         let outage = self.outage.get_or_insert(new);
+
         if now.duration_since(std::mem::replace(&mut outage.last, now)) > SERIES_GAP {
             outage.first = now;
         }
@@ -83,12 +85,13 @@ impl Health {
         }
     }
 
-    /// Notes that a client which chose this pod has been told of its outage.
+    /// Records that the connection of a client that chose this pod has been reset because of the pod's outage.
     pub fn record_client_reset(&mut self) {
         self.outage.iter_mut().for_each(|outage| outage.has_reset_client = true);
     }
 
-    /// Whether a client has been told of the outage that still lasts. Its next connection asks whether the pod is back.
+    /// Whether a client's connection has been reset because of the current outage. The client's next connection then
+    /// checks whether the pod is back.
     pub fn has_reset_client(&self, now: Instant) -> bool {
         self.has_outage(now) && self.outage.is_some_and(|it| it.has_reset_client)
     }
@@ -105,17 +108,19 @@ impl Health {
         unanswered.last = now;
     }
 
-    /// Takes back a request that the application has not got, or has not got whole.
+    /// Undoes [`Self::record_request`] for a request that the application has not received, or has received only in
+    /// part.
     pub fn withdraw_request(&mut self) {
         self.unanswered = self.unanswered.filter(|it| it.count > 1).map(|it| Unanswered { count: it.count - 1, ..it });
     }
 
-    /// Notes the head of a response, whatever its status, or the first bytes of a TCP server. `took` is the wait for it.
+    /// Notes the head of a response, whatever its status, or the first bytes of a TCP server. `took` is the wait for
+    /// it.
     pub fn record_answer(&mut self, took: Duration) {
         self.unanswered = None;
         self.slowest_answer = took.max(self.slowest_answer - self.slowest_answer / 8);
 
-        // One request that finds room does not show that the next will.
+        // Only halve the declines: one accepted request does not show that the next will be accepted too.
         if let Some((count, _)) = &mut self.declines {
             *count /= 2;
         }
@@ -152,13 +157,14 @@ impl Health {
 
     /// Notes the end of a TCP connection.
     ///
-    /// A server that closes right after its first bytes may be a database without room. Where that is the protocol, all pods
-    /// count as failing, slow ones too, and the numbers in flight decide between them.
+    /// A close by the server right after its first bytes counts as a failure, because the server may be a database that
+    /// has no room. If such a close is normal for the protocol, all pods count as failing, slow ones too, and the
+    /// number of connections in flight decides between them.
     pub fn record_flow_end(&mut self, end: FlowEnd, now: Instant) {
         let is_early = now < end.answered_at.unwrap_or(end.opened_at) + EARLY_CLOSE;
         let has_failed = end.is_closed_by_server && is_early;
 
-        // A connection without an answer is no success.
+        // A connection without an answer does not count as a success.
         if has_failed || end.answered_at.is_some() {
             self.set_failing(has_failed, || now);
         }
@@ -210,7 +216,8 @@ impl Health {
         self.failing_until.is_some_and(|until| now < until)
     }
 
-    /// Whether it has answered nothing for much longer than it usually takes, or for [`SILENT_MIN`] if it never has answered.
+    /// Whether the upstream has answered nothing for much longer than it usually takes, or for [`SILENT_MIN`] if it has
+    /// never answered.
     pub fn is_silent(&self, now: Instant) -> bool {
         self.unanswered.is_some_and(|it| {
             let expected = SILENT_MIN.max(self.slowest_answer * SILENT_AFTER_ANSWERS);
@@ -218,18 +225,20 @@ impl Health {
         })
     }
 
-    /// Whether its recent requests have all failed or remained unanswered. That expires, so that a recovery is noticed.
+    /// Whether the upstream's recent requests have all failed or remained unanswered. This state expires, so that a
+    /// recovery is noticed.
     pub fn serves_nothing(&self, now: Instant) -> bool {
         let is_hanging = self.unanswered.is_some_and(|it| it.count >= UNANSWERED_MIN) && self.is_silent(now);
         is_hanging || (self.error_share > ONLY_ERRORS && self.is_failing(now))
     }
 
-    /// Like [`Self::serves_nothing`], if requests have failed or their clients have given up. Long polls only wait.
+    /// Whether the upstream [serves nothing](Self::serves_nothing), and requests have also failed or their clients have
+    /// given up. This excludes long polls, which are merely waiting.
     pub fn fails_everything(&self, now: Instant) -> bool {
         self.serves_nothing(now) && (self.is_failing(now) || self.unanswered.is_some_and(|it| it.count > self.active))
     }
 
-    /// The part of its [`Load`] that this record knows.
+    /// Returns the upstream's [`Load`], with defaults for the fields that this record does not track.
     pub fn load(&self, now: Instant) -> Load {
         Load {
             active: self.active,

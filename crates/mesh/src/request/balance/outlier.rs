@@ -96,13 +96,16 @@ impl<K: Ord + Clone> Outliers<K> {
         now: Instant,
     ) -> Option<Detector> {
         self.advance(rules, now);
+
         if self.endpoints.len() >= REMEMBERED_MAX && !self.endpoints.contains_key(key) {
-            // A pod whose last answer was an error stays here after it is deleted. Ejections end by themselves.
+            // Make room by forgetting the endpoints without a recent ejection: a pod whose last answer was an error
+            // stays here after it is deleted. The records of ejections expire by themselves.
             self.endpoints.retain(|_, endpoint| endpoint.ejection_multiplier > 0);
             if self.endpoints.len() >= REMEMBERED_MAX {
                 return None;
             }
         }
+
         let endpoint = self.endpoints.entry(key.clone()).or_default();
         endpoint.count(rules, outcome);
         let detector = endpoint.exceeded(rules).filter(|_| endpoint.ejected_until.is_none());
@@ -110,10 +113,12 @@ impl<K: Ord + Clone> Outliers<K> {
             self.endpoints.remove(key);
             return None;
         }
+
         let detector = detector?;
         if !self.may_eject(rules, total) {
             return None;
         }
+
         let endpoint = self.endpoints.get_mut(key)?;
         endpoint.eject(rules, now);
         Some(detector)
@@ -258,8 +263,10 @@ mod tests {
 
     #[test]
     fn pods_that_were_deleted_after_an_error_do_not_keep_another_from_being_ejected() {
-        let (mut outliers, now) = (Outliers::default(), Instant::now());
+        let mut outliers = Outliers::default();
+        let now = Instant::now();
         let mut fail = |pod| outliers.observe(&rules(), &pod, Outcome::Answered(503), 3, now);
+
         assert!((0..REMEMBERED_MAX).all(|pod| fail(pod).is_none()));
         assert!((0..5).any(|_| fail(REMEMBERED_MAX).is_some()));
     }

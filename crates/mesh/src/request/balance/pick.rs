@@ -19,9 +19,9 @@ use crate::request::{HashMember, HashRing, RouteDecision, RouteOutcome, Target, 
 pub struct Load {
     /// Requests or connections in flight.
     pub active: u32,
-    /// The share of its recent attempts that have failed, if the latest one has. Otherwise 0.
+    /// The share of the target's recent attempts that have failed, or 0 unless the latest attempt has failed.
     pub error_share: f32,
-    /// It has answered nothing for much longer than it usually takes.
+    /// Whether the target has answered nothing for much longer than it usually takes.
     pub silent: bool,
     /// In backoff after failures: others are preferred, but it is better than nothing.
     pub backing_off: bool,
@@ -44,20 +44,22 @@ impl Load {
         CLASSES.iter().position(|class| class(self)).unwrap_or(CLASSES.len())
     }
 
-    /// Whether nothing speaks against trying it.
+    /// Whether the target is a first choice: available, not tried yet, and not in backoff.
     pub fn is_preferred(&self) -> bool {
         self.is_untried() && !self.backing_off
     }
 
-    /// Whether its latest attempt has failed, so that few requests in flight do not show that it is fast.
+    /// Whether the target's latest attempt has failed. If so, having few requests in flight does not show that it is
+    /// fast.
     pub(super) fn is_failing(&self) -> bool {
         self.error_share > 0.0
     }
 
-    /// What one more request costs there: the number that it would have in flight if errors took as long as successes.
+    /// Returns the cost of sending one more request to the target: the number of requests that it would have in flight
+    /// if errors took as long as successes.
     ///
-    /// A failing target counts double, so that it loses when all are idle. The cost is finite because all pods can fail alike,
-    /// for example with 429, and the slowest must not win then by having no recent error.
+    /// A failing target counts double, so that it loses when all are idle. The cost is finite because all pods can fail
+    /// alike, for example with 429, and the slowest must not win then by having no recent error.
     fn cost(&self, relative_weight: f32) -> f32 {
         const SUCCESS_SHARE_MIN: f32 = 1e-4;
 
@@ -256,10 +258,12 @@ pub(crate) fn choose(
     if !loads.iter().any(class) {
         return None;
     }
+
     let usable = |index: usize| loads.get(index).is_some_and(class);
     if let Some((ring, hash)) = hashed(decision, tier, tie_break) {
         return ring.lookup(hash, &usable);
     }
+
     let warmup = decision.policy.warmup.as_ref();
     let candidates: Vec<WeightedTarget> = (0..tier.targets.len())
         .filter(|index| usable(*index))
@@ -270,6 +274,7 @@ pub(crate) fn choose(
         })
         .collect();
     let weights = candidates.iter().map(|candidate| candidate.weight).collect();
+
     // Only the turns and random numbers that hit an unusable target come here, and they could all hit one candidate.
     let balancer = match &decision.policy.balancer {
         Balancer::RoundRobin if candidates.len() < tier.targets.len() => &Balancer::Random,
@@ -308,7 +313,8 @@ fn by_balancer(
     Some(chosen.index)
 }
 
-/// The one with fewer requests per weight. A target must not win by failing quickly, and silence is worse than any error.
+/// Returns the target with fewer requests per weight. A target must not win by failing quickly, and a silent target
+/// loses against one with any share of errors.
 fn less_busy(one: WeightedTarget, two: WeightedTarget) -> WeightedTarget {
     let is_one = if one.load.silent != two.load.silent {
         two.load.silent

@@ -33,7 +33,7 @@ pub struct ShunnedPods {
     pub excluded: Vec<String>,
     /// They get the attempt only if the balancer picks them.
     pub failing: Vec<String>,
-    /// Those of the failing pods that answer nothing.
+    /// The subset of `failing` that answers nothing.
     pub silent: Vec<String>,
 }
 
@@ -51,6 +51,7 @@ impl ShunnedPods {
         if (count - ejected) * 100 < min_health_percent * count {
             troubled.iter_mut().for_each(|(_, load)| load.outlier_ejected = false);
         }
+
         let best = best_pod(troubled.iter().map(|(_, load)| *load), count).class();
         let names = |is_one: &dyn Fn(&Load) -> bool| {
             troubled.iter().filter(|(_, load)| is_one(load)).map(|(name, _)| (*name).to_owned()).collect()

@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use crate::model::{ClusterName, HostEntry, HostPod, View, is_in_clusterset_range};
 
-/// The view from which to answer while the gateways report these clusters as lost.
+/// Returns the view from which DNS answers while the gateways report the clusters in `lost` as lost.
 ///
-/// Their pods lose all records, also their own names, so that a client with a list of hosts moves on at once. A service that has
-/// no other pods keeps them: its clients have nothing to choose, and should find the cluster as soon as it returns.
+/// The pods of these clusters lose all records, including their own names, so that a client with a list of hosts tries
+/// the next one at once. A service that has no other pods keeps them: its clients have no alternative, and should find
+/// the cluster as soon as it returns.
 pub fn without_lost_pods(view: &View, lost: &BTreeSet<ClusterName>) -> View {
-    // A pod that is called at its own address needs no gateway, so its cluster must have lost the hub too.
+    // A pod that is called at its own address needs no gateway, so it is omitted only if its cluster has lost the hub
+    // too.
     let is_gone = |pod: &HostPod| {
         let has_lost_hub = || view.clusters.get(&pod.cluster).is_some_and(|it| it.stale_since_ms.is_some());
         lost.contains(&pod.cluster) && (pod.addresses.iter().copied().all(is_in_clusterset_range) || has_lost_hub())
@@ -23,6 +25,7 @@ pub fn without_lost_pods(view: &View, lost: &BTreeSet<ClusterName>) -> View {
             result.hosts.insert(host.name.clone(), Arc::new(HostEntry { pods, ..HostEntry::clone(host) }));
         }
     }
+
     result
 }
 
@@ -31,7 +34,7 @@ mod tests {
     use super::*;
     use crate::fixture::{Mesh, cluster, service};
 
-    /// The addresses that remain of pods, each with its cluster.
+    /// Returns the addresses that DNS still answers with. `pods` are pairs of a cluster and an address.
     fn remaining(mesh: Mesh, pods: &[(&str, &str)], lost: &[&str]) -> Vec<String> {
         let pod = |(name, address): &(&str, &str)| HostPod {
             cluster: cluster(name),

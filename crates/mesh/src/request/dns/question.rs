@@ -6,7 +6,8 @@ use std::net::IpAddr;
 /// shim then ignores `hostNames` too. The option's code is in the range for local use (RFC 6891, section 9).
 pub const WITHOUT_ENTRIES_OPTION: u16 = 65_210;
 
-/// The EDNS option with which a client that keeps its own last answer asks the shim for a failure instead of an expired answer.
+/// The EDNS option with which a client that keeps its own last answer asks the shim for a failure instead of an expired
+/// answer.
 pub const FRESH_ONLY_OPTION: u16 = 65_211;
 
 /// A query.

@@ -31,7 +31,8 @@ pub(super) fn answer(query: &ZoneQuery<'_>) -> Option<DnsDecision> {
     })
 }
 
-/// The clusterset name of the pod that has a virtual address. `None` for any other address.
+/// Answers a reverse query for a pod's virtual address with the pod's clusterset name. Returns `None` for any other
+/// address.
 pub(super) fn answer_for_virtual_pod(query: &ZoneQuery<'_>) -> Option<DnsDecision> {
     let address = address_of(query.question.name).filter(|it| PodNumber::of_address(*it).is_some())?;
 

@@ -103,7 +103,7 @@ pub struct Blame {
 }
 
 impl Blame {
-    /// Whether the application may have got the whole request, and has left it without an answer.
+    /// Whether the application may have received the whole request and left it unanswered.
     pub fn may_be_silence(&self) -> bool {
         self.may_be_processed && self.upload.is_none() && self.culprit != Culprit::Path
     }

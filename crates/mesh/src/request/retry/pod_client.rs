@@ -1,6 +1,7 @@
 //! How a client that chooses servers itself learns that one cannot be reached (ADR 45).
 //!
-//! Such a client waits for the network error that it would get without a mesh. A 503 would tell it that the server is alive.
+//! Such a client waits for the network error that it would get without a mesh. A 503 would tell it that the server is
+//! alive.
 
 use super::blame::Blame;
 use crate::model::Denial;
@@ -15,8 +16,8 @@ pub fn is_pod_unreachable(decision: &RouteDecision, blame: &Blame, denial: Optio
 
 /// Whether a client with these first bytes tries its next host only if the server stays silent.
 ///
-/// A sidecar has accepted the connection before it knows the server. libpq takes a reset after that for a fatal error, but moves
-/// on when its `connect_timeout` has passed.
+/// A sidecar accepts the connection before it has reached the server. libpq treats a reset after that as a fatal error,
+/// but tries the next host when its `connect_timeout` has passed.
 pub fn needs_silence(first: &[u8]) -> bool {
     match first {
         // An SSLRequest or a GSSENCRequest.

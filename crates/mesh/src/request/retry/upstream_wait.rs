@@ -8,22 +8,24 @@ use crate::timers::LOST_AFTER;
 
 /// Backoff before gateways are queried again. They wait over a second for a path before they reject a flow.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
-/// The same for a lost cluster, for which they do not wait.
+/// Backoff before gateways are queried again about a lost cluster. They reject flows to such a cluster without waiting.
 const RETRY_INTERVAL_WHEN_LOST: Duration = Duration::from_secs(1);
 
 /// How much is known about the outage that a flow has met.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClusterLoss {
-    /// The cluster of the last attempt has not been unreachable for [`LOST_AFTER`].
+    /// The cluster of the last attempt is not lost: it has been unreachable for less than [`LOST_AFTER`], if at all.
     None,
-    /// That cluster is lost, but it is in touch with the hub, or the flow has targets elsewhere.
+    /// The cluster of the last attempt is lost, but it is still in contact with the hub, or the flow has targets
+    /// elsewhere.
     MayReturn,
     /// The clusters of all targets are dead, or the client has chosen a pod in a lost cluster and can choose another.
     Final,
 }
 
 impl ClusterLoss {
-    /// Judges the outage of a flow whose last attempt went to `cluster`. `is_lost` is what the gateways report.
+    /// Classifies the outage of a flow whose last attempt went to `cluster`. `is_lost` returns whether the gateways
+    /// report a cluster as lost.
     pub fn of(
         view: &View,
         decision: &RouteDecision,
@@ -52,7 +54,7 @@ pub struct NoHealthyUpstream {
     pub elapsed: Duration,
     /// How long connecting may take altogether (`connectionPool.tcp.connectTimeout`, 10 s by default).
     pub connect_timeout: Duration,
-    /// Whether the outage is a long one.
+    /// Whether the flow's cluster is lost, and whether it may return.
     pub loss: ClusterLoss,
 }
 
@@ -105,7 +107,8 @@ mod tests {
             let decision = RouteDecision { client_choice, ..decide(mesh.clone()) };
             ClusterLoss::of(&mesh.view(), &decision, &west, &|name| is_lost && *name == west)
         };
-        let (live, pod) = (|| Mesh::east().import("api", "west", 1), Some(ClientChoice::Pod));
+        let live = || Mesh::east().import("api", "west", 1);
+        let pod = Some(ClientChoice::Pod);
 
         assert_eq!(loss(live().stale("west"), pod, false), ClusterLoss::None);
         assert_eq!(loss(live(), None, true), ClusterLoss::MayReturn);
@@ -169,6 +172,7 @@ mod tests {
             ("refused for ever", NoHealthyUpstream { denial: Some(Denial::Policy), ..FLOW }, UpstreamWait::DoNotWait),
             ("it failed in transit", NoHealthyUpstream { denial: None, ..FLOW }, UpstreamWait::DoNotWait),
         ];
+
         for (name, flow, expected) in cases {
             assert_eq!(wait_for_healthy_upstream(&flow), expected, "{name}");
         }

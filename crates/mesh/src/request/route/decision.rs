@@ -76,7 +76,8 @@ pub struct RouteDecision {
     /// Set when any endpoint of the Service and its subset may take the request.
     #[serde(skip)]
     pub balanced_over: Option<ServiceScope>,
-    /// Set when the client has dialled one pod of a headless Service.
+    /// Whether another pod may replace the one that the client chose. Set when the client has dialled one pod of a
+    /// headless Service.
     #[serde(skip)]
     pub client_choice: Option<ClientChoice>,
     /// The subset is one of several among which the service's own rule divides requests.
@@ -102,10 +103,10 @@ pub enum ServiceScope {
     Clusterset,
 }
 
-/// What it means that a client has dialled one pod of a headless Service.
+/// Whether a client that has dialled one pod of a headless Service needs exactly that pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ClientChoice {
-    /// Only this pod will do, so the client must learn when it cannot be reached.
+    /// The client needs exactly this pod, so it must learn when the pod cannot be reached.
     Pod,
     /// The request names the Service, so another pod takes it if this one cannot be reached.
     PodOrService(ServiceScope),
@@ -231,7 +232,8 @@ impl RouteDecision {
         (self.service.is_some() && !self.reasons.iter().any(unknown)) || self.reasons.iter().any(is_rule)
     }
 
-    /// The name under which any pod of the Service may take the request, at least if its first choice fails.
+    /// Returns the scope in which any pod of the Service may take the request, at least if the first choice fails.
+    /// `None` if the request is bound to its target.
     pub fn service_scope(&self) -> Option<ServiceScope> {
         match self.client_choice {
             Some(ClientChoice::PodOrService(scope)) => Some(scope),

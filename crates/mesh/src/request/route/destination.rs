@@ -229,7 +229,8 @@ fn dialled_pod(context: &Context<'_>, resolved: &ResolvedService<'_>) -> Option<
     resolved.pod.map(|pod| pod.address).or_else(of_headless)
 }
 
-/// What it means that the client has dialled a pod. `None` unless the pod is one of a headless Service.
+/// Decides whether a client that has dialled a pod needs exactly that pod. Returns `None` unless the pod belongs to a
+/// headless Service.
 fn client_choice(
     context: &Context<'_>,
     resolved: &ResolvedService<'_>,

@@ -19,12 +19,13 @@ use crate::model::{
 pub struct Dependence {
     /// The ready pods that they can reach in each cluster. Clusters whose lease has expired are left out.
     pub pods: BTreeMap<ClusterName, usize>,
-    /// Why some of their calls cannot do without the cluster.
+    /// Why some of the callers' calls cannot be served without the cluster.
     pub obstacle: Option<String>,
 }
 
-/// Routes a call to each port and each destination of the service's rules. If `cluster` is the local one, the view must have it
-/// evacuated. `None` if no call leads there, and none needs it as a relay.
+/// Determines how the local callers of a service depend on `cluster`, by routing a call to each port and each
+/// destination of the service's rules. If `cluster` is the local one, the view must have it evacuated. Returns `None`
+/// if no call goes to `cluster`, and none needs it as a relay.
 pub fn dependence(view: &View, service: &Service, cluster: &ClusterName) -> Option<Dependence> {
     let mut found = Dependence::default();
     for decision in decisions(view, service) {
@@ -37,7 +38,7 @@ pub fn dependence(view: &View, service: &Service, cluster: &ClusterName) -> Opti
     (found.pods.contains_key(cluster) || found.obstacle.is_some()).then_some(found)
 }
 
-/// The services to which a route of the view's gateway cannot lead without `cluster`, and why.
+/// Returns the services that the routes of the view's gateway cannot reach without `cluster`, each with the reason.
 pub fn gateway_obstacles(view: &View, cluster: &ClusterName) -> BTreeMap<ServiceName, String> {
     let mut obstacles = BTreeMap::new();
     for_each_backend(view, |context, rule, chosen| {
@@ -85,7 +86,7 @@ fn pods_by_cluster(view: &View, decision: &RouteDecision, cluster: &ClusterName)
     pods
 }
 
-/// Why some calls with this decision cannot do without the cluster.
+/// Explains why some calls with this decision cannot be served without `cluster`. Returns `None` if all can.
 fn obstacle(view: &View, service: &Service, decision: &RouteDecision, cluster: &ClusterName) -> Option<String> {
     let pods = pods_by_cluster(view, decision, cluster);
     if pods.keys().eq([cluster]) {
@@ -111,7 +112,7 @@ fn is_only_relay(view: &View, relay: &ClusterName, other: &ClusterName) -> bool 
     relays.contains(relay) && relays.iter().all(|name| name == relay || is_stale(name))
 }
 
-/// Why a decision has targets only in one cluster.
+/// Explains why a decision has targets in only one cluster.
 fn why_confined(service: &Service, decision: &RouteDecision, cluster: &ClusterName) -> String {
     let rules = clusters::rules(service);
     if let Some(policy) = rules.origin.as_ref().filter(|_| rules.mode == ClusterMode::LocalOnly) {

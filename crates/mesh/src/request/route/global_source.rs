@@ -3,8 +3,8 @@
 use super::index;
 use crate::model::{Import, PodNumber, Service, SpiffeId, View};
 
-/// Whether the pod with this number has the identity `peer`, by the local cluster's endpoints or by the signed export of
-/// the peer's own cluster. The view must have the services at the number's address.
+/// Whether the pod with this number has the identity `peer`, according to the local cluster's endpoints or the signed
+/// export of the peer's own cluster. The view must contain the services at the number's address.
 pub fn is_number_of(view: &View, number: PodNumber, peer: &SpiffeId) -> bool {
     let [address, _] = number.addresses();
     let lists_peer = |import: &Import| {

@@ -149,7 +149,8 @@ fn find_host<'a>(context: &Context<'a>, host: &Host, by: NamedBy) -> LookupResul
     resolved.map_or(LookupResult::NotInMesh, LookupResult::Service)
 }
 
-/// A name in `hostNames` is an alias of a clusterset name, as in DNS. No ServiceEntry can take it over.
+/// Looks up the service behind a name in `hostNames`. Such a name is an alias of a clusterset name, as in DNS. No
+/// ServiceEntry can take it over.
 fn by_host_name<'a>(context: &Context<'a>, name: &ServiceName) -> LookupResult<'a> {
     match clusterset(context, name) {
         LookupResult::Unknown => LookupResult::Missing(name.clone()),
@@ -179,6 +180,7 @@ fn pod_named<'a>(
     if cluster.is_some() && !shared {
         return None;
     }
+
     let other = cluster.filter(|cluster| Some(*cluster) != context.view.cluster());
     let at = |address: IpAddr| ip_to_label(address) == pod;
     let (address, service_port) = match other {
@@ -196,6 +198,7 @@ fn pod_named<'a>(
             (endpoint.address, local_service_port(context, endpoint))
         }
     };
+
     let pod = Some(DialledPod { address, service_port });
     Some(ResolvedService { clusterset: cluster.is_some(), pod, ..ResolvedService::of(service) })
 }
@@ -210,7 +213,8 @@ fn of_remote_pod<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedS
     })
 }
 
-/// A local pod by the address that other clusters have for it. Clustered software passes such addresses on.
+/// Looks up a local pod by the virtual address that other clusters have for it. Local clients dial such addresses
+/// because clustered software passes them on.
 fn of_virtual_address<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<'a>> {
     services_at(context, address).find_map(|service| {
         let endpoint = at_virtual_address(service, address)?;
@@ -219,7 +223,8 @@ fn of_virtual_address<'a>(context: &Context<'a>, address: IpAddr) -> Option<Reso
     })
 }
 
-/// The local pod with a virtual address. A pod shares it with its replacement, so a ready one comes first.
+/// Finds the local pod that has a virtual address. A pod shares the address with its replacement, so a ready pod is
+/// preferred.
 pub(super) fn at_virtual_address(service: &Service, address: IpAddr) -> Option<&Endpoint> {
     let number = PodNumber::of_address(address)?;
     service.endpoints.iter().filter(|it| it.pod_number == Some(number)).max_by_key(|it| it.ready)

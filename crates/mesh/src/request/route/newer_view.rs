@@ -6,8 +6,9 @@ use super::tier::Target;
 use super::{RouteRequest, destination, withdrawn};
 use crate::model::{Denial, Destination, Host, HttpAction, View};
 
-/// The decision with the targets that its service, port and subset have in a newer view. Its rule stays, because the
-/// request has been rewritten by it. `None` if only the client's target will do, or the traffic policy has changed.
+/// Returns the decision with the targets that its service, port and subset have in a newer view. The rule is kept,
+/// because it has already rewritten the request. Returns `None` if the client needs exactly the target that it chose,
+/// or the traffic policy has changed.
 pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<RouteDecision> {
     let service = decision.service.clone()?;
     let host = match decision.service_scope()? {
@@ -20,6 +21,7 @@ pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<R
     });
     let scope = decision.backend_scope.clone();
     let destination = Destination { host, subset: decision.subset.clone(), port: Some(decision.port), tls, scope };
+
     let mut request = RouteRequest { entropy, ..RouteRequest::to(&destination.host, decision.port) };
     request.connection.udp = decision.protocol.is_udp();
     let context = Context::new(view, &request);
@@ -30,6 +32,7 @@ pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<R
     };
     destination::decide(&context, &destination, None, &mut newer);
     withdrawn::reject_passthrough(&context, &mut newer);
+
     let RouteDecision { revision, service, policy, outcome, cross_cluster, .. } = newer;
     // The targets say whether mTLS is expected, which is right only together with their own policy.
     let fits = outcome == RouteOutcome::Refuse || (service == decision.service && policy == decision.policy);

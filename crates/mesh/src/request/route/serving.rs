@@ -1,6 +1,6 @@
 //! Whether the visitors of a gateway can go to another cluster: the answer of `/healthz/serving` in an evacuation.
 //!
-//! A gateway does not know the gateways of other clusters. It goes by the exports of its backends, and assumes that a
+//! A gateway does not know the gateways of other clusters. It relies on the exports of its backends, and assumes that a
 //! cluster that runs the same backends also serves the same routes.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -14,7 +14,8 @@ use super::rollout::RuleDestinations;
 use super::tier::Target;
 use crate::model::{ClusterName, Destination, Reach, Reason, RemoteCluster, Service, ServiceName, View};
 
-/// Which clusters run the backends of a gateway's routes. It depends only on the view, so it can be kept with the view.
+/// Which clusters run the backends of a gateway's routes. This depends only on the view, so it can be cached with the
+/// view.
 #[derive(Debug, Default)]
 pub struct GatewayBackends {
     /// One exported or imported service for each placement. Thousands of services have only a few placements.
@@ -27,11 +28,11 @@ pub struct GatewayBackends {
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Placement {
     local: LocalPods,
-    /// The other clusters that export ready pods of it.
+    /// The other clusters that export ready pods of the backend.
     others: BTreeSet<ClusterName>,
 }
 
-/// What the local cluster has of a backend.
+/// The state of a backend in the local cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum LocalPods {
     Ready,
@@ -44,11 +45,12 @@ enum LocalPods {
 /// What a load balancer should do with the visitors of a gateway whose cluster is evacuated.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Visitors {
-    /// Another cluster runs the same backends, and every exported backend has pods elsewhere.
+    /// Visitors can leave: another cluster runs the same backends, and every exported backend has pods elsewhere.
     Leave,
-    /// No export shows which cluster serves the same routes, but all clusters that could are available.
+    /// Visitors can probably leave: no export shows which cluster serves the same routes, but all clusters that could
+    /// are available.
     LeaveUnverified,
-    /// The gateway keeps passing its health check.
+    /// Visitors must stay, so the gateway keeps passing its health check.
     Stay(WhyVisitorsStay),
 }
 
@@ -113,7 +115,7 @@ impl GatewayBackends {
         let (served, unserved): (Vec<_>, Vec<_>) =
             self.shared.iter().partition(|(placement, _)| placement.others.iter().any(|it| available.contains(it)));
 
-        // A backend that has no pods anywhere does not keep the visitors of backends that can move.
+        // A backend without pods anywhere does not make visitors stay if other backends can move.
         let stranded = unserved.iter().find(|(placement, _)| placement.local == LocalPods::Ready || served.is_empty());
         if let Some((_, service)) = stranded {
             return Visitors::Stay(WhyVisitorsStay::Backend((*service).clone()));
@@ -122,7 +124,8 @@ impl GatewayBackends {
             return Visitors::Leave;
         }
 
-        // Any cluster may be the other site. Outbound-only members, such as laptops, count only if no other is available.
+        // Any cluster may be the other site. Outbound-only members, such as laptops, count only if no other is
+        // available.
         let may_be_site = |it: &RemoteCluster| it.peering.reach == Reach::Direct || available.is_empty();
         match view.clusters.values().find(|it| may_be_site(it) && !available.contains(&it.name)) {
             Some(cluster) => Visitors::Stay(WhyVisitorsStay::Cluster(cluster.name.clone())),

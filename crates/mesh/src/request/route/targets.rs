@@ -91,6 +91,7 @@ fn compute_tiers(
         let text = "the local Service is not exported, and MeshConfig has clustersetEndpoints: exported".to_owned();
         decision.reasons.push(Reason::Note { text });
     }
+
     let node = required_node(context, service, filter);
     decision.reasons.extend(node.map(|node| Reason::Note {
         text: format!("the Service has internalTrafficPolicy Local: only endpoints on the node {node} are used"),
@@ -103,6 +104,7 @@ fn compute_tiers(
     };
     let endpoints = if service.is_exported_host() { &[] } else { endpoints };
     let endpoints = endpoints.iter().filter(is_near).filter(is_in_scope);
+
     let mut local = local_candidates(endpoints.clone(), filter, own, decision);
     let by_dns = dns_candidates(context, resolved, filter, decision.port);
     // The usual rule for `*.local` also covers Services of type ExternalName, to which Istio applies no rule.
@@ -114,6 +116,7 @@ fn compute_tiers(
         0 => Reason::NoLocalEndpoint,
         endpoints => Reason::LocalFirst { endpoints },
     });
+
     let mut remote = RemoteCandidates::default();
     let shared = resolved.clusterset || service.global;
     if shared && (resolved.tls.is_some() || clusters::rules(service).mode == ClusterMode::LocalOnly) {
@@ -130,6 +133,7 @@ fn compute_tiers(
     }
     keep_accepted(&mut remote.preferred, decision);
     keep_accepted(&mut remote.fallback, decision);
+
     let local_endpoints = local.len().max(count_local_endpoints(endpoints, filter, own, decision.port));
     clusters::tiers(context, service, ServiceCandidates { local, remote, local_endpoints }, order, decision)
 }

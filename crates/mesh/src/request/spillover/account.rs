@@ -1,8 +1,8 @@
 //! Whether detours help, as one client sees it for one destination (ADR 41).
 //!
-//! **Guarantee:** detours fail at most [`TOLERATED_LOSS`] of the requests in addition to those that fail without them, apart
-//! from a few requests at the start. It does not matter why they fail: the other cluster may hang, be too far for a timeout that
-//! the proxy does not know, or share the cause of the trouble.
+//! **Guarantee:** detours fail at most [`TOLERATED_LOSS`] of the requests in addition to those that fail without them,
+//! apart from a few requests at the start. It does not matter why they fail: the other cluster may hang, be too far for
+//! a timeout that the proxy does not know, or share the cause of the trouble.
 
 use std::time::Instant;
 
@@ -10,13 +10,15 @@ use super::server_load::{Answer, Decline};
 
 /// The share of all requests that may be lost to find out whether detours help again.
 const TOLERATED_LOSS: f64 = 0.01;
-/// How many requests a client may lose before it has any evidence. A service can have hundreds of clients.
+/// The initial balance: how many requests a client may lose before it has any evidence. It is small because a service
+/// can have hundreds of clients.
 const BALANCE_FIRST: f64 = 1.0;
-/// The most that calm times save up.
+/// The highest balance that builds up from tolerated losses alone, while there is no incident.
 const BALANCE_CALM: f64 = 3.0;
-/// The seconds after which savings fade. A hundred clients with few requests each must not all have some to lose.
+/// The time constant, in seconds, with which the balance decays towards [`BALANCE_FIRST`]. Without decay, a hundred
+/// clients with few requests each would all have savings to lose.
 const SAVINGS_MEMORY: f64 = 60.0;
-/// The most that detours can save up by helping. It keeps a run of bad luck from stopping them.
+/// The highest balance that detours can build up by preventing failures. It keeps a run of bad luck from stopping them.
 const BALANCE_MAX: f64 = 8.0;
 /// The window stops growing at twice the detours that are under way, plus this many for bursts.
 const WINDOW_SPARE: f64 = 3.0;
@@ -25,7 +27,7 @@ const WINDOW_DECAY: f64 = 0.05;
 /// The weight of one request in the share of failures without a detour.
 const DIRECT_WEIGHT: f64 = 1.0 / 32.0;
 
-/// For how many detours one whose client has given up is remembered.
+/// For how many later detours the account remembers that a client gave up during a detour.
 const HURRY_MEMORY: u32 = 32;
 
 /// The failures that detours have prevented and caused.
@@ -35,13 +37,14 @@ pub struct DetourAccount {
     balance: f64,
     /// When the last request began.
     updated_at: Option<Instant>,
-    /// The detours that are under way.
+    /// The number of detours that are under way.
     open: u32,
-    /// The limit of `open`, unless the balance is larger. It doubles with each round of successes, so few requests are at risk before the first result.
+    /// The limit of `open`, unless the balance is larger. It doubles with each round of successes, so few requests are
+    /// at risk before the first result.
     window: f64,
     /// The share of failures among the recent requests that took no detour.
     direct_error_share: f64,
-    /// How many more detours are in a hurry.
+    /// How many more detours ask remote pods for spare room, because a client gave up during a recent detour.
     hurried: u32,
 }
 
@@ -80,7 +83,8 @@ impl DetourAccount {
         self.open += 1;
     }
 
-    /// Notes the end of a request that took a detour, wherever it has ended. A client that gives up counts as a failure.
+    /// Notes the end of a request that took a detour, wherever it has ended. A client that gives up counts as a
+    /// failure.
     pub fn end_detour(&mut self, answer: Answer) {
         self.hurried = if answer == Answer::Abandoned { HURRY_MEMORY } else { self.hurried.saturating_sub(1) };
 
@@ -102,10 +106,11 @@ impl DetourAccount {
         self.direct_error_share += (f64::from(answer != Answer::Served) - self.direct_error_share) * DIRECT_WEIGHT;
     }
 
-    /// Whether the next pod should take a declined request only if it need not wait there. `why` is the first pod's reason.
+    /// Whether the next pod should accept a declined request only if the request need not wait there. `why` is the
+    /// first pod's reason for declining.
     ///
-    /// A little more load can make the requests of others late. That is no risk to take for a failing pod, or while clients
-    /// are giving up.
+    /// A little more load can make other callers' requests late. That risk is not worth taking to relieve a failing
+    /// pod, or while clients are giving up.
     pub fn needs_spare_room(&self, why: Decline, is_remote: bool) -> bool {
         if is_remote { self.hurried > 0 } else { why == Decline::Failing }
     }
@@ -152,7 +157,9 @@ mod tests {
     #[test]
     fn only_a_client_with_many_requests_has_savings() {
         let lost_at_once = |interval: Duration| {
-            let (mut account, start) = (DetourAccount::default(), Instant::now());
+            let mut account = DetourAccount::default();
+            let start = Instant::now();
+
             assert!((0..10_000).all(|number| account.begin_request(start + interval * number)));
             std::iter::from_fn(|| account.has_room().then(|| account.begin_detour())).count()
         };
@@ -166,6 +173,7 @@ mod tests {
         let fill = |account: &mut DetourAccount| {
             std::iter::from_fn(|| account.has_room().then(|| account.begin_detour())).count()
         };
+
         assert_eq!(fill(&mut account), 1);
         account.end_detour(Answer::Served);
         assert_eq!(fill(&mut account), 2);

@@ -14,16 +14,16 @@ const ASKED_PER_CLUSTER: usize = 4;
 const ASKED_MAX: usize = 8;
 /// Clusters whose round trips differ by less than this share the requests.
 const SAME_DISTANCE: Duration = Duration::from_millis(5);
-/// A detour leaves the application this many times its usual latency.
+/// The time that a detour reserves for the application, as a multiple of its usual latency.
 const APPLICATION_MARGIN: f64 = 1.25;
 
-/// The way of one request that pods have declined.
+/// The progress of one request that pods have declined.
 #[derive(Debug, Default)]
 pub struct Detour {
     asked: Vec<Place>,
     /// The target that has declined first.
     home: Option<Pick>,
-    /// The longest usual latency that one of those pods has reported.
+    /// The longest usual latency that a declining pod has reported.
     usual_latency: Duration,
 }
 
@@ -36,7 +36,8 @@ struct Place {
 
 /// What the next step of a [`Detour`] depends on.
 pub struct DetourFacts<'a> {
-    /// The state of a target. One that has declined counts as tried, and one that serves nothing as capped.
+    /// Returns the state of a target. A target that has declined counts as tried, and one that serves nothing as
+    /// capped.
     pub load: &'a dyn Fn(&Target) -> Load,
     /// The round trip to a cluster, if a gateway has reported it.
     pub round_trip: &'a dyn Fn(&ClusterName) -> Option<Duration>,
@@ -51,8 +52,8 @@ impl Detour {
         self.home.get_or_insert_with(|| Pick { tier, target: target.clone() });
     }
 
-    /// Where the request goes if no other pod takes it: where it would be without `onLoad`. A new choice would shift load to
-    /// pods that have not agreed to take it.
+    /// Returns the target that gets the request if no other pod accepts it: the one that would have served it without
+    /// `onLoad`. A new choice would shift load to pods that have not agreed to take it.
     pub fn into_home(self) -> Option<Pick> {
         self.home
     }
@@ -62,13 +63,14 @@ impl Detour {
         self.usual_latency = self.usual_latency.max(latency);
     }
 
-    /// How long the request may still travel before the application would lack time. `None` if it has no timeout.
+    /// Returns how long the request may still spend in transit and leave the application enough time. `None` if the
+    /// request has no timeout.
     pub fn spare_time(&self, decision: &RouteDecision, elapsed: Duration) -> Option<Duration> {
         let of_request = decision.timeout.filter(|it| !it.is_zero()).map(|it| it.saturating_sub(elapsed));
         let of_attempt = decision.retry.per_try_timeout.filter(|it| !it.is_zero());
         let left = of_request.into_iter().chain(of_attempt).min()?;
 
-        // Sidecars of 0.5.0 report no latency.
+        // Reserve at least half of the time, because sidecars of 0.5.0 report no latency.
         Some(left.saturating_sub(self.usual_latency.mul_f64(APPLICATION_MARGIN)).min(left / 2))
     }
 
@@ -77,7 +79,8 @@ impl Detour {
         self.home.as_ref().is_some_and(|home| home.target.cluster() != target.cluster())
     }
 
-    /// The next target that may decline. After `None`, the request goes [home](Self::into_home), and must be taken there.
+    /// Picks the next target, which may decline too. After `None`, the request goes [home](Self::into_home), where it
+    /// must be accepted.
     pub fn next(&self, decision: &RouteDecision, facts: &DetourFacts<'_>, tie_break: &TieBreak<'_>) -> Option<Pick> {
         let RouteOutcome::Forward { tiers } = &decision.outcome else { return None };
         let routing = decision.cross_cluster.as_ref().filter(|_| self.asked.len() < ASKED_MAX)?;
@@ -91,7 +94,8 @@ impl Detour {
         };
         let regular_tiers = || tier_order(tiers, tie_break).filter(|number| *number < routing.regular_tiers);
 
-        // Without a way out, declines would only crowd the requests onto the local pods that still accept them.
+        // If no other cluster can take the request, declines would only crowd requests onto the local pods that still
+        // accept them.
         let leads_away = |number: usize| {
             tiers[number].targets.iter().any(|it| it.cluster().is_some() && load(number, it).is_preferred())
         };

@@ -11,7 +11,7 @@ use errors::Errors;
 use queue::Queue;
 pub use queue::{Answer, Ticket};
 
-/// An application hangs if the clients of this many requests have given up, and it has answered none between them.
+/// The number of abandoned requests, with no answer between them, from which an application counts as hanging.
 const ABANDONED_UNTIL_HANGING: u32 = 16;
 
 /// Why a sidecar declines a request that its client can send elsewhere.
@@ -39,7 +39,7 @@ pub struct ServerLoad {
     created: Instant,
     queue: Queue,
     errors: Errors,
-    /// The requests that clients have left since the application's last answer.
+    /// How many requests clients have abandoned since the application's last answer.
     abandoned_in_a_row: u32,
 }
 
@@ -53,14 +53,16 @@ impl ServerLoad {
         now.saturating_duration_since(self.created).as_secs_f64()
     }
 
-    /// Decides on a request that may be declined. `draw` is random, from 0 to 1.
+    /// Decides whether to decline a request that its client can send elsewhere, and returns the reason if so. `draw` is
+    /// random, from 0 to 1.
     pub fn decline(&mut self, caller: Caller, now: Instant, draw: impl FnOnce() -> f64) -> Option<Decline> {
         let now = self.seconds(now);
         if self.queue.is_full(caller, now) {
             return Some(Decline::Overloaded);
         }
 
-        // A failing pod needs some requests to notice its recovery. Those of other clusters should not pay for that.
+        // A failing pod must accept some requests to notice its recovery. It accepts fewer from other clusters, whose
+        // callers should not pay for that.
         let accepted = self.errors.accepted_share(caller.id, now).powi(if caller.visit.is_remote() { 2 } else { 1 });
         (accepted < 1.0 && draw() >= accepted).then_some(Decline::Failing)
     }
@@ -85,7 +87,8 @@ impl ServerLoad {
             Answer::Void => self.abandoned_in_a_row,
         };
 
-        // Clients also leave long polls, which must not move local requests. Remote ones merely stay at home.
+        // Clients also abandon long polls, which must not move local requests elsewhere. An abandoned remote request
+        // always counts as an error, because declined remote requests merely stay in their own cluster.
         let is_hanging = self.abandoned_in_a_row >= ABANDONED_UNTIL_HANGING;
         if answer == Answer::Abandoned && (is_hanging || ticket.caller.visit.is_remote()) {
             self.errors.record(ticket.caller.id, true, now);

@@ -1,13 +1,15 @@
-//! Whether a request passes over another cluster whose pods are ready, but answer nothing or only with errors.
+//! Whether a request skips another cluster whose pods are ready, but answer nothing or only with errors.
 //!
-//! Tiers know only readiness. Without this, failover, a weight or an evacuation would keep feeding such a cluster.
+//! Tiers know only readiness. Without this check, failover, a weight or an evacuation would keep sending requests to
+//! such a cluster.
 
 use std::time::Instant;
 
 use crate::request::balance::health::Health;
 use crate::request::route::{RouteDecision, RouteOutcome, Target};
 
-/// Whether the other clusters of a decision are preferred to a remote target. `health` returns what is known of a target.
+/// Whether to skip a remote target that serves nothing, in favour of another cluster of the decision. `health` returns
+/// what is known about a target.
 ///
 /// Sessions stay where their state is. A drained or evacuated cluster takes over only once requests have been lost.
 pub fn passes_over(
@@ -19,6 +21,7 @@ pub fn passes_over(
     let (RouteOutcome::Forward { tiers }, Some(routing)) = (&decision.outcome, &decision.cross_cluster) else {
         return false;
     };
+
     let own = health(target);
     if target.cluster().is_none() || decision.is_sticky() || !own.serves_nothing(now) {
         return false;

@@ -29,7 +29,7 @@ struct ClusterReadings<'a> {
 /// The attributes that rules compare.
 pub(super) struct RequestAttributes<'a> {
     peer: Option<MeshIdentity<'a>>,
-    /// The unmeshed client for which the peer calls. It counts only together with the peer.
+    /// The identity of the unmeshed client for which the peer calls. Rules ignore it in a reading without the peer.
     claimed: Option<Box<ClaimedIdentity<'a>>>,
     partner: Option<Partner<'a>>,
     /// Whether `x-forwarded-for` and `x-envoy-external-address` count as absent.
@@ -89,12 +89,12 @@ impl<'a> Readings<'a> {
         self.here.verified.http.is_some()
     }
 
-    /// The readings that the request would have if it had not moved. `None` if it has not.
+    /// Returns the readings that the request would have if it had not moved, or `None` if it has not moved.
     pub(super) fn without_home(self) -> Option<Self> {
         self.at_home.map(|_| Self { here: self.here, at_home: None })
     }
 
-    /// All readings, the verified one first.
+    /// Iterates over all readings, the verified one first.
     pub(super) fn iter(&self) -> impl Iterator<Item = &RequestAttributes<'a>> {
         self.here.iter().chain(self.at_home.iter().flat_map(|at_home| at_home.iter()))
     }
@@ -144,6 +144,7 @@ impl<'a> RequestAttributes<'a> {
         let domains = request.doubts.is_none_or(|doubts| !doubts.certificate).then_some(&policy.partner_domains);
         // Rules contain IPv4 addresses, also where the socket is IPv6.
         let canonical = |ip: Option<IpAddr>| ip.map(|ip| ip.to_canonical());
+
         Self {
             peer: request.peer.map(MeshIdentity::of),
             claimed: claimed_identity(request, MeshIdentity::of),
@@ -166,20 +167,22 @@ impl<'a> RequestAttributes<'a> {
         }
     }
 
-    /// The same attributes without the peer's identity.
+    /// Removes the peer's identity from the attributes, and hides `x-forwarded-client-cert`.
     fn anonymous(self) -> Self {
         Self { peer: None, hides_certificate: true, ..self }
     }
 
-    /// The attributes that a server in the caller's own cluster would have verified.
+    /// Converts the attributes to those that a server in the caller's own cluster would have verified.
     fn at_home(self, request: &AccessRequest<'a>, home: &'a Home) -> Self {
-        // Here the source is a gateway. It is also the remote address, unless a trusted proxy has named its own client.
+        // In this cluster, the source address is a gateway's. The remote address is the same, unless a trusted proxy
+        // has reported its own client.
         let source_ip = home.report.address.map(|ip| ip.to_canonical()).or(self.source_ip);
         let remote_ip = if self.remote_ip == self.source_ip { source_ip } else { self.remote_ip };
 
         if home.report.is_plain_text {
             return Self { source_ip, remote_ip: source_ip, server_names: None, ..self.anonymous() };
         }
+
         let server_names = home.server_names.as_deref().or(self.server_names);
         let claimed = claimed_identity(request, MeshIdentity::at_home);
         Self { peer: request.peer.map(MeshIdentity::at_home), claimed, source_ip, remote_ip, server_names, ..self }

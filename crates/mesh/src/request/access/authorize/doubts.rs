@@ -18,9 +18,10 @@ pub struct Doubts {
     pub certificate: bool,
     /// The values that `connection.sni` may have, in place of the connection's. If it is empty, any value is possible.
     pub server_names: Option<Arc<[String]>>,
-    /// Set if the request has moved here from a cluster that has the Service too.
+    /// What a server in the caller's own cluster would have known. Set if the request has moved here from a cluster
+    /// that has the Service too.
     pub home: Option<Arc<Home>>,
-    /// Set if the peer is an east-west gateway that calls for a client without a sidecar.
+    /// The client without a sidecar for which the peer calls. Set only if the peer is an east-west gateway.
     pub unmeshed_client: Option<UnmeshedClient>,
 }
 
@@ -60,7 +61,8 @@ pub fn is_anonymous_in_istio(view: &View, listener: &Listener, peer: &SpiffeId) 
     is_anonymous(view, listener, is_local)
 }
 
-/// Returns what [`is_anonymous_in_istio`] would return at the same gateway in the caller's own cluster.
+/// Whether Istio would not know the caller's identity at the same gateway in the caller's own cluster. See
+/// [`is_anonymous_in_istio`].
 pub fn is_anonymous_at_home(view: &View, listener: &Listener) -> bool {
     is_anonymous(view, listener, true)
 }

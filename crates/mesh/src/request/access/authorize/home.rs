@@ -1,7 +1,8 @@
 //! How the caller's own cluster would have seen a request that has moved to another cluster (ADR 39).
 //!
-//! A call has moved if its own cluster, its *home*, has the Service too. Policies must then also allow the call as they would
-//! read it at home. The client's proxy reports these facts itself, so they can restrict a request but never grant access.
+//! A call has moved if its own cluster, its *home*, has the Service too. Policies must then also allow the call as they
+//! would read it at home. The client's proxy reports these facts itself, so they can restrict a request but never grant
+//! access.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -19,7 +20,8 @@ pub struct HomeReport {
 }
 
 impl HomeReport {
-    /// The report on a call that goes to another cluster. `None` if only other clusters have its service.
+    /// Builds the report for a call that goes to another cluster. Returns `None` if the local cluster does not have the
+    /// Service.
     pub fn of_call(view: &View, decision: &RouteDecision, address: Option<IpAddr>) -> Option<Self> {
         let is_plain_text = matches!(decision.policy.tls, ClientTls::Disable | ClientTls::Originate(_));
         view.services.get(decision.service.as_ref()?)?.exists_locally().then_some(Self { address, is_plain_text })
@@ -31,9 +33,11 @@ impl HomeReport {
 pub struct Home {
     /// What the client's proxy has reported.
     pub report: HomeReport,
-    /// Replaces [`Doubts::peer_identity`](super::Doubts::peer_identity).
+    /// Whether Istio would not know the peer's identity at home. Replaces
+    /// [`Doubts::peer_identity`](super::Doubts::peer_identity).
     pub peer_identity: bool,
-    /// Replaces [`Doubts::server_names`](super::Doubts::server_names), unless it is `None`.
+    /// The values that `connection.sni` may have at home. Replaces
+    /// [`Doubts::server_names`](super::Doubts::server_names), unless it is `None`.
     pub server_names: Option<Arc<[String]>>,
 }
 

@@ -1,5 +1,5 @@
-//! The identities of a client: from mesh mTLS, from the claim of an east-west gateway, or from the certificate that a partner
-//! presents to an ingress gateway.
+//! The identities of a client: from mesh mTLS, from the claim of an east-west gateway, or from the certificate that a
+//! partner presents to an ingress gateway.
 //!
 //! A partner's CA can issue any name. Its certificates match every list that restricts, as in Istio, but gain access only
 //! where a rule names their trust domain.
@@ -26,7 +26,7 @@ pub(super) struct MeshIdentity<'a> {
     principal: String,
     /// `<namespace>/<account>`.
     service_account: String,
-    /// Set in the reading as in the caller's own cluster.
+    /// The identity's additional principals. Set only when the request is read as in the caller's own cluster.
     at_home: Option<LocalPrincipals>,
 }
 
@@ -56,7 +56,7 @@ impl<'a> MeshIdentity<'a> {
         self.matches_verified(part, wanted) || self.at_home.as_ref().is_some_and(|local| local.matches(part, wanted))
     }
 
-    /// Whether some identity in the same trust domain may match.
+    /// Whether `wanted` may match some identity in this identity's trust domain.
     fn may_share_domain_with(&self, part: Part, wanted: &StringMatch) -> bool {
         match (part, wanted) {
             (Part::TrustDomain, _) => self.matches(part, wanted),
@@ -78,7 +78,8 @@ impl<'a> MeshIdentity<'a> {
 }
 
 impl LocalPrincipals {
-    /// Agents before 0.6.0 write no [`HOME_TRUST_DOMAIN`], but they keep `cluster.local` in the lists that restrict.
+    /// Whether `wanted` matches the identity by a name of the local trust domain. `cluster.local` counts too: agents
+    /// before 0.6.0 write no [`HOME_TRUST_DOMAIN`], but they keep `cluster.local` in the lists that restrict.
     fn matches(&self, part: Part, wanted: &StringMatch) -> bool {
         match (part, wanted) {
             (Part::Principal, StringMatch::Exact(text) | StringMatch::Prefix(text))
@@ -95,16 +96,18 @@ impl LocalPrincipals {
 
 /// The identity of an unmeshed client, which rules compare in addition to its gateway's.
 pub(super) enum ClaimedIdentity<'a> {
-    /// It matches only lists that restrict.
+    /// An identity that the server does not trust. It matches only lists that restrict access.
     Doubted(MeshIdentity<'a>),
-    /// It matches all lists.
+    /// An identity that the server trusts. It matches lists that grant access too.
     Believed(MeshIdentity<'a>),
-    /// Any identity in the gateway's trust domain may be the client's, so all of them match lists that restrict.
+    /// The gateway has named no identity. Any identity in the gateway's trust domain may be the client's, so all of
+    /// them match lists that restrict.
     Unknown,
 }
 
 impl<'a> ClaimedIdentity<'a> {
-    /// `read` is [`MeshIdentity::of`] or [`MeshIdentity::at_home`].
+    /// Converts what is known about an unmeshed client to the identity that rules compare. `read` is
+    /// [`MeshIdentity::of`] or [`MeshIdentity::at_home`].
     pub(super) fn of(client: &'a UnmeshedClient, read: fn(&'a SpiffeId) -> MeshIdentity<'a>) -> Self {
         match client {
             UnmeshedClient::Claimed(identity) => Self::Doubted(read(identity)),

@@ -1,7 +1,7 @@
 //! How a server reads a call that an east-west gateway makes for a client without a sidecar (ADR 48).
 //!
-//! The gateway authenticates as itself, and names the client's pod in a *claim*. A claim can always restrict the call. It
-//! grants access only at a port whose export identifies clients.
+//! The gateway authenticates as itself, and names the client's pod in a *claim*. A claim can always restrict the call.
+//! It grants access only at a port whose export identifies clients.
 
 use crate::model::{Denial, Reason, SpiffeId, View, WorkloadPort};
 
@@ -17,8 +17,8 @@ pub enum UnmeshedClient {
 }
 
 impl UnmeshedClient {
-    /// The identity that a peer's claim stands for. Only an east-west gateway of a member can make a claim, only for its own
-    /// trust domain, and never for `isthmus-system`.
+    /// Validates a peer's claim and returns the claimed identity. Only an east-west gateway of a member can make a
+    /// claim, only for its own trust domain, and never for `isthmus-system`.
     pub fn claimed_identity(view: &View, peer: &SpiffeId, namespace: &str, account: &str) -> Option<SpiffeId> {
         if !is_east_west_gateway(view, peer) || namespace == peer.namespace().as_str() {
             return None;
@@ -26,12 +26,14 @@ impl UnmeshedClient {
         SpiffeId::new(peer.trust_domain().clone(), namespace.parse().ok()?, account).ok()
     }
 
-    /// The client behind `peer` at a port. `None` if policies see only the peer.
+    /// Determines what a server knows about the client behind `peer` at a port. Returns `None` if policies see only the
+    /// peer.
     pub fn at_port(view: &View, peer: &SpiffeId, claimed: Option<&SpiffeId>, port: &WorkloadPort) -> Option<Self> {
         let is_believed = port.identifies_clients.as_ref().is_some_and(|clusters| {
             is_east_west_gateway(view, peer)
                 && view.cluster_of(peer.trust_domain()).is_none_or(|remote| clusters.allows(&remote.name))
         });
+
         match (claimed.cloned(), is_believed) {
             (Some(identity), true) => Some(Self::Identified(identity)),
             (Some(identity), false) => Some(Self::Claimed(identity)),
@@ -48,8 +50,8 @@ impl UnmeshedClient {
         }
     }
 
-    /// Applies revocations and the scope of the client's cluster, as to a peer with that identity. A claim that grants nothing
-    /// is not checked against the scope, because the gateway could just as well omit it.
+    /// Applies revocations and the scope of the client's cluster, as to a peer with that identity. A claim that grants
+    /// nothing is not checked against the scope, because the gateway could just as well omit it.
     pub fn check(&self, view: &View, reasons: &mut Vec<Reason>) -> Result<(), Denial> {
         let Some(identity) = self.identity() else { return Ok(()) };
         let scoped = view.cluster_of(identity.trust_domain()).filter(|_| matches!(self, Self::Identified(_)));
@@ -75,7 +77,8 @@ impl UnmeshedClient {
     }
 }
 
-/// The CA of a federated trust domain can issue any name, so its "gateways" do not count.
+/// Whether the peer is an east-west gateway of a member. The CA of a federated trust domain can issue any name, so its
+/// "gateways" do not count.
 fn is_east_west_gateway(view: &View, peer: &SpiffeId) -> bool {
     peer.is_system("gateway") && !view.is_federated(peer)
 }

@@ -24,7 +24,8 @@ pub(super) struct CallerGroup {
     pub(super) names: BTreeSet<String>,
 }
 
-/// Groups the callers of a cluster by the values that they match. `usual_address` stands for an address that is not known.
+/// Groups the callers of a cluster by the rule values that they match. `usual_address` is used for callers whose
+/// address is unknown.
 pub(super) fn groups(
     cluster: &ClusterAccess,
     rules: &[&AuthorizationRule],
@@ -48,6 +49,7 @@ pub(super) fn groups(
             group.names.insert(account.replace(OTHER, "*"));
         }
     }
+
     groups.into_values().collect()
 }
 
@@ -92,10 +94,11 @@ impl<'a> SourceValues<'a> {
                 }
             }
         }
+
         values
     }
 
-    /// A service account for each value, and one that no value names.
+    /// Returns an example service account for each value, and one account that no value names.
     fn named_accounts(&self) -> Vec<String> {
         let examples = |values: &[&StringMatch]| Vec::from_iter(values.iter().filter_map(|it| example_of(it)));
         let mut accounts = examples(&self.accounts);
@@ -105,9 +108,10 @@ impl<'a> SourceValues<'a> {
         accounts
     }
 
-    /// For each value, whether it matches the caller.
+    /// Returns whether each value matches the caller. No rule tells apart two callers with equal results.
     fn matched_by(&self, Caller { id, address }: &Caller) -> Vec<bool> {
-        let (namespace, name) = (id.namespace().as_str(), id.account());
+        let namespace = id.namespace().as_str();
+        let name = id.account();
         let principal = |domain: &str| format!("{domain}/ns/{namespace}/sa/{name}");
         let principals = [principal(id.trust_domain().as_str()), principal(HOME_TRUST_DOMAIN)];
         let account = format!("{namespace}/{name}");
@@ -121,7 +125,7 @@ impl<'a> SourceValues<'a> {
     }
 }
 
-/// The `<namespace>/<account>` of a principal, of which the start or the end may be missing.
+/// Extracts `<namespace>/<account>` from a principal, whose start or end may be missing.
 fn account_of(principal: &str) -> String {
     let after = |marker: &str| principal.split_once(marker).and_then(|(_, rest)| rest.split('/').next());
     let last = principal.rsplit('/').next().filter(|it| it.starts_with(OTHER) || principal.starts_with(OTHER));

@@ -9,16 +9,18 @@ use crate::model::{
     AuthorizationAction, AuthorizationRules, Endpoint, InboundPolicy, Protocol, ServiceName, ServicePort, TrustDomain,
 };
 
-/// What is needed to predict the decisions on calls from and to one cluster.
+/// The callers and policies of one cluster, from which the decisions on calls from and to it are predicted.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClusterAccess {
     pub(super) trust_domain: TrustDomain,
-    /// The source address of calls from other clusters. If it is unknown, the address of the server's pod stands for it.
+    /// The source address of calls from other clusters. If it is unknown, the address of the server's pod is used
+    /// instead.
     pub(super) gateway_address: Option<IpAddr>,
     /// The known addresses of the pods of each service account, by `<namespace>/<account>`.
     pub(super) callers: BTreeMap<String, BTreeSet<IpAddr>>,
-    /// The Services that the cluster has and shares, by `<namespace>/<name>`, each with one pod for each set of policies.
+    /// The Services that the cluster has and shares, by `<namespace>/<name>`, each with one pod for each set of
+    /// policies.
     pub(super) services: BTreeMap<String, Vec<PodAccess>>,
 }
 
@@ -27,7 +29,8 @@ pub struct ClusterAccess {
 #[serde(rename_all = "camelCase")]
 pub(super) struct PodAccess {
     pub(super) address: IpAddr,
-    /// Without a sidecar, a gateway applies the policies, and only to calls from other clusters.
+    /// Whether the pod has a sidecar. Without one, a gateway applies the policies, and only to calls from other
+    /// clusters.
     pub(super) has_sidecar: bool,
     pub(super) ports: Vec<PodPort>,
     /// The enforced ALLOW and DENY policies.
@@ -42,7 +45,7 @@ pub(super) struct PodPort {
     pub(super) number: u16,
     /// The port of the pod.
     pub(super) target: u16,
-    /// Whether it can carry HTTP.
+    /// Whether the port can carry HTTP.
     pub(super) is_http: bool,
 }
 
@@ -57,7 +60,8 @@ impl ClusterAccess {
         self.callers.entry(format!("{namespace}/{account}")).or_default().extend(address);
     }
 
-    /// Adds a Service that the cluster has, with or without pods. `policy_of` returns the policy of a pod, if that is known.
+    /// Adds a Service that the cluster has, with or without pods. `policy_of` returns the policy of a pod, if that is
+    /// known.
     pub fn add_service(
         &mut self,
         name: &ServiceName,

@@ -1,4 +1,4 @@
-//! The requests to try: for each rule one that it matches, and one for each further value in its lists.
+//! The requests to try: for each rule one request that it matches, and one for each additional value in its lists.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -12,10 +12,10 @@ use crate::model::{
 };
 use crate::request::{Claims, ConnectionFacts, HttpRequest};
 
-/// A name that no rule has. It fills wildcards, and the attributes that a sample leaves open.
+/// A name that no rule mentions. It fills wildcards, and the attributes that a sample leaves open.
 pub(super) const OTHER: &str = "isthmus-other";
 
-/// The most samples that combine the values of two rules.
+/// Maximum number of samples that combine the values of two rules.
 const COMBINED_MAX: usize = 1000;
 
 /// An attribute of a request that does not depend on who calls.
@@ -36,15 +36,18 @@ enum Attribute {
 /// The values of some attributes.
 type Sample = BTreeMap<Attribute, String>;
 
-/// The requests on which two sets of rules are compared. A sample that only one set has is also combined with all others.
+/// Builds the requests on which two sets of rules are compared. A sample that only one set has is also combined with
+/// all others.
 pub(super) fn requests(one: &[&AuthorizationRule], other: &[&AuthorizationRule]) -> Vec<SampleRequest> {
     let of = |rules: &[&AuthorizationRule]| -> BTreeSet<_> { rules.iter().flat_map(|it| of_rule(it)).collect_tree() };
-    let (one, other) = (of(one), of(other));
+    let one = of(one);
+    let other = of(other);
     let mut samples: BTreeSet<_> = one.union(&other).cloned().chain([Sample::new()]).collect_tree();
 
     let pairs = one.symmetric_difference(&other).flat_map(|own| samples.iter().map(move |base| combine(base, own)));
     let combined = Vec::from_iter(pairs.take(COMBINED_MAX));
     samples.extend(combined);
+
     samples.iter().map(SampleRequest::of).collect()
 }
 
@@ -89,13 +92,15 @@ impl Field {
     }
 }
 
-/// The first sample has the first value of each field. Each other sample differs from it in one field.
+/// Builds the samples for a rule. For each operation, a base sample has the first value of each field, and each other
+/// sample differs from it in at most one field.
 fn of_rule(rule: &AuthorizationRule) -> Vec<Sample> {
     let mut common = Vec::from_iter(rule.when.iter().filter_map(Field::of_condition));
     for source in &rule.from {
         common.push(Field::of(Attribute::RequestPrincipal, &source.request_principals, example_of));
         common.push(Field::of(Attribute::Visitor, &source.remote_ip_blocks, |it| Some(it.broadcast().to_string())));
     }
+
     let mut operations = Vec::from_iter(rule.to.iter().map(|operation| {
         vec![
             Field::of(Attribute::Method, &operation.methods, example_of),
@@ -118,10 +123,11 @@ fn of_rule(rule: &AuthorizationRule) -> Vec<Sample> {
         }
         samples.push(base);
     }
+
     samples
 }
 
-/// A text that the value matches. A regular expression has none.
+/// Returns an example of a text that the value matches, or `None` for a regular expression.
 pub(super) fn example_of(value: &StringMatch) -> Option<String> {
     match value {
         StringMatch::Exact(text) | StringMatch::Segments(text) | StringMatch::Contains(text) => Some(text.clone()),
@@ -142,6 +148,7 @@ fn example_path(value: &PathMatch) -> Option<String> {
         PathMatch::Text(text) => example_of(text)?,
         PathMatch::Template(segments) => Vec::from_iter(segments.iter().map(segment)).join("/"),
     };
+
     Some(if path.starts_with('/') { path } else { format!("/{path}") })
 }
 
@@ -183,6 +190,7 @@ impl SampleRequest {
                 Attribute::Method | Attribute::Host | Attribute::Path | Attribute::Visitor | Attribute::Sni => {}
             }
         }
+
         request
     }
 

@@ -48,6 +48,7 @@ fn a_detour_leaves_the_application_its_usual_time() {
         detour.record_usual_latency(millis(usual));
         detour.spare_time(&decision, millis(elapsed)).unwrap().as_millis()
     };
+
     assert_eq!([spare(0, 0), spare(700, 0), spare(700, 100), spare(900, 0)], [500, 125, 25, 0]);
 }
 

@@ -11,15 +11,17 @@ const TOLERATED_SLOWDOWN: f64 = 1.5;
 const TOLERATED_DELAY: f64 = 0.03;
 /// Responses that take this many times as long as usual are the first sign of a queue.
 const FIRST_SLOWDOWN: f64 = 1.02;
-/// How long a pod is careful with the requests of other clusters after a client has given up.
+/// For how many seconds after a client has given up a pod declines requests from other clusters at the first sign of a
+/// queue.
 const ABANDONMENT_MEMORY: f64 = 2.0;
 /// The weight of one response in the recent latency.
 const RECENT_WEIGHT: f64 = 0.25;
 /// The first requests are samples whatever is in flight, because nothing tells yet which would wait.
 const FIRST_SAMPLES: u32 = 8;
-/// With this many samples the usual latency is good enough to detect a queue.
+/// The number of samples from which the usual latency is accurate enough to detect a queue.
 const SAMPLES_MIN: u32 = FIRST_SAMPLES / 2;
-/// Until then, an application takes this many requests at a time from other clusters. It may never answer.
+/// Maximum number of requests in flight up to which an application accepts requests from other clusters while it has
+/// fewer than [`SAMPLES_MIN`] samples. Such an application may never answer.
 const UNPROVEN_IN_FLIGHT: f64 = 2.0;
 /// With this many samples the usual latency is established. No later sample weighs more than one of them.
 const ESTABLISHED_SAMPLES: u32 = 24;
@@ -43,9 +45,9 @@ const EXEMPT_MAX: usize = 64;
 /// How the wait for an application's response has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Answer {
-    /// With any status but a server error or 429.
+    /// The application has responded with any status but a server error or 429.
     Served,
-    /// With a server error, 429, or a broken connection.
+    /// The application has responded with a server error or 429, or the connection has broken.
     Failed,
     /// The client has left.
     Abandoned,
@@ -130,16 +132,17 @@ impl Queue {
         in_flight > limit
     }
 
-    /// Whether a request that has a place elsewhere is declined at the first sign of a queue.
+    /// Whether to decline a request that can be served elsewhere, because there is a first sign of a queue.
     ///
-    /// Under a tight timeout, a little more load can make all requests of a pod late. That is no risk to take for a failing
-    /// neighbour, nor for another cluster while callers are giving up.
+    /// Under a tight timeout, a little more load can make all requests of a pod late. That risk is not worth taking to
+    /// relieve a failing local pod, nor for another cluster while callers are giving up.
     fn has_no_room_to_spare(&self, visit: Visit, in_flight: f64, now: f64) -> bool {
         let is_careful = match visit {
             Visit::Chosen => false,
             Visit::StandIn => true,
             Visit::Remote | Visit::RemoteInHurry => self.abandoned_at.is_some_and(|at| now < at + ABANDONMENT_MEMORY),
         };
+
         is_careful
             && self.recent_latency > FIRST_SLOWDOWN * self.usual_latency
             && in_flight >= (self.rate(now) * self.usual_latency).max(1.0)
@@ -188,21 +191,25 @@ impl Queue {
             _ => {}
         }
         self.open_samples -= u32::from(ticket.is_sample);
+
         if answer == Answer::Abandoned {
             self.abandoned_at = Some(now);
         }
         if answer != Answer::Served {
             return;
         }
+
         let latency = now - ticket.began_at;
         self.rate = self.rate(now) + 1.0 / self.rate_memory();
         self.served_at = now;
         self.silent_since = now;
+
         // Much later requests were answered in time, so this was a long poll. Its latency says nothing about load.
         if self.timely_period > Some(ticket.period + 1) && latency > LONG_POLL_FACTOR * self.tolerated_latency() {
             self.exempt.remove(&ticket.caller.id);
             return;
         }
+
         self.recent_latency += (latency - self.recent_latency) * RECENT_WEIGHT;
         if latency > self.tolerated_latency() {
             self.exempt.remove(&ticket.caller.id);
@@ -212,6 +219,7 @@ impl Queue {
                 self.exempt(ticket.caller.id, now);
             }
         }
+
         if ticket.is_sample {
             self.add_sample(latency, now);
         }

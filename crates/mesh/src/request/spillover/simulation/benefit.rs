@@ -19,7 +19,9 @@ fn an_incident_moves_requests_to_the_near_cluster_until_it_ends() {
         ] {
             let world = with_on_load(clients, &[(15, CALM), (135, incident), (270, CALM)]);
 
-            let (during, after) = (world.percent(15..135), world.percent(150..270));
+            let during = world.percent(15..135);
+            let after = world.percent(150..270);
+
             println!("{clients} clients: {during:.1?}");
             assert!(during.failed < most && during.at(WEST) > 0.9 * during.remote(), "{incident:?}");
             assert!(after.remote() < 1.0, "{after:?}");

@@ -10,15 +10,15 @@ pub(super) const EAST: Range<usize> = 0..PODS;
 pub(super) const WEST: Range<usize> = PODS..2 * PODS;
 pub(super) const EVERYWHERE: Range<usize> = 0..3 * PODS;
 
-/// Times are in seconds.
+/// The load, the network and the state of the pods in one phase of a simulation. Times are in seconds.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Conditions {
     /// The requests of the clients, as a share of one cluster's capacity.
     pub(super) load: f64,
-    /// The same for the callers in each other cluster.
+    /// The requests of each other cluster's own callers, as a share of one cluster's capacity.
     pub(super) own_load_of_others: f64,
     pub(super) workers: usize,
-    /// The time of one request.
+    /// How long one request occupies a worker.
     pub(super) work: f64,
     /// Whether `work` is the mean of an exponential distribution.
     pub(super) varies: bool,
@@ -28,13 +28,14 @@ pub(super) struct Conditions {
     pub(super) burst: u32,
     /// The wait of each request for a database that all clusters share.
     pub(super) dependency: f64,
-    /// From the clients to each cluster.
+    /// The round trip from the clients to each cluster.
     pub(super) round_trips: [f64; 3],
-    /// When a client gives up.
+    /// The time after which a client gives up.
     pub(super) timeout: f64,
-    /// Whether the route has that timeout. Otherwise the proxy does not know it.
+    /// Whether the route has `timeout` too. Otherwise the proxy does not know it.
     pub(super) is_timeout_known: bool,
-    /// How long the proxies continue a request after its client has given up: an HTTP/1 client may only have half-closed.
+    /// How long the proxies continue a request after its client has given up: an HTTP/1 client may only have
+    /// half-closed.
     pub(super) grace: f64,
     /// Whether every fourth request goes to the second path, as with a script. Otherwise chance decides.
     pub(super) has_paths_in_turn: bool,
@@ -79,7 +80,8 @@ impl Conditions {
         self
     }
 
-    /// A service without trouble, at 30 requests a second. Its timeout can be tight, and its other clusters far away.
+    /// Draws random conditions without an incident, at 30 requests a second. The timeout can be tight, and the other
+    /// clusters far away.
     pub(super) fn draw_calm(random: &mut Random) -> Self {
         let work = random.one_of(&[0.1, 0.1, 0.3, 0.7]);
         let near = random.one_of(&[0.002, 0.02, 0.08, 0.18]);
@@ -97,7 +99,7 @@ impl Conditions {
         }
     }
 
-    /// An incident of this service, which differs for each cluster, and can be limited to one path or one pod.
+    /// Adds a random incident, which differs for each cluster, and can be limited to one path or one pod.
     pub(super) fn draw_incident(mut self, random: &mut Random) -> Self {
         self.load = random.one_of(&[0.5, 0.5, 0.9, 1.5]);
         self.dependency = self.timeout * random.one_of(&[0.0, 0.0, 0.0, 0.3, 0.7]);

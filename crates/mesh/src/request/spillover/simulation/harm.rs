@@ -1,4 +1,5 @@
-//! The same requests meet the same incident twice, and the results are compared.
+//! Checks that spillover does no harm, by running the same requests through the same incident with and without
+//! `onLoad`.
 
 use super::conditions::{CALM, Conditions, EAST, EVERYWHERE, Sickness, WEST};
 use super::first_seed;
@@ -20,7 +21,7 @@ fn compare(random: &Random, clients: usize, calm: Conditions, incident: Conditio
     [false, true].map(|on_load| meet(Setup { random: random.clone(), clients, on_load }, calm, incident))
 }
 
-/// In percentage points: for the clients, or for all callers if that is more.
+/// Returns the percentage points that `onLoad` adds to the failures: of the clients, or of all callers if that is more.
 fn harm([without, with]: &[Percent; 2]) -> f64 {
     (with.failed - without.failed).max(with.failed_anywhere - without.failed_anywhere)
 }
@@ -29,10 +30,10 @@ fn mean_of_runs(runs: u32, random: &mut Random, run: impl Fn(Random) -> f64) -> 
     (0..runs).map(|_| run(random.fork())).sum::<f64>() / f64::from(runs)
 }
 
-/// The harm of an incident, without the part that is chance.
+/// Returns the harm of an incident, averaged over several runs to remove the effect of chance.
 ///
-/// A queue near its capacity amplifies any difference, so two runs can be ten points apart although no request has moved.
-/// Runs are added until the mean is clearly within the limit, and all of them count.
+/// A queue near its capacity amplifies any difference, so two runs can be ten points apart although no request has
+/// moved. Runs are added until the mean is clearly within the limit, and all of them count.
 fn mean_harm(random: &mut Random, clients: usize, calm: Conditions, incident: Conditions) -> f64 {
     const RUNS_MAX: u32 = 32;
 
@@ -46,7 +47,8 @@ fn mean_harm(random: &mut Random, clients: usize, calm: Conditions, incident: Co
     sum / f64::from(RUNS_MAX - 1)
 }
 
-/// `ISTHMUS_ROUNDS` sets the number of incidents, and `ISTHMUS_SEED` the first. `docs/benchmarks.md` has the result of a long run.
+/// Checks the harm of random incidents. `ISTHMUS_ROUNDS` sets their number, and `ISTHMUS_SEED` the seed of the first.
+/// `docs/benchmarks.md` has the result of a long run.
 #[test]
 fn on_load_adds_at_most_three_points_to_the_failures_of_any_incident() {
     let rounds = std::env::var("ISTHMUS_ROUNDS").map_or(60, |it| it.parse().unwrap());
@@ -125,7 +127,7 @@ fn when_all_clusters_are_overloaded_requests_stay_at_home() {
 
 #[test]
 fn no_pod_gets_more_traffic_for_being_sicker() {
-    /// Chance alone makes smaller differences, in percentage points.
+    /// The difference, in percentage points, that chance alone stays below.
     const CHANCE: f64 = 3.0;
     let mut random = Random::from_seed(first_seed());
 

@@ -1,4 +1,5 @@
-//! A discrete-event model of clients, sidecars and applications. It calls the decisions in the order in which the proxies do.
+//! A discrete-event model of clients, sidecars and applications. It calls the decisions in the order in which the
+//! proxies do.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Range;
@@ -18,7 +19,8 @@ const LONG_POLL: f64 = 30.0;
 /// A cold pod needs about this many requests to warm up.
 const WARM_UP_REQUESTS: f64 = 20.0;
 
-/// One run. Two runs with equal seeds have the same requests, which meet the same luck at whichever pod.
+/// The parameters of one run. Two runs with equal seeds have the same requests, and each request has the same random
+/// numbers at any pod.
 #[derive(Clone)]
 pub(super) struct Setup {
     pub(super) random: Random,
@@ -36,18 +38,18 @@ struct Request {
     luck: [f64; 3],
     is_long_poll: bool,
     is_marked: bool,
-    /// Set from the first decline until no further pod is asked.
+    /// The request's detour. Set from the first decline until no more pods are asked.
     detour: Option<Detour>,
     has_taken_detour: bool,
     needs_spare_room: bool,
     first_decline: Option<Decline>,
     declined_by: Vec<usize>,
-    /// The pod of the current attempt, and when that began.
+    /// The pod of the current attempt. The next fields are the attempt's tier, target and start time.
     pod: usize,
     tier: usize,
     target: Option<Target>,
     sent: f64,
-    /// Set while the server's sidecar waits for the application.
+    /// The request's ticket at the server's sidecar. Set while that sidecar waits for the application.
     ticket: Option<Ticket>,
     /// When its client gives up.
     deadline: f64,
@@ -62,7 +64,7 @@ impl Request {
     }
 }
 
-/// The numbers are those of requests.
+/// A scheduled step of the simulation. Requests are identified by their index in `World::requests`.
 enum Event {
     Arrival,
     Reach(usize),
@@ -77,7 +79,7 @@ struct Pod {
     load: ServerLoad,
     working: usize,
     waiting: VecDeque<usize>,
-    /// How many requests it has begun while it was cold.
+    /// How many requests the pod has begun while it was cold.
     warmth: f64,
 }
 
@@ -90,7 +92,7 @@ struct Client {
 }
 
 impl Client {
-    /// The records for which an attempt at a pod counts.
+    /// Returns the health records that an attempt at a pod updates: the pod's, and for a remote pod also its group's.
     fn health(&mut self, pod: usize) -> impl Iterator<Item = &mut Health> {
         let group = (!EAST.contains(&pod)).then_some(&mut self.clusters[pod / PODS]);
         group.into_iter().chain([&mut self.pods[pod]])
@@ -99,7 +101,7 @@ impl Client {
 
 pub(super) struct World {
     on_load: bool,
-    /// Only for arrivals, so that the decisions do not change them.
+    /// The generator for arrivals. It is separate so that the decisions do not change the arrivals.
     arrivals: Random,
     random: Random,
     start: Instant,
@@ -117,9 +119,9 @@ pub(super) struct World {
 #[derive(Debug)]
 pub(super) struct Percent {
     pub(super) failed: f64,
-    /// The same with the requests of the other clusters' own callers.
+    /// The percentage of failed requests, including the requests of the other clusters' own callers.
     pub(super) failed_anywhere: f64,
-    /// By the pod of the last attempt.
+    /// The percentage of the clients' requests whose last attempt went to each pod.
     by_pod: [f64; 3 * PODS],
 }
 
@@ -152,7 +154,8 @@ fn pods_of(target: &Target) -> Range<usize> {
 }
 
 impl World {
-    /// Runs each phase until its second, and then until all requests have ended.
+    /// Runs the simulation. Each phase gives the second at which it ends, and its conditions. After the last phase, the
+    /// run continues until all requests have ended.
     pub(super) fn run(Setup { mut random, clients, on_load }: Setup, phases: &[(u32, Conditions)]) -> Self {
         let start = Instant::now();
         let pod = |_| Pod { load: ServerLoad::new(start), working: 0, waiting: VecDeque::new(), warmth: 0.0 };
@@ -186,6 +189,7 @@ impl World {
         while !world.events.is_empty() {
             world.step();
         }
+
         world
     }
 
@@ -207,6 +211,7 @@ impl World {
     fn step(&mut self) {
         let ((nanos, _), event) = self.events.pop_first().unwrap();
         self.now = self.now.max(nanos as f64 / 1e9);
+
         match event {
             Event::Arrival => self.arrive(),
             Event::WorkerFree { pod } => {
@@ -239,7 +244,7 @@ impl World {
         self.events.insert((((self.now + seconds) * 1e9) as u64, self.random.next()), event);
     }
 
-    /// Lets an event happen after the way between a request's client and its pod.
+    /// Schedules an event after the one-way delay between a request's client and its pod.
     fn after_travel(&mut self, number: usize, event: Event) {
         let request = &self.requests[number];
         let round_trip = request.client.map_or(0.0, |_| self.conditions.round_trips[request.pod / PODS]);
@@ -266,7 +271,10 @@ impl World {
                 pod: PODS + random.next() as usize % (2 * PODS),
                 ..Request::default()
             };
-            let (number, client, now) = (self.requests.len(), request.client, self.instant());
+
+            let number = self.requests.len();
+            let client = request.client;
+            let now = self.instant();
             self.requests.push(request);
             let grace = if self.conditions.is_timeout_known { 0.0 } else { self.conditions.grace };
             self.after(timeout + grace, Event::Timeout(number));
@@ -283,9 +291,11 @@ impl World {
 
     /// The next target of a request that pods have declined.
     fn pick_on_detour(&mut self, number: usize) -> Option<Pick> {
-        let (now, tie_break) = (self.instant(), self.random.next().into());
+        let now = self.instant();
+        let tie_break = self.random.next().into();
         let request = &self.requests[number];
         let client = &self.clients[request.client.unwrap()];
+
         let load = |target: &Target| {
             let pods = pods_of(target);
             let health = target.cluster().map_or(&client.pods[pods.start], |it| &client.clusters[cluster_number(it)]);
@@ -294,6 +304,7 @@ impl World {
             let tried = pods.into_iter().all(|pod| request.declined_by.contains(&pod));
             Load { capped: !has_room || health.serves_nothing(now), tried, ..health.load(now) }
         };
+
         let facts = DetourFacts {
             load: &load,
             round_trip: &|it| Some(Duration::from_secs_f64(self.conditions.round_trips[cluster_number(it)])),
@@ -307,6 +318,7 @@ impl World {
         let on_detour = self.pick_on_detour(number);
         let request = &mut self.requests[number];
         let client = &mut self.clients[request.client.unwrap()];
+
         let home = request.detour.take_if(|_| on_detour.is_none()).and_then(Detour::into_home);
         if home.is_some() {
             request.is_marked = false;
@@ -322,6 +334,7 @@ impl World {
         let pods = Vec::from_iter(pods_of(&picked.target).filter(|pod| !request.declined_by.contains(pod)));
         let load = |index: usize| client.pods[pods[index]].load(now);
         request.pod = pods[pick_pod(&Balancer::LeastRequest, pods.len(), &load, &self.random.next().into()).unwrap()];
+
         let why = request.detour.as_ref().and(request.first_decline);
         request.needs_spare_room =
             why.is_some_and(|why| client.account.needs_spare_room(why, !EAST.contains(&request.pod)));
@@ -333,6 +346,7 @@ impl World {
             health.active += 1;
             health.record_request(now);
         }
+
         self.after_travel(number, Event::Reach(number));
     }
 
@@ -387,8 +401,10 @@ impl World {
     }
 
     fn respond(&mut self, number: usize, status: u16) {
-        let (now, answer) = (self.instant(), Answer::of_status(status));
+        let now = self.instant();
+        let answer = Answer::of_status(status);
         self.end_at_server(number, answer);
+
         let request = &self.requests[number];
         self.pods[request.pod].load.record_status(request.caller(), answer == Answer::Failed, || now);
         self.after_travel(number, Event::Answered { request: number, status });
@@ -418,7 +434,7 @@ impl World {
         self.send(number);
     }
 
-    /// The client has this status, or gives up.
+    /// Ends a request at its client, which has received `status`, or has given up if that is `None`.
     fn finish(&mut self, number: usize, status: Option<u16>) {
         let now = self.instant();
         let request = &mut self.requests[number];

@@ -65,6 +65,7 @@ fn what_the_callers_cluster_would_not_know_grants_nothing() {
 fn a_denial_says_when_the_callers_cluster_is_its_cause() {
     let blames_home =
         |policy| decide(policy, "peer=a/web home").reasons.contains(&Reason::Note { text: DENIED_AT_HOME.to_owned() });
+
     assert!(blames_home("DENY from principals=(home)/*"));
     assert!(!blames_home("DENY from principals=(home)/*,east.demo/*"));
 }

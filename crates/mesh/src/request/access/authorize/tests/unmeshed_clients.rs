@@ -5,7 +5,8 @@ use crate::fixture::{Mesh, cluster};
 
 const GATEWAY: &str = "east.demo/ns/isthmus-system/sa/gateway";
 
-/// The decisions if the client `shop/web` is claimed, identified or unidentified, and if nothing is known.
+/// Returns four decisions: with the client `shop/web` claimed, identified and unidentified, and with nothing known
+/// about the client.
 fn decisions(policies: &str, request: &str) -> String {
     let decide = |client| check(policies, &format!("peer=isthmus-system/gateway {client} {request}"));
     ["claimed=shop/web", "identified=shop/web", "unidentified", ""].map(decide).join(" ")
