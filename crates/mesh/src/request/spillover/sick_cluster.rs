@@ -51,7 +51,9 @@ mod tests {
             health.active = active;
             health
         };
-        let (well, waiting, given_up) = (Health::default(), unanswered(3), unanswered(0));
+        let well = Health::default();
+        let waiting = unanswered(3);
+        let given_up = unanswered(0);
         let both = || Mesh::east().local("api", 1).import("api", "west", 3);
 
         for (name, mesh, [of_west, of_others], expected) in [
