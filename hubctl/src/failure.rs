@@ -47,7 +47,8 @@ pub(crate) fn of(error: &anyhow::Error) -> Failure {
 
 /// Moves the hint at the end of a cause's text into `first_hint`, and returns the rest.
 ///
-/// Only one line may begin with `hint:`, so later such lines are dropped. A later hint within a line stays there.
+/// The output may have only one line that begins with `hint:`, so if `first_hint` is already set, a hint on its own
+/// line is dropped. A hint within a line then stays in the text.
 fn take_hint(text: &str, first_hint: &mut Option<String>) -> String {
     let hint::Parts { message, hint } = hint::split(text);
 

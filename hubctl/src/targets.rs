@@ -130,7 +130,7 @@ fn check_directory(context: &Context, command: &Command) -> Result<()> {
 fn check_hub_context(context: &Context) -> Result<()> {
     let clusters = context.operator_file().map(|file| home::installations_of(&file)).unwrap_or_default();
     let names = Vec::from_iter(clusters.into_iter().map(|cluster| cluster.context));
-    // The first cluster still names the hub's directory when it has no nodes.
+    // The context of the hub's first cluster still identifies the hub's directory, even if that cluster has no nodes.
     if names.is_empty() || context.contexts.is_empty() || context.operator_of_contexts() == context.operator_file().ok()
     {
         return Ok(());

@@ -24,8 +24,8 @@ pub const POD_LABELS: &str = federation_crds::POD_LABELS_ANNOTATION;
 pub const LOCALITY: &str = federation_crds::LOCALITY_ANNOTATION;
 
 /// The manifests that the fleet file implies for a cluster: a Service and one EndpointSlice per pod for each service, and a
-/// ServiceExport where it is exported; and the same for ingress and egress gateways. An unmeshed pod without ports gets a
-/// slice without a Service, from which gateways identify it as a client.
+/// ServiceExport where it is exported; and the same for ingress and egress gateways. An unmeshed pod without ports gets
+/// a slice without a Service, from which gateways identify it as a client.
 pub fn generate(cluster: &ClusterPlan) -> Vec<Value> {
     let mut objects = Vec::new();
     for plan in &cluster.services {
@@ -84,7 +84,8 @@ fn with_cluster_ips(mut spec: Value, cluster_ips: &[IpAddr]) -> Value {
 /// An IPv4 slice and, where pods have both families, an IPv6 one. The agent reads them by name, IPv4 first.
 fn endpoint_slices(plan: Option<&ServicePlan>, pod: &PodPlan) -> Vec<Value> {
     let service = plan.map(|plan| &plan.name);
-    // No Service has a dot in its name.
+    // A Service's name cannot contain a dot, so the name of a client's slice never collides with that of a Service's
+    // slice.
     let name = service.map_or_else(|| format!("client.{}", pod.name), |service| format!("{service}-{}", pod.name));
     let mut slice = endpoint_slice(&name, pod);
     if let Some(service) = service {
@@ -97,6 +98,7 @@ fn endpoint_slices(plan: Option<&ServicePlan>, pod: &PodPlan) -> Vec<Value> {
     if pod.ip.is_loopback() {
         return vec![slice];
     }
+
     let mut slice6 = slice.clone();
     slice["metadata"]["name"] = json!(format!("{name}-ipv4"));
     slice6["metadata"]["name"] = json!(format!("{name}-ipv6"));
@@ -117,6 +119,7 @@ fn endpoint_slice(name: &str, pod: &PodPlan) -> Value {
             declared
         })
         .collect();
+
     let mut slice = json!({
         "apiVersion": "discovery.k8s.io/v1",
         "kind": "EndpointSlice",

@@ -176,7 +176,7 @@ pub struct PodPlan {
     pub ip: Ipv4Addr,
     /// Whether it has a sidecar.
     pub mesh: bool,
-    /// The kind of its workload.
+    /// The kind of the pod's workload.
     #[serde(default, skip_serializing_if = "WorkloadKind::is_deployment")]
     pub kind: WorkloadKind,
     /// The port of the sidecar's explicit proxy.
@@ -216,7 +216,7 @@ pub struct ServicePlan {
     pub cluster_ips: Vec<IpAddr>,
     /// Who may use it from other clusters.
     pub export: Export,
-    /// The kind of its workloads. The Service of a StatefulSet is headless.
+    /// The kind of the Service's workloads. The Service of a StatefulSet is headless.
     #[serde(default, skip_serializing_if = "WorkloadKind::is_deployment")]
     pub kind: WorkloadKind,
 }

@@ -44,7 +44,7 @@ pub struct Process {
 pub struct ServedPort {
     /// Its name in the mesh.
     pub target: ServicePort,
-    /// Where its server, or the import, listens.
+    /// The address at which the exported server or the import listens.
     pub local: Server,
     /// Whether the server is on the machine.
     pub is_export: bool,
@@ -111,7 +111,8 @@ impl Planner<'_> {
             "relays": self.settings.relays,
         });
 
-        // An agent of 0.5.0 rejects this key, and its package may be upgraded later than that of `hubctl`.
+        // Set this key only when it is needed: an agent of 0.5.0 rejects it, and the agent's package may be upgraded
+        // later than `hubctl`.
         if self.settings.exports.iter().any(|export| export.host_name().is_some()) {
             config["allow_all_external_hosts"] = json!(true);
         }
@@ -178,7 +179,8 @@ fn served_ports(export: &Export) -> impl Iterator<Item = ServedPort> {
     })
 }
 
-/// A Service and a ServiceExport for each export, and an EndpointSlice for each sidecar that exports.
+/// Returns the manifests as YAML: a Service and a ServiceExport for each export, and an EndpointSlice for each export
+/// that has a sidecar.
 pub fn manifests(settings: &Settings) -> String {
     let objects = settings.exports.iter().flat_map(|export| match export.host_name() {
         Some(host) => objects_of_host(export, host),
@@ -194,6 +196,7 @@ fn objects_of_sidecar(network: Ipv4Addr, export: &Export) -> Vec<Value> {
     let ports: Vec<_> = export.ports.iter().map(|(number, it)| service_port(*number, it)).collect();
     let service =
         json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata(export), "spec": {"ports": ports}});
+
     let slice = json!({
         "apiVersion": "discovery.k8s.io/v1",
         "kind": "EndpointSlice",
@@ -214,10 +217,13 @@ fn objects_of_sidecar(network: Ipv4Addr, export: &Export) -> Vec<Value> {
         }],
         "ports": ports,
     });
+
     vec![service, slice, service_export(export)]
 }
 
-/// The host has the label and the identity that a sidecar would have, so the same policies apply.
+/// Returns the Service and the ServiceExport for a server that is given by its host name.
+///
+/// The host gets the label and the identity that a sidecar would have, so that the same policies apply.
 fn objects_of_host(export: &Export, host: &str) -> Vec<Value> {
     let name = export.service.name();
     let port = |(number, it): (&u16, &ExportedPort)| {

@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-/// The value of `hubctl machine export --local`.
+/// The location of an exported port's server, as given to `hubctl machine export --local`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Server {
@@ -14,15 +14,15 @@ pub enum Server {
     Address(SocketAddr),
     /// A host whose addresses may change. The agent resolves it, and the gateway serves the port (ADR 49).
     Host {
-        /// Its full DNS name, in lower case.
+        /// The host's full DNS name, in lower case.
         name: String,
-        /// Its port.
+        /// The port on which the server listens.
         port: u16,
     },
 }
 
 impl Server {
-    /// The name, if the server is given by name.
+    /// Returns the server's host name, or `None` if the server has a fixed address.
     pub fn host_name(&self) -> Option<&str> {
         match self {
             Self::Address(_) => None,
@@ -30,7 +30,7 @@ impl Server {
         }
     }
 
-    /// The port at which it listens.
+    /// Returns the port on which the server listens.
     pub fn port(&self) -> u16 {
         match self {
             Self::Address(address) => address.port(),

@@ -40,7 +40,8 @@ pub(crate) struct Export {
 }
 
 impl Export {
-    /// The name of its server, if that is given by name. All its ports then have the same name.
+    /// Returns the host name of the export's server, if the server is given by name. All ports of the export then have
+    /// the same host name.
     pub(crate) fn host_name(&self) -> Option<&str> {
         self.ports.values().next()?.local.host_name()
     }
@@ -179,6 +180,8 @@ impl Settings {
         }
     }
 
+    /// Rejects a UDP port with a host name, and a port whose host name differs from that of the service's other ports.
+    ///
     /// A server that is given by name becomes a Service of type ExternalName, which has one name and carries only TCP.
     fn check_host_name(&self, target: &ServicePort, port: &ExportedPort) -> Result<()> {
         let name = port.local.host_name();

@@ -64,7 +64,8 @@ pub(crate) struct NewCluster {
 }
 
 impl NewCluster {
-    /// Fails if an option is given for a place that has nodes, where it would be ignored.
+    /// Fails if any of these options is given. Call this for a `place` that already has nodes, where the options would
+    /// be ignored.
     pub(crate) fn check_absent(&self, place: &str) -> anyhow::Result<()> {
         let given = [
             ("--image", self.image.is_some()),

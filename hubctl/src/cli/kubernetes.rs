@@ -241,7 +241,8 @@ impl InstallOptions {
         self.skip_preflight || self.dry_run || self.helm_values
     }
 
-    /// The image to install over `installed`. Without `--image`, only the default image of a release is replaced.
+    /// Returns the image that replaces `installed`. Without `--image`, a release's default image is replaced by this
+    /// version's image, and any other image is kept.
     pub(crate) fn image_after(&self, installed: &str) -> String {
         let repository = IMAGE.rsplit_once(':').map_or(IMAGE, |(repository, _)| repository);
         let tag = installed.strip_prefix(repository).and_then(|rest| rest.strip_prefix(':'));

@@ -28,7 +28,7 @@ pub(crate) struct ScopeArgs {
 #[derive(Debug, Clone, PartialEq)]
 struct RightsOption {
     list: ScopeList,
-    /// It also has the entry that stands for a site's name.
+    /// Whether the option contains `{cluster}`, the placeholder for a site's name.
     has_placeholder: bool,
 }
 
@@ -54,7 +54,7 @@ impl ScopeArgs {
                 || [&self.may_export, &self.may_import, &self.may_call_as].into_iter().any(Vec::is_empty))
     }
 
-    /// The lists that have the placeholder for a site's name.
+    /// Returns which lists contain the placeholder for a site's name.
     pub(crate) fn own_namespace(&self) -> OwnNamespace {
         let has = |given: &[RightsOption]| given.iter().any(|option| option.has_placeholder);
         OwnNamespace {
@@ -73,7 +73,8 @@ impl ScopeArgs {
         self.without_placeholders(current)
     }
 
-    /// Like [`Self::over`], for lists that may have the placeholder.
+    /// Returns `current` with the given lists in place of its own, or `None` if no list is given. Unlike
+    /// [`Self::over`], this accepts the placeholder for a site's name, and leaves it out of the result.
     pub(crate) fn without_placeholders(&self, current: Option<Scope>) -> anyhow::Result<Option<Scope>> {
         if *self == Self::default() {
             return Ok(None);

@@ -34,7 +34,7 @@ async fn create(context: &Context, options: CreateCredential) -> Result<()> {
     own.kubernetes = super::token::kubernetes_hub(context, &own);
     let ceiling = ceiling.as_ref().map(api::trust::Scope::from);
 
-    // An older node would ignore them.
+    // An older hub node would ignore the ceiling and the limits for sites, so check the feature level first.
     let (what, needed) = match sites {
         Some(_) => ("--names", FeatureLevel::RECOVERY),
         None => ("a ceiling", FeatureLevel::MEMBER_CONTROLS),
@@ -43,6 +43,7 @@ async fn create(context: &Context, options: CreateCredential) -> Result<()> {
         let hint = "upgrade every node of the hub, then run `hubctl hub feature-level --raise`";
         return Err(Hint::error(format!("{what} needs feature level {needed}"), hint));
     }
+
     let is_printed = out.as_os_str() == "-";
     if !is_printed {
         // Tried first, so that the hub does not count on an administrator whose key nobody has.
@@ -52,6 +53,7 @@ async fn create(context: &Context, options: CreateCredential) -> Result<()> {
         })?;
         std::fs::remove_file(&out)?;
     }
+
     let created = match own
         .create_limited(name.as_str(), role.as_str(), Duration::from_secs(ttl), ceiling.clone(), sites.clone())
         .await
@@ -59,6 +61,7 @@ async fn create(context: &Context, options: CreateCredential) -> Result<()> {
         Err(OperatorClientError::Hub(error)) => return Err(explain_old_node(error)),
         created => created?,
     };
+
     let saved = match is_printed {
         true => output::document(output::Format::Json, &created),
         false => created.save(&out).map_err(Into::into),
@@ -88,7 +91,7 @@ async fn create(context: &Context, options: CreateCredential) -> Result<()> {
     output::print(context.output, &table(std::slice::from_ref(&info)), &document(&info))
 }
 
-/// The ceiling, and the limits of a credential for sites.
+/// Returns the credential's scope ceiling and, if it is a credential for sites, its limits.
 fn limits(options: &CreateCredential) -> Result<(Option<Scope>, Option<SiteLimits>)> {
     let Some((names, max_joins)) = options.names.as_ref().zip(options.max_joins) else {
         return Ok((options.ceiling.over(None)?, None));
@@ -116,7 +119,7 @@ fn limits(options: &CreateCredential) -> Result<(Option<Scope>, Option<SiteLimit
     Ok((Some(ceiling), Some(sites)))
 }
 
-/// The ceiling as it was given, with the placeholders of a credential for sites.
+/// Returns the ceiling as the operator gave it, including the placeholders of a credential for sites.
 fn ceiling_lists(credential: &CredentialInfo) -> Option<api::trust::Scope> {
     let mut scope = credential.ceiling.clone()?;
     let sites = credential.sites.clone().unwrap_or_default();

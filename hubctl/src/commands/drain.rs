@@ -36,11 +36,13 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
     if options.dry_run {
         return dry_run(context, &cluster).await;
     }
+
     let over = options.over;
     if options.drill.is_some_and(|drill| drill <= over) {
         let hint = "the ramp is part of the drill; raise --for or lower --over";
         return Err(Hint::error(format!("--for must be longer than --over, which is {over} s"), hint));
     }
+
     let client = super::cluster::client(context, &options.credential, &cluster).await?;
     if options.wait && !context.has_installation() {
         context.installation().await?;
@@ -51,10 +53,12 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
     if options.all {
         Box::pin(check_evacuation(context, &cluster, options.force)).await?;
     }
+
     let revision = request(&client, &cluster, &options).await?;
     announce(&cluster, &options);
     let state = if options.all { "evacuating" } else { "draining" };
     let mut document = json!({"cluster": cluster, "state": state, "revision": revision});
+
     let mut is_done = true;
     if options.wait {
         let remains = wait::until_idle(&context.partial_installation().await?, cluster.as_str(), &options).await;
@@ -69,6 +73,7 @@ pub(super) async fn run(context: &Context, options: Drain) -> Result<u8> {
     } else if options.all && !wait::is_confirmed_soon(context, cluster.as_str()).await {
         note(&format!("warning: the agents of {cluster} have not confirmed it; until they do, its own callers stay"));
     }
+
     if context.output.is_document() {
         output::document(context.output, &document)?;
     }
@@ -131,7 +136,8 @@ fn announce(cluster: &ClusterName, Drain { over, all, drill, .. }: &Drain) {
     note(&format!("run `hubctl clusters` to see the progress, or `hubctl undrain {cluster}` to stop draining"));
 }
 
-/// Exit code 1 if the outcomes of the services are incomplete.
+/// Prints what would happen to each service if the cluster were switched off. The exit code is 1 if the outcomes of the
+/// services are incomplete.
 async fn dry_run(context: &Context, cluster: &ClusterName) -> Result<u8> {
     let installation = context.partial_installation().await?;
     let mut forecast = forecast(context, &installation, cluster, AGENT_TIMEOUT).await?;

@@ -51,7 +51,7 @@ pub(super) struct Explained {
     to: String,
     answer: Raw<Answer<proxy::Explanation>>,
     explanation: proxy::Explanation,
-    /// Set if the caller has no sidecar.
+    /// The details of a caller without a sidecar; `None` for any other caller.
     client: Option<UnmeshedClient>,
     servers: Vec<ServerAuthorization>,
     gateways: GatewayPaths,
@@ -119,6 +119,7 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
         });
     }
     let decision = explained.decision.read().unwrap_or_default();
+
     let targets = targets(installation, from.cluster, &decision).await;
     let reports = Reports { home: explained.home.as_deref(), claim: claim.as_deref() };
     // Several at once, so that the timeouts of stalled servers do not add up.
@@ -126,6 +127,7 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
         let asked = some.iter().map(|target| ask(&from, target, &query, reports));
         servers.extend(futures_util::future::join_all(asked).await);
     }
+
     let (gateways, membership) =
         tokio::join!(gateways(from.cluster), from.cluster.agent.get_document(&GetMembership, ADMIN_TIMEOUT));
     let scope = membership.ok().and_then(|it| it.scope);
@@ -134,7 +136,7 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
     Ok(Explained { caller, to, answer, explanation: explained, client, servers, gateways, scope, is_outside_scope })
 }
 
-/// Who makes the call.
+/// The source of the explained call: a proxy, or a pod without a sidecar.
 enum Caller<'a> {
     Proxy(Proxy<'a>),
     Unmeshed(UnmeshedPod<'a>),
@@ -142,12 +144,12 @@ enum Caller<'a> {
 
 /// The routing decision on a call.
 struct Routed<'a> {
-    /// The proxy that has decided, and whose identity servers authenticate.
+    /// The proxy that made the decision. Servers authenticate this proxy's identity.
     from: Proxy<'a>,
     answer: Raw<Answer<proxy::Explanation>>,
-    /// Set if that proxy is the gateway of a pod without a sidecar.
+    /// The details of the calling pod if it has no sidecar, in which case `from` is a gateway.
     client: Option<UnmeshedClient>,
-    /// How the gateway names that pod to servers.
+    /// The claim with which the gateway identifies an unmeshed caller to servers.
     claim: Option<String>,
 }
 
@@ -192,22 +194,23 @@ struct ServerCandidate<'a> {
     port: u16,
     /// It is connected to with mTLS.
     mutual: bool,
-    /// Whether it is in another cluster than the caller.
+    /// Whether the server is in a different cluster from the caller.
     is_remote: bool,
-    /// `<namespace>/<name>` of a server without a sidecar. `admin` is then that of a gateway that serves it.
+    /// The `<namespace>/<name>` of a server without a sidecar. `admin` then belongs to a gateway that serves it.
     unmeshed: Option<String>,
 }
 
 /// What the caller's proxy tells servers in addition to the request.
 #[derive(Clone, Copy)]
 struct Reports<'a> {
-    /// For servers in other clusters: the value of `x-isthmus-home`.
+    /// The value of `x-isthmus-home`, which is sent only to servers in other clusters.
     home: Option<&'a str>,
     /// The value of `x-isthmus-client-pod`.
     claim: Option<&'a str>,
 }
 
-/// The proxies behind the decision's targets: of each local pod, and of the first one of each remote group.
+/// Returns the proxies that authorize calls to the decision's targets: one for each local pod, and one for the first
+/// pod of each remote group.
 async fn targets<'a>(
     installation: &'a Installation,
     own: &'a Cluster,
@@ -215,6 +218,7 @@ async fn targets<'a>(
 ) -> Vec<ServerCandidate<'a>> {
     let service = decision.service.as_deref().unwrap_or_default();
     let mut candidates = Vec::new();
+
     for target in decision.targets() {
         let (found, mutual) = match target {
             Target::Local(local) => (own.pod(service, &local.endpoint).map(|pod| (own, pod)), local.expected.is_some()),
@@ -241,7 +245,7 @@ async fn targets<'a>(
     candidates
 }
 
-/// A server of a remote group without sidecars, with a gateway that applies its policies.
+/// Finds a server in a remote group without sidecars, and a gateway that applies the server's policies.
 async fn unmeshed_server<'a>(
     installation: &'a Installation,
     decision: &Decision,

@@ -45,6 +45,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
     let home = hosting.as_ref().map_or_else(|| Home::of_context(&options.context), |(home, _)| Ok(home.clone()))?;
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
     let earlier = earlier(&client, &home, hosting.map(|(_, record)| record), &cluster_uid, &options).await?;
+
     let facts = Facts::gather(&client).await?;
     let is_new = earlier.is_none();
     let mut installation = match earlier {
@@ -65,6 +66,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
         installation.voters = addresses(&client, (&installation, &facts), &options, voters, deadline).await?;
         hub_address::set_join_addresses(&mut installation.voters, &options.join_addresses)?;
     }
+
     if !is_new && !options.install.skips_preflight() {
         hub_restart::check(&client, &home, &installation).await?;
     }
@@ -89,6 +91,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
         note(&format!("nothing was applied; the operator's credential for this hub is {}", home.operator().display()));
         return Ok(0);
     }
+
     let deadline = deadline + wait::until_safe_to_update(&client, "hub").await?;
     apply::apply(&client, &objects).await?;
     let deadline = wait::until_ready(&client, &["hub"], deadline).await?;
@@ -101,6 +104,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
             hub_move::operator_at_all(&home, &installation)?.api_addresses.join(",")
         ));
     }
+
     note_other_images(&home, &installation)?;
     super::certificates::enable_renewal(home.path()).await;
     if context.output.is_document() {
@@ -129,7 +133,7 @@ async fn earlier(
     options: &InstallHub,
 ) -> Result<Option<HubInstallation>> {
     let Some(mut earlier) = record else { return Ok(None) };
-    // The hub lives on elsewhere, and needs its files.
+    // A hub that also has nodes elsewhere still needs its files, so they must not be set aside.
     let is_spread = earlier.location.is_some() || !earlier.other_nodes.is_empty() || home.installations()?.len() > 1;
     if is_spread && earlier.cluster_uid != cluster_uid {
         return Err(has_no_nodes(&options.context));
@@ -144,8 +148,9 @@ async fn earlier(
         ));
         return Ok(None);
     }
+
     hub_plan::adopt_running(client, &mut earlier).await?;
-    // The hub may have been moved from another copy of the directory.
+    // The hub may have been moved by a command that used another copy of the hub directory.
     let is_own = |address: &String| earlier.voters.iter().any(|voter| voter.api == *address);
     let knows_others = OperatorCredential::load(&home.operator()).is_ok_and(|it| !it.api_addresses.iter().all(is_own));
     if is_spread || knows_others || !earlier.other_nodes.is_empty() {
@@ -174,7 +179,8 @@ fn has_no_nodes(context: &str) -> anyhow::Error {
     )
 }
 
-/// Each cluster is upgraded by a command of its own, so that only one node restarts at a time.
+/// Prints the upgrade command for each other cluster whose hub nodes have a different image. Each cluster is upgraded
+/// by a separate command, so that only one node restarts at a time.
 fn note_other_images(home: &Home, installation: &HubInstallation) -> Result<()> {
     let HubInstallation { mesh_id, image, .. } = installation;
     let is_other = |it: &HubInstallation| it.location != installation.location && !it.voters.is_empty();
@@ -231,6 +237,7 @@ async fn new_installation(
         );
         return Err(Hint::error("the cluster already has a hub, which was not installed from this machine", hint));
     }
+
     let mesh_id = MeshId::new(options.mesh_id.clone()).context("--mesh-id")?;
     let has_addresses = !options.addresses.is_empty() && options.addresses != [AUTO];
     let service_type = if has_addresses { ServiceType::NodePort } else { hub_address::service_type(&facts.nodes) };

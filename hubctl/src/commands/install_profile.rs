@@ -98,6 +98,7 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
         plan = Plan::of(&client, &member, false).await?;
     }
     plan.execute(&client, &member, Instant::now() + Duration::from_secs(options.timeout)).await?;
+
     let forwards = plan.creates_dns_service() && !member.no_dns && !facts.dns.is_empty();
     let point = async || facts.dns.point_at_shim(&client, &crate::installation::host_names(&client).await?).await;
     if forwards && let Err(error) = point().await {
@@ -329,6 +330,7 @@ async fn start_mesh(
         helm_values: false,
         timeout: options.timeout,
     };
+
     let home = Home::of_context(name)?;
     let earlier = home.installation()?;
     let of_hub = HubSettings {
@@ -352,11 +354,13 @@ async fn start_mesh(
         install: install(),
     };
     Box::pin(super::install::hub(&Context { output: Format::Table, ..context.clone() }, hub, of_hub)).await?;
+
     let cluster = member.cluster.to_string();
     let token = CreateTokenRequest { cluster: cluster.clone(), ttl_seconds: TOKEN_TTL_SECONDS, ..Default::default() };
     let hub =
         crate::credential::client_or_root_holder(&OperatorCredential::load(&home.operator())?, home.path()).await?;
     let token = hub.create_token(token).await?;
+
     let join = JoinCluster {
         name: cluster,
         hub: token.join_addresses,

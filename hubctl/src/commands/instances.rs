@@ -98,6 +98,7 @@ fn successor(record: &Cluster, Handover { name, to, force }: &Handover) -> Resul
     if let Some(holder) = record.holder.clone().filter(is_named) {
         return Ok(holder);
     }
+
     let is_meant = |it: &&FencedInstance| match to {
         Some(_) => it.instance.as_ref().is_some_and(is_named),
         None => it.is_running && !it.was_replaced,
@@ -112,6 +113,7 @@ fn successor(record: &Cluster, Handover { name, to, force }: &Handover) -> Resul
         }
         _ => return Err(Hint::error(format!("several copies of {name} are running"), see)),
     };
+
     let instance = found.instance.clone().unwrap_or_default();
     let obstacle = if found.is_running { found.shortfall.as_str() } else { "it is not running" };
     if obstacle.is_empty() {

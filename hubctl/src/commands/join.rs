@@ -37,9 +37,9 @@ use steps::Steps;
 
 pub(super) use steps::until_proxies_are_ready;
 
-/// The files that the options name.
+/// The contents of the files that `--values` and `--from-backup` specify.
 pub(super) struct Files {
-    /// It replaces the recorded or saved settings.
+    /// The file of `--values`, which replaces the settings that the cluster has recorded or the backup has saved.
     pub(super) values: Option<ValuesFile<MemberSettings>>,
     pub(super) backup: Option<Backup>,
 }
@@ -107,6 +107,7 @@ pub(super) async fn on_kubernetes(
     let installed = recorded_member(client).await?;
     let is_installed = installed.is_some();
     let mut base = installed.unwrap_or(Member { defaults, ..Member::new(cluster, IMAGE.to_owned()) });
+
     let mut restored = Vec::new();
     if let Some(backup) = &files.backup {
         restored = backup.missing_secrets(client).await?;
@@ -119,6 +120,7 @@ pub(super) async fn on_kubernetes(
             base = Member { defaults: base.defaults, ..saved };
         }
     }
+
     base.beside_istio = neighbours::has_istio(client).await?;
     let member = configure(base, &facts, &mut options, files.values)?;
     let grants = Grants { secrets_in: options.secrets_in.clone(), join };
@@ -146,7 +148,8 @@ pub(super) async fn on_kubernetes(
         false => Box::pin(steps.run(client, deadline)).await?,
     }
 
-    let (cluster, name) = (member.cluster.as_str(), options.context.as_deref().unwrap_or_default());
+    let cluster = member.cluster.as_str();
+    let name = options.context.as_deref().unwrap_or_default();
     let has_name = Box::pin(standing::record(client, cluster, name)).await?;
     let bundles = Box::pin(own_hub::bundles(context, &options.ca_hash)).await;
     Box::pin(Joined { client, cluster, context: name, arrival, bundles }.check()).await?;
@@ -162,7 +165,7 @@ pub(super) async fn on_kubernetes(
     Ok(0)
 }
 
-/// Applies the options to what was installed or saved, and checks the result.
+/// Applies the options to the installed or saved member in `base`, and checks the result.
 fn configure(
     base: Member,
     facts: &Facts,
@@ -193,7 +196,7 @@ fn configure(
     Ok(member)
 }
 
-/// The namespaces to create. A new cluster may lack those that the settings of a backup name.
+/// Returns the namespaces to create. A new cluster may lack namespaces that the settings in a backup refer to.
 async fn missing_namespaces(client: &Client, member: &Member, backup: Option<&Backup>) -> Result<Vec<Object>> {
     let of_profile = if backup.is_some() { member.profile_objects()? } else { Vec::new() };
     let granted = member.settings.managed_gateways_in.iter().chain(backup.into_iter().flat_map(|it| &it.secrets_in));
@@ -201,10 +204,11 @@ async fn missing_namespaces(client: &Client, member: &Member, backup: Option<&Ba
     changes::missing_namespaces(client, names.filter(|name| !OWN_NAMESPACES.contains(name)).collect_tree()).await
 }
 
-/// Must be called before anything is applied.
+/// Determines whether this is a first, restored or repeated join. Call this before anything is applied, because it
+/// inspects the agent's Secrets.
 async fn arrival(client: &Client, options: &JoinCluster, is_new: bool) -> Result<Arrival> {
     let secrets = agent_secrets::names(client).await?;
-    // A first join that has failed leaves the CA only together with the membership.
+    // A failed first join never leaves a CA without a membership, so such a CA was restored by the operator.
     let has_restored_ca = is_new && secrets.contains(agent_secrets::CA) && !secrets.contains(agent_secrets::MEMBERSHIP);
     Ok(match options.from_backup.is_some() || has_restored_ca {
         true if !options.allow_unaccepted => Arrival::Restored,
@@ -213,7 +217,7 @@ async fn arrival(client: &Client, options: &JoinCluster, is_new: bool) -> Result
     })
 }
 
-/// The chart has no values for the Secrets of a backup, so they are applied here.
+/// Prints the Helm values, and applies the Secrets of a backup, because the chart has no values for them.
 async fn print_helm_values(client: &Client, values: ClusterValues, restored: Vec<Object>) -> Result<u8> {
     let applied = if restored.is_empty() { "nothing was applied" } else { "only the backup's Secrets were applied" };
     if !restored.is_empty() {
@@ -266,10 +270,12 @@ pub(super) async fn dns(options: InstallDns) -> Result<u8> {
     let cluster = member_name(&client).await?;
     let cluster = cluster.ok_or_else(|| Hint::error("the cluster has no agent", "install the isthmus chart first"))?;
     let forwarders = Forwarders::detect(&client).await?;
+
     let host_names = crate::installation::host_names(&client).await?;
     forwarders.point_at_shim(&client, &host_names).await?;
     forwarders.until_loaded(&client, &host_names, Instant::now() + Duration::from_secs(options.timeout)).await?;
     Box::pin(standing::record(&client, &cluster, &options.context)).await?;
+
     let joined = Joined {
         client: &client,
         cluster: &cluster,
@@ -278,6 +284,7 @@ pub(super) async fn dns(options: InstallDns) -> Result<u8> {
         bundles: None,
     };
     Box::pin(joined.check()).await?;
+
     let names = host_names.iter().map(|name| format!(", {name}")).collect::<String>();
     note(&format!("the DNS of {cluster} answers {CLUSTERSET_ZONE}{names}"));
     Ok(0)

@@ -104,6 +104,7 @@ async fn join(directory: &Directory, options: JoinMachine) -> Result<u8> {
         trust_domain: options.trust_domain.clone(),
         data_dir: directory.agent(),
     });
+
     let was_member = directory.has_joined();
     match (request, &options.credential) {
         (_, Some(file)) if !was_member => {

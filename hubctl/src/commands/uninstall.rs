@@ -91,12 +91,13 @@ pub(super) async fn run(context: &Context, options: Uninstall) -> Result<u8> {
 struct LeavingHub {
     home: Home,
     record: HubInstallation,
-    /// Whether it has no nodes elsewhere.
+    /// Whether the hub has no nodes outside this cluster.
     is_last: bool,
 }
 
 impl LeavingHub {
-    /// Fails if the hub runs elsewhere too, unless it confirms that it does not count on this cluster.
+    /// Finds the hub that has nodes in this cluster. Fails if the hub also runs elsewhere, unless the hub confirms that
+    /// it does not depend on this cluster.
     async fn find(context: &Context, client: &Client, name: &str) -> Result<Option<Self>> {
         let cluster_uid = hub_plan::cluster_uid(client).await?;
         let is_spread = hub_plan::lists_other_locations(client).await?;
@@ -124,7 +125,8 @@ impl LeavingHub {
         }
     }
 
-    /// If the hub is gone, commands must not find its credential any more.
+    /// Removes this cluster from the hub's local files. If these were the hub's last nodes and its directory is in the
+    /// default place, the whole directory is set aside, so that commands no longer find its credential.
     fn update_files(self) -> Result<()> {
         if !self.is_last || self.home.path().parent() != Some(&home::directory()?) {
             return self.home.forget(self.record);

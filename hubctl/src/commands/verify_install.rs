@@ -79,7 +79,8 @@ async fn findings(client: &Client) -> Result<Vec<Finding>> {
     Ok(findings)
 }
 
-/// `None` unless the cluster rejects a member. That is no failure, because the first acceptance follows the installation.
+/// Returns a warning about the members that the cluster has not accepted, or `None` if there are none. This is not a
+/// failure, because members are first accepted after the installation.
 async fn unaccepted(client: &Client) -> Option<Finding> {
     let imports = pod_admin::ask_agents(client, &GetImports).await.into_iter().max_by_key(|it| it.hub_revision)?;
     let names = Vec::from_iter(imports.unaccepted()).join(", ");

@@ -135,7 +135,8 @@ impl Admin {
         }
     }
 
-    /// Waits for a new node's Service, which can open after its pod. Only a warning follows, because the node is a member.
+    /// Waits until a new node answers at its address, because its Service can become reachable later than its pod. A
+    /// timeout is only a warning, because the node is already a member.
     pub(crate) async fn until_it_answers(&self, id: u64, node: &Node) {
         let address = &for_clients(node).api;
         if !self.hub.addresses().contains(address) {

@@ -1,4 +1,4 @@
-//! The removal of a node, with the members of the mesh that would not find the hub without it.
+//! Removes a node from the hub, and warns about the members of the mesh that may not find the hub without that node.
 
 use std::time::Duration;
 
@@ -10,29 +10,31 @@ use super::admin::{Admin, api_addresses};
 use super::membership::{Membership, Nodes, for_clients};
 use crate::output::note;
 
-/// Connected agents store new addresses, and report them, within this time.
+/// The time within which connected agents store new hub addresses and report them.
 const LEARNING_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Who depends on the address of a node.
+/// The members and join tokens that depend on the address of one node.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Dependants {
-    /// Members that have stored no other.
+    /// Members that have stored the address of no other node.
     known: Vec<String>,
-    /// Members that do not report, and may have missed all later nodes.
+    /// Members that do not report to the hub, and may not know any node that was added later.
     silent: Vec<String>,
-    /// Join tokens whose commands may name no other.
+    /// Unused join tokens whose commands may list no other node.
     tokens: Vec<String>,
 }
 
-/// Removes a member once the connected agents know another node, and names those that may not.
+/// Removes a node from the hub after waiting for the connected agents to learn of another node. Warns about the members
+/// and tokens that may know no other node.
 pub(crate) async fn remove(admin: &Admin, id: u64, membership: &Membership) -> Result<()> {
     let mut remaining = membership.nodes.clone();
     remaining.remove(&id);
 
     let deadline = Instant::now() + LEARNING_TIMEOUT;
     let dependants = loop {
-        // Only a warning depends on it, and the first release has no such call.
+        // Errors are ignored, because only a warning depends on the report, and the first release does not have this
+        // call.
         let report = admin.hub.list_certificates(ListCertificatesRequest::default()).await.unwrap_or_default();
         let dependants = dependants(id, &remaining, report);
         if dependants.known.is_empty() || remaining.is_empty() || Instant::now() >= deadline {
@@ -50,7 +52,8 @@ pub(crate) async fn remove(admin: &Admin, id: u64, membership: &Membership) -> R
 
 fn dependants(id: u64, remaining: &Nodes, report: ListCertificatesResponse) -> Dependants {
     let others = api_addresses(remaining);
-    // Whoever has learnt of this node has also learnt of the older ones.
+    // Any member that knows this node also knows the older nodes, so silent members and tokens depend only on the
+    // oldest node.
     let is_oldest = remaining.keys().all(|other| *other > id);
     let names = |is_wanted: &dyn Fn(&AgentCertificate) -> bool| {
         report.clusters.iter().filter(|it| is_wanted(it)).map(|it| it.cluster.clone()).collect()

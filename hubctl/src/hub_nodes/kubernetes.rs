@@ -1,5 +1,5 @@
-//! The nodes in one cluster: pods of the StatefulSet `hub`. A pod keeps its number and its addresses; its node id changes whenever it
-//! gets a new volume.
+//! The nodes in one cluster: pods of the StatefulSet `hub`. A pod keeps its number and its addresses; its node id
+//! changes whenever it gets a new volume.
 
 use std::time::Duration;
 
@@ -31,7 +31,7 @@ impl Kubernetes {
         Self { client, installation, files, timeout }
     }
 
-    /// The cluster of a record.
+    /// Connects to the cluster of an installation record, and updates the record from what runs there.
     pub(crate) async fn open(files: Machines, mut installation: HubInstallation, timeout: Duration) -> Result<Self> {
         let client = connect(&installation.context).await?;
         let cluster_uid = hub_plan::cluster_uid(&client).await?;
@@ -133,7 +133,7 @@ impl Kubernetes {
         Err(Hint::error(format!("node {id} is the pod hub-{pod}, and only the last pod can be removed"), hint))
     }
 
-    /// Deletes the pods of nodes that were removed, with their volumes. The namespace goes with the last.
+    /// Deletes the pods of removed nodes, with their volumes. The namespace is deleted with the last node.
     pub(crate) async fn retire(&mut self, remaining: &Membership) -> Result<()> {
         self.installation.truncate(self.needed_pods(remaining));
         if self.pods() == 0 {
@@ -148,7 +148,7 @@ impl Kubernetes {
         self.installation.other_nodes = other_nodes(&remaining.nodes, &self.installation.location);
         self.scale().await?;
         hub_pods::delete(&self.client, self.pods() + 1, self.deadline()).await?;
-        // Last, so that a repeated command finds the cluster by the node's ID.
+        // Save the record last, so that a repeated command still finds the cluster by the node's ID.
         self.home().save(&self.installation)
     }
 
@@ -176,6 +176,7 @@ impl Kubernetes {
         for (id, node) in nodes {
             self.assign(*id, node)?;
         }
+
         let hub = self.save()?;
         hub_restore::fill_volumes(&self.client, &hub, file, self.deadline()).await?;
         apply::apply(&self.client, &hub.objects()?).await?;
@@ -223,7 +224,7 @@ impl Kubernetes {
         Home::at(self.files.home.clone())
     }
 
-    /// The number of the last pod that is a member.
+    /// Returns the number of the last pod that is a member of the hub, or 0 if no pod is a member.
     fn needed_pods(&self, membership: &Membership) -> u64 {
         (1..=self.pods()).rfind(|pod| self.installation.is_member(*pod, membership)).unwrap_or(0)
     }

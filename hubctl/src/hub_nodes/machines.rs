@@ -12,7 +12,8 @@ use super::membership::{Addresses, Membership, Node, Nodes};
 use super::node_config;
 use crate::output::note;
 
-/// The location of machines beside clusters, and the directory that has their directories.
+/// The location name of nodes on machines in a hub that was installed on Kubernetes. It is also the name of the
+/// directory that holds those nodes' directories.
 pub(crate) const LOCATION: &str = "machines";
 
 /// The directories of a hub's nodes.
@@ -25,7 +26,7 @@ pub(crate) struct Machines {
     pub(crate) parent: PathBuf,
     /// Where a node has its directory on its machine, if not at the same path.
     pub(crate) data_dir: Option<PathBuf>,
-    /// Whether the hub was installed on Kubernetes, so that machines need a location of their own.
+    /// Whether the hub was installed on Kubernetes, in which case machines need a separate location.
     pub(crate) is_beside_clusters: bool,
 }
 
@@ -35,12 +36,12 @@ impl Machines {
         Self { mesh_id, home: home.to_owned(), parent: home.to_owned(), data_dir: None, is_beside_clusters: false }
     }
 
-    /// The location of all machines.
+    /// Returns the location that all nodes on machines share; `None` if the hub was installed on machines.
     pub(crate) fn location(&self) -> Option<String> {
         self.is_beside_clusters.then(|| LOCATION.to_owned())
     }
 
-    /// A voter at these addresses.
+    /// Returns a voter on a machine with these addresses.
     pub(crate) fn place(&self, addresses: Addresses, advertised: Option<Addresses>) -> Node {
         Node { voter: true, addresses, advertised, location: self.location() }
     }

@@ -15,18 +15,18 @@ use serde::{Deserialize, Serialize};
 /// A node of the hub.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Node {
-    /// Otherwise it is a learner.
+    /// True for a voter, false for a learner.
     pub(crate) voter: bool,
-    /// Where the nodes in its location reach it.
+    /// The addresses at which other nodes in the same location reach this node.
     pub(crate) addresses: Addresses,
-    /// Where everybody else reaches it, if not there.
+    /// The addresses at which clients and nodes in other locations reach this node, if they differ from `addresses`.
     pub(crate) advertised: Option<Addresses>,
-    /// The cluster or machine that it was added to; `None` where the hub was installed.
+    /// The cluster or machine that the node was added to; `None` for the location where the hub was installed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) location: Option<String>,
 }
 
-/// A backup has no locations, because a hub is restored in one.
+/// Converts a node of a backup. A backup has no locations, because a hub is always restored in a single location.
 impl From<backup::Node> for Node {
     fn from(backup::Node { voter, addresses, advertised }: backup::Node) -> Self {
         Self { voter, addresses, advertised, location: None }
@@ -68,7 +68,7 @@ impl Membership {
         })
     }
 
-    /// The member that has one of the addresses of this node, in the same location.
+    /// Returns the ID of the member in the same location as `wanted` that uses one of the addresses of `wanted`.
     pub(crate) fn at(&self, wanted: &Node) -> Option<u64> {
         let is_wanted = |address: &String| *address == wanted.addresses.api || *address == wanted.addresses.join;
         let mut nodes = self.nodes.iter().filter(|(_, node)| node.location == wanted.location);
@@ -105,7 +105,7 @@ impl Membership {
         ))
     }
 
-    /// Whether its nodes are in more than one location.
+    /// Returns true if the hub's nodes are in more than one location.
     pub(crate) fn is_spread(&self) -> bool {
         self.nodes.values().zip(self.nodes.values().skip(1)).any(|(one, next)| one.location != next.location)
     }

@@ -1,4 +1,4 @@
-//! The cluster after `--on`: one that has nodes of the hub, or one that is to get its first.
+//! Plans the installation in the cluster that `--on` specifies, which either has hub nodes or will get its first node.
 
 use anyhow::Result;
 use hint::Hint;
@@ -11,7 +11,7 @@ use crate::kubernetes::home::{Home, HubInstallation};
 use crate::kubernetes::preflight::{self, Facts};
 use crate::kubernetes::{hub_address, hub_plan, values_file};
 
-/// What is, or will be, installed in the cluster of a context. It changes nothing.
+/// Returns the record of what is, or will be, installed in the cluster of a context. This function changes nothing.
 pub(super) async fn installation(
     client: &Client,
     context: &str,
@@ -59,7 +59,10 @@ pub(super) async fn installation(
     Ok(installation)
 }
 
-/// It inherits the settings of a cluster that has the hub, so that limits such as `loadBalancerSourceRanges` hold here too.
+/// Creates the record for a cluster that gets its first node.
+///
+/// The record inherits the settings of a cluster that already has the hub, so that limits such as
+/// `loadBalancerSourceRanges` apply here too.
 fn first_node(
     context: &str,
     cluster_uid: String,
@@ -90,7 +93,7 @@ fn first_node(
     }
 }
 
-/// Fails if the cluster has another hub, or if its name is that of a cluster with members.
+/// Fails if the cluster has another hub, or if the hub already has members in a location with this cluster's name.
 async fn check_unused(
     client: &Client,
     home: &Home,

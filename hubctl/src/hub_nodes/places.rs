@@ -1,7 +1,7 @@
-//! Where the nodes of a hub run: a fleet, machines, or clusters. The files beside the operator's credential tell.
+//! Finds where the nodes of a hub run (a fleet, machines or clusters) from the files next to the operator's credential.
 //!
-//! **Guarantee:** a command needs only the cluster of the node that it creates. It reaches other clusters if it can, and says
-//! what is left to do if it cannot.
+//! **Guarantee:** a command needs only the cluster of the node that it creates. It reaches other clusters if it can,
+//! and says what is left to do if it cannot.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ use crate::output::note;
 /// How long a command waits for a cluster that it does not need.
 const OPTIONAL_CLUSTER_TIMEOUT: Duration = Duration::from_secs(8);
 
-/// The places of one hub.
+/// The places where one hub's nodes run, from which a command chooses a [`Platform`].
 pub(crate) struct Places {
     pub(crate) home: Home,
     files: Machines,
@@ -40,7 +40,8 @@ impl Places {
         Ok(Self { home, files, directories, timeout })
     }
 
-    /// The place of a hub that is in only one, whether it runs or not.
+    /// Returns the platform of a hub that is in a single place, whether the hub runs or not. Fails if the hub is in
+    /// several clusters.
     pub(crate) async fn only(&self) -> Result<Platform> {
         if self.home.installation()?.is_none() {
             return self.machines();
@@ -55,7 +56,7 @@ impl Places {
         }
     }
 
-    /// Where a node is added if the operator names no cluster.
+    /// Returns the platform to which a node is added if the operator specifies no cluster.
     pub(crate) async fn for_new_node(&self, membership: &Membership, has_address: bool) -> Result<Platform> {
         if has_address || self.home.installation()?.is_none() {
             return self.machines();
@@ -68,11 +69,11 @@ impl Places {
         }
     }
 
-    /// Where a member runs.
+    /// Returns the platform on which a member of the hub runs.
     pub(crate) async fn of_node(&self, node: &Node, membership: &Membership) -> Result<Platform> {
         let platform = match (self.record_of(node)?, &node.location) {
             (Some(record), _) => self.open(record).await?,
-            // It was added from another copy of the hub directory.
+            // The node was added by a command that used another copy of the hub directory.
             (None, Some(name)) if node.is_pod() => self.cluster(name, membership, &NewCluster::default()).await?,
             (None, _) => self.machines()?,
         };
@@ -84,7 +85,7 @@ impl Places {
         Ok(platform)
     }
 
-    /// The cluster of a context, which need not have a node yet.
+    /// Returns the platform for the cluster of the context `name`, which need not have a node yet.
     pub(crate) async fn cluster(&self, name: &str, membership: &Membership, wanted: &NewCluster) -> Result<Platform> {
         self.check_no_directories()?;
         if self.is_fleet() {
@@ -96,7 +97,7 @@ impl Places {
         Ok(Platform::Kubernetes(Box::new(Kubernetes::new(client, self.files.clone(), installation, self.timeout))))
     }
 
-    /// The fleet, or the machines of the operator.
+    /// Returns the platform for nodes outside Kubernetes: the local fleet, or the operator's machines.
     pub(crate) fn machines(&self) -> Result<Platform> {
         #[cfg(fleets)]
         if self.is_fleet() {
@@ -156,7 +157,8 @@ impl Places {
         }
     }
 
-    /// Lists the members in the configuration of every cluster. A node that has lost its volume asks them before it starts.
+    /// Writes the hub's members into the configuration in every cluster, because a node that has lost its volume
+    /// contacts them before it starts. An unreachable cluster causes only a warning.
     pub(crate) async fn share_members(&self, membership: &Membership) -> Result<()> {
         let is_outdated = |it: &HubInstallation| {
             it.has_members(membership) && it.other_nodes != other_nodes(&membership.nodes, &it.location)
@@ -204,7 +206,7 @@ impl Places {
     }
 }
 
-/// The hub directory beside the operator's credential.
+/// Returns the hub directory, which contains the operator's credential.
 pub(crate) fn home_of(context: &Context) -> Result<Home> {
     let credential = std::path::absolute(context.operator_file()?)?;
     Home::at(credential.parent().context("the credential's path has no parent directory")?.to_owned()).original()

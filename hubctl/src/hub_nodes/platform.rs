@@ -58,7 +58,8 @@ impl Platform {
         }
     }
 
-    /// An id that no node ever had. A restored hub has forgotten the nodes that other clusters still have.
+    /// Returns an ID that no node has ever had. The local records are consulted too, because a restored hub has
+    /// forgotten the nodes that other clusters still have.
     pub(crate) fn next_id(&self, membership: &Membership, node: &Node) -> u64 {
         let clusters = Home::at(self.files().home.clone()).installations().unwrap_or_default();
         let others =

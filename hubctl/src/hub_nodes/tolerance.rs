@@ -1,4 +1,4 @@
-//! What the hub tolerates: the clusters whose loss would leave it without a quorum.
+//! Finds the clusters whose loss would leave the hub without a quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,12 +11,13 @@ use super::places::home_of;
 use crate::context::Context;
 use crate::output::note;
 
-/// For each node that responds, the nodes that it reaches.
+/// The IDs of the nodes that each responding node reaches, keyed by the responding node's ID.
 type Reach = BTreeMap<u64, BTreeSet<u64>>;
 
-/// What operators call the locations of nodes.
+/// The names under which the locations of nodes are shown to operators.
 pub(crate) struct LocationNames {
-    /// The hub has no name for the cluster in which it was installed, but its directory has.
+    /// The name of the cluster in which the hub was installed. It comes from the hub directory, because the hub has no
+    /// name for that cluster.
     first_cluster: String,
 }
 
@@ -26,7 +27,7 @@ impl LocationNames {
         Self { first_cluster: first.map_or_else(|| "its first cluster".to_owned(), |record| record.context) }
     }
 
-    /// `None` for the machines on which a hub was installed.
+    /// Returns the name of a node's location, or `None` for the machines on which the hub was installed.
     pub(crate) fn of_node(&self, node: &Node) -> Option<String> {
         node.location.clone().or_else(|| node.is_pod().then(|| self.first_cluster.clone()))
     }
@@ -37,11 +38,11 @@ impl LocationNames {
 pub(crate) struct Tolerance {
     /// The clusters with nodes.
     pub(crate) clusters: BTreeSet<String>,
-    /// Those whose loss would stop the hub now.
+    /// The clusters whose loss would stop the hub now.
     pub(crate) critical: BTreeSet<String>,
-    /// Those among them without which another cluster still has a node to recover from.
+    /// The critical clusters after whose loss a node elsewhere would still run, from which the hub can be recovered.
     recoverable: BTreeSet<String>,
-    /// Whether too few voters run already.
+    /// Whether the hub already has too few running voters for a quorum.
     is_stopped: bool,
     /// Running nodes that do not reach another running node.
     gaps: Vec<Gap>,
@@ -55,7 +56,8 @@ struct Gap {
 }
 
 impl Tolerance {
-    /// Asks each node whom it reaches, because firewalls between two clusters show only when a third is lost.
+    /// Determines which cluster losses the hub tolerates. Each node is asked which nodes it reaches, because a firewall
+    /// between two clusters would otherwise be noticed only when a third cluster is lost.
     pub(crate) async fn of_hub(context: &Context, hub: &HubClient, membership: &Membership) -> Self {
         let ask = async |(id, node): (&u64, &Node)| {
             let status = hub.probe_members_from(&for_clients(node).api).await.ok().filter(|it| it.node_id == *id)?;
@@ -67,7 +69,7 @@ impl Tolerance {
         judge(&membership.nodes, &LocationNames::of(context), &reach)
     }
 
-    /// What is wrong, each with its hint.
+    /// Returns a message with a hint for each problem.
     pub(crate) fn problems(&self) -> Vec<String> {
         let gaps = self.gaps.iter().map(|Gap { from, to, address }| {
             format!("node {from} does not reach node {to} at {address}; hint: check the firewalls between them")
@@ -89,7 +91,8 @@ impl Tolerance {
         gaps.chain(stop).collect()
     }
 
-    /// Prints the problems, or that there are none. A hub without clusters has nothing to say.
+    /// Prints the problems, or a confirmation that there are none. The confirmation is omitted for a hub without nodes
+    /// in clusters.
     pub(crate) fn warn(&self) {
         let problems = self.problems();
         if problems.is_empty() && !self.clusters.is_empty() {
@@ -104,7 +107,8 @@ impl Tolerance {
     }
 }
 
-/// A node that was not asked is taken to reach those that the others reach.
+/// Computes the tolerance from the nodes and their reachability. A node that was not asked, or did not answer, is
+/// assumed to reach every node that the others reach.
 fn judge(nodes: &Nodes, names: &LocationNames, reach: &Reach) -> Tolerance {
     let cluster_of = |node: &Node| names.of_node(node).filter(|_| node.is_pod());
     let is_running = |id: &u64| reach.is_empty() || reach.values().any(|reached| reached.contains(id));
@@ -139,7 +143,8 @@ mod tests {
     use super::*;
     use crate::hub_nodes::membership::Addresses;
 
-    /// Each letter is a node in that cluster, with ids from 1. A capital is a learner, and `m` is a machine.
+    /// Computes the tolerance of a `layout` in which each letter is a node in the cluster of that name. IDs start at 1.
+    /// A capital letter is a learner, and `m` is a machine.
     fn tolerance(layout: &str, reach: &[(u64, &[u64])]) -> Tolerance {
         let node = |letter: char| {
             let host = if letter == 'm' { "machine" } else { "hub-1.hub.isthmus-hub.svc" };

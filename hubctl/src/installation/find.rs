@@ -66,7 +66,8 @@ impl Installation {
         }
     }
 
-    /// The running pod without a sidecar that a reference of [`Self::proxy`] names, if there is one.
+    /// Finds the running pod without a sidecar that `reference` refers to. The reference has the same form as for
+    /// [`Self::proxy`].
     pub(crate) async fn unmeshed_pod(&self, reference: &str) -> Result<Option<UnmeshedPod<'_>>> {
         let Some((cluster, name)) = reference.split_once('/') else { return Ok(None) };
         let Ok(cluster) = self.cluster(cluster) else { return Ok(None) };

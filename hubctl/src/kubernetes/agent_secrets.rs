@@ -14,14 +14,14 @@ use mesh::model::SYSTEM_NAMESPACE;
 
 use super::client::explain;
 
-/// The cluster's CA.
+/// The Secret with the cluster's CA.
 pub(crate) const CA: &str = "ca";
-/// The fingerprints of `hubctl trust accept`.
+/// The Secret with the fingerprints that `hubctl trust accept` has stored.
 pub(crate) const ACCEPTED: &str = "agent-state-accepted";
-/// The agent writes this Secret when the hub has admitted the cluster.
+/// The Secret with the cluster's membership, which the agent writes when the hub has admitted the cluster.
 pub(crate) const MEMBERSHIP: &str = "agent-state-data-hub";
 
-/// The Secrets of the agent's namespace.
+/// Returns the API for the Secrets in the agent's namespace.
 pub(crate) fn api(client: &Client) -> Api<Secret> {
     Api::namespaced(client.clone(), SYSTEM_NAMESPACE)
 }

@@ -1,7 +1,7 @@
 //! The backup of a member cluster: what its agent cannot get back from the hub, and how it was installed.
 //!
-//! The membership and the state of the instance are left out. A restored cluster joins with a new token, and counts as a
-//! new instance (ADR 42).
+//! The membership and the state of the instance are left out. A restored cluster joins with a new token, and counts as
+//! a new instance (ADR 42).
 
 mod file;
 mod restore;
@@ -31,17 +31,17 @@ const NAMED_SECRETS: [&str; 7] = [
     "agent-state-defaults",
     "agent-state-federation",
 ];
-/// The roots and scopes of other members, also of those that were accepted without a fingerprint. It can have pieces with
-/// random names, without which the agent does not start.
+/// The Secret with the roots and scopes of other members, including members that were accepted without a fingerprint.
+/// It can be split into additional Secrets with random suffixes, without which the agent does not start.
 const IMPORTS: &str = "agent-state-imports";
 
 /// The content of a backup file. It has **private keys**.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Backup {
-    /// The version of `hubctl` that made it.
+    /// The version of `hubctl` that created the backup.
     version: String,
-    /// RFC 3339.
+    /// The time at which the backup was created, in RFC 3339 format.
     pub(crate) created_at: String,
     pub(crate) cluster: ClusterName,
     pub(crate) mesh_id: MeshId,
@@ -57,7 +57,7 @@ pub(crate) struct Backup {
     secrets: BTreeMap<String, SavedSecret>,
 }
 
-/// A Secret without what binds it to one API server.
+/// A Secret without the metadata that is specific to one API server.
 #[derive(PartialEq, Serialize, Deserialize)]
 struct SavedSecret {
     #[serde(rename = "type")]
@@ -66,7 +66,7 @@ struct SavedSecret {
     data: BTreeMap<String, ByteString>,
 }
 
-/// Never prints the data.
+/// Prints only the names of the Secret's keys, never its data.
 impl fmt::Debug for SavedSecret {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SavedSecret").field("keys", &self.data.keys()).finish_non_exhaustive()
@@ -97,7 +97,7 @@ fn ca_of(data: &BTreeMap<String, ByteString>) -> Result<ClusterCa> {
     Ok(ClusterCa::from_pem(&text("ca.crt")?, &text("ca.key")?)?)
 }
 
-/// Whether a Secret has state that the agent cannot get back.
+/// Returns true if the Secret with this name holds state that the agent cannot get back, or a piece of that state.
 fn is_irreplaceable(name: &str) -> bool {
     let is_suffix = |suffix: &str| suffix.len() == 16 && suffix.bytes().all(|byte| byte.is_ascii_hexdigit());
     let whole = name.rsplit_once('-').filter(|(_, suffix)| is_suffix(suffix)).map_or(name, |(whole, _)| whole);

@@ -106,6 +106,7 @@ impl ClusterValues {
             credential: None,
             trust_domain: join.trust_domain.map(|domain| domain.to_string()),
         });
+
         Self {
             cluster: cluster.to_string(),
             image,

@@ -19,8 +19,10 @@ pub(crate) async fn connect(context: &str) -> Result<Client> {
     connect_with(kubeconfig::read()?, context)
 }
 
-/// The same for a cluster that the command can do without. Its exec plugin cannot ask for a login, and runs on a thread of its own,
-/// so that a timeout can abandon it.
+/// Returns a client of the cluster that a context names, without prompting for a login. Use this for a cluster that the
+/// command can do without.
+///
+/// The context's exec plugin runs non-interactively on a dedicated thread, so that a timeout can abandon it.
 pub(crate) async fn connect_without_login(context: &str) -> Result<Client> {
     let mut kubeconfig = kubeconfig::read()?;
     for plugin in kubeconfig.auth_infos.iter_mut().filter_map(|user| user.auth_info.as_mut()?.exec.as_mut()) {

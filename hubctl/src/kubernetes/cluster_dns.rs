@@ -61,7 +61,7 @@ impl Forwarders {
         Self { corefile: Some(text.to_owned()), ..Self::default() }
     }
 
-    /// Why the Corefile cannot be edited.
+    /// Returns the reason why the Corefile cannot be edited, if there is one.
     pub(crate) fn corefile_error(&self) -> Option<CorefileError> {
         let edited = self.corefile.as_ref().filter(|text| !corefile::imports_servers(text))?;
         corefile::with_zone(edited, Forwarding::to("")).err()

@@ -49,7 +49,7 @@ impl From<&StatefulSet> for Workload {
             true => status.replicas,
             false => status.updated_replicas.unwrap_or_default(),
         };
-        // Pods of an older form may be among those that are ready.
+        // The ready pods may include pods of an older revision, which must not count.
         let older = (status.replicas - newest).max(0);
         let ready = (status.ready_replicas.unwrap_or_default() - older).clamp(0, newest);
         Self {

@@ -1,6 +1,6 @@
 //! What `hubctl install hub` keeps on the operator's machine: `<configuration>/isthmus/<context>/` with the operator's
-//! credential, the hub's root and a record of the installation, all private. Each further cluster with nodes has its record and
-//! its keys in `clusters/<location>/`.
+//! credential, the hub's root and a record of the installation, all private. Each additional cluster with nodes has its
+//! record and its keys in `clusters/<location>/`.
 
 use std::env;
 use std::fs;
@@ -13,7 +13,8 @@ use identity::files;
 pub(crate) use super::hub_installation::{Address, HubInstallation, other_nodes};
 
 pub(crate) const OPERATOR: &str = "operator.json";
-/// One hash a line. The nodes know them too, but not after a restore.
+/// The file that lists the hashes of retired roots, one per line. The nodes know these hashes too, but lose them in a
+/// restore.
 pub(crate) const RETIRED_ROOTS: &str = "retired-roots";
 const RECORD: &str = "installation.json";
 const CLUSTERS: &str = "clusters";
@@ -28,7 +29,8 @@ impl Home {
         Ok(Self(directory()?.join(file_name(context))))
     }
 
-    /// The directory of the hub that has a record of a context's cluster, with that record. `preferred` is looked at first.
+    /// Finds the hub directory that has a record of a context's cluster, and returns the directory with that record.
+    /// The context's own directory is searched first, then `preferred`, and then all other hub directories.
     pub(crate) fn hosted_on(
         context: &str,
         cluster_uid: &str,
@@ -70,7 +72,7 @@ impl Home {
         self.0.join(OPERATOR)
     }
 
-    /// Hashes of the roots that rotations have ended, oldest first.
+    /// Returns the hashes of the roots that rotations have retired, oldest first.
     pub(crate) fn retired_roots(&self) -> Result<Vec<String>> {
         match files::read_text(&self.0.join(RETIRED_ROOTS)) {
             Err(error) if error.is_not_found() => Ok(Vec::new()),
@@ -89,7 +91,7 @@ impl Home {
         directories.filter_map(|directory| read_record(&directory).transpose()).collect()
     }
 
-    /// Where the record of a cluster is, with the directories of its pods.
+    /// Returns the directory that holds a cluster's record and the directories of its pods.
     pub(crate) fn directory_of(&self, installation: &HubInstallation) -> PathBuf {
         installation.location.as_ref().map_or_else(|| self.0.clone(), |it| self.0.join(CLUSTERS).join(file_name(it)))
     }
@@ -103,7 +105,8 @@ impl Home {
         Ok(files::write_private(&directory.join(RECORD), &serde_json::to_vec_pretty(installation)?)?)
     }
 
-    /// Records that a cluster has no nodes. The first keeps its record, which marks a hub on Kubernetes.
+    /// Records that a cluster has no nodes. The hub's first cluster keeps an empty record, which shows that the hub was
+    /// installed on Kubernetes. The directory of any other cluster is deleted.
     pub(crate) fn forget(&self, mut installation: HubInstallation) -> Result<()> {
         if installation.location.is_none() {
             installation.truncate(0);
@@ -138,7 +141,8 @@ pub(crate) fn operator() -> Result<Option<PathBuf>> {
     }
 }
 
-/// The clusters with nodes of the hub that a credential came from, if `install hub` wrote it.
+/// Returns the records of the clusters that have nodes of the hub that a credential belongs to. The list is empty
+/// unless `install hub` wrote the credential.
 pub(crate) fn installations_of(operator: &Path) -> Vec<HubInstallation> {
     let home = operator.parent().and_then(|directory| Home::at(directory.to_owned()).original().ok());
     let mut records = home.and_then(|home| home.installations().ok()).unwrap_or_default();
@@ -146,12 +150,14 @@ pub(crate) fn installations_of(operator: &Path) -> Vec<HubInstallation> {
     records
 }
 
-/// The first of those, or else the cluster that the hub was installed in.
+/// Returns the record of the first cluster with nodes of a credential's hub, or else the record of the cluster that the
+/// hub was installed in.
 pub(crate) fn installation_of(operator: &Path) -> Option<HubInstallation> {
     installations_of(operator).into_iter().next().or_else(|| read_record(operator.parent()?).ok()?)
 }
 
-/// In the order of their names. Those with a dot in front are in the making.
+/// Lists the subdirectories, sorted by name. Names that begin with a dot are skipped, because those directories are
+/// still being created.
 fn subdirectories(directory: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(directory).into_iter().flatten().flatten();
     let entries = entries.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));

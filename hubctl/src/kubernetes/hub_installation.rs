@@ -58,12 +58,12 @@ impl HubInstallation {
         self.node_ids.get(&pod).copied().unwrap_or(pod)
     }
 
-    /// The IDs of its nodes, in the order of their pods.
+    /// Returns the IDs of this cluster's nodes, in the order of their pods.
     pub(crate) fn node_ids(&self) -> Vec<u64> {
         self.nodes().into_iter().map(|(id, _)| id).collect()
     }
 
-    /// Its nodes in the order of their pods, as voters.
+    /// Returns this cluster's nodes with their IDs, in the order of their pods. All are marked as voters.
     pub(crate) fn nodes(&self) -> Vec<(u64, Node)> {
         let pods = (1..).zip(self.voters.clone());
         pods.map(|(pod, address)| (self.node_id(pod), self.pod(pod, Some(address)))).collect()
@@ -85,13 +85,14 @@ impl HubInstallation {
         membership.at(&self.pod(pod, None)).is_some()
     }
 
-    /// Whether one of its nodes is a member. The address tells it from a node of another hub that has the same ID.
+    /// Returns true if one of this cluster's nodes is a member of the hub. The location and the advertised addresses
+    /// are compared too, because a node of another hub can have the same ID.
     pub(crate) fn has_members(&self, membership: &Membership) -> bool {
         let is_same = |one: &Node, other: &Node| one.location == other.location && one.advertised == other.advertised;
         self.nodes().iter().any(|(id, node)| membership.nodes.get(id).is_some_and(|member| is_same(member, node)))
     }
 
-    /// Keeps only so many pods.
+    /// Keeps the first `pods` pods in the record, and drops the rest.
     pub(crate) fn truncate(&mut self, pods: u64) {
         self.voters.truncate(usize::try_from(pods).unwrap_or(usize::MAX));
         self.node_ids.retain(|pod, _| *pod <= pods);
@@ -111,7 +112,7 @@ impl From<&Address> for Advertised {
     }
 }
 
-/// The members outside a location. Their roles are left out, because no file has them.
+/// Returns the members outside a location. All are marked as voters, because no file stores their roles.
 pub(crate) fn other_nodes(members: &Nodes, location: &Option<String>) -> Nodes {
     let others = members.iter().filter(|(_, node)| node.location != *location);
     others.map(|(id, node)| (*id, Node { voter: true, ..node.clone() })).collect_tree()

@@ -13,7 +13,7 @@ use crate::credential;
 use crate::hub_nodes::membership::{Membership, for_clients};
 
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Long enough to get past a node that does not respond.
+/// The timeout for reading the hub's members. It is long enough to skip a node that does not respond.
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The operator's credential with the addresses of the nodes in this cluster.
@@ -23,7 +23,7 @@ pub(crate) fn operator_at(home: &Home, installation: &HubInstallation) -> Result
     Ok(OperatorCredential { api_addresses, join_addresses, ..OperatorCredential::load(&home.operator())? })
 }
 
-/// The same with the addresses of all nodes.
+/// Returns the operator's credential with the addresses of all nodes, including the nodes in other locations.
 pub(crate) fn operator_at_all(home: &Home, installation: &HubInstallation) -> Result<OperatorCredential> {
     let mut operator = operator_at(home, installation)?;
     for addresses in installation.other_nodes.values().map(for_clients) {
@@ -33,7 +33,7 @@ pub(crate) fn operator_at_all(home: &Home, installation: &HubInstallation) -> Re
     Ok(operator)
 }
 
-/// The members, if one of the nodes that this installation knows reports them soon.
+/// Returns the hub's members, or `None` if no known node reports them within [`MEMBERS_TIMEOUT`].
 pub(crate) async fn members(home: &Home, installation: &HubInstallation) -> Option<Membership> {
     let asked =
         async { anyhow::Ok(Membership::from(&any_node(home, installation).await?.linearizable_status().await?)) };

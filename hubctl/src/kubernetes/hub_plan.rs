@@ -65,7 +65,7 @@ pub(crate) async fn adopt_running(client: &Client, installation: &mut HubInstall
 fn adopt(config: &str, installation: &mut HubInstallation) -> Result<()> {
     #[derive(Deserialize)]
     struct Config {
-        /// First the pods in their order, then the nodes in other locations.
+        /// The hub's members: first this cluster's pods in their order, then the nodes in other locations.
         members: Vec<Member>,
     }
     #[derive(Deserialize)]
@@ -88,7 +88,8 @@ fn adopt(config: &str, installation: &mut HubInstallation) -> Result<()> {
     Ok(())
 }
 
-/// Takes what cannot change on running nodes from the cluster, for a record that was not made when they were installed.
+/// Copies the settings that cannot change on running nodes, the StorageClass and the Service type, from the cluster
+/// into a record. A record needs this if it was not created when the nodes were installed.
 pub(crate) async fn adopt_fixed_settings(client: &Client, installation: &mut HubInstallation) -> Result<()> {
     let set = hub_pods::api::<StatefulSet>(client).get_opt("hub").await.map_err(explain)?;
     if let Some(claim) = set.and_then(|set| set.spec.volume_claim_templates?.into_iter().next()?.spec) {

@@ -30,7 +30,7 @@ pub(crate) async fn replicas(client: &Client) -> Result<Option<u64>> {
     Ok(set.map(|set| set.spec.replicas.unwrap_or(1).unsigned_abs().into()))
 }
 
-/// Has the StatefulSet end all its pods.
+/// Scales the hub's StatefulSet to zero, which terminates all its pods.
 pub(crate) async fn scale_to_zero(client: &Client) -> Result<()> {
     let none = Patch::Merge(serde_json::json!({"spec": {"replicas": 0}}));
     api::<StatefulSet>(client).patch_scale("hub", &PatchParams::default(), &none).await.map(drop).map_err(explain)
@@ -55,7 +55,8 @@ pub(crate) async fn delete(client: &Client, pod: u64, deadline: Instant) -> Resu
     discard(client, pod, deadline).await
 }
 
-/// Deletes a StatefulSet whose nodes are no members. The first pod's Service stays, with the address of its load balancer.
+/// Deletes a StatefulSet whose nodes are no longer members. The first pod's Service is kept, so that its load balancer
+/// keeps its address.
 pub(crate) async fn delete_former(client: &Client, deadline: Instant) -> Result<()> {
     let Some(pods) = replicas(client).await? else { return Ok(()) };
     let sets = api::<StatefulSet>(client);

@@ -10,7 +10,7 @@ use kube::Client;
 use super::home::{Home, HubInstallation};
 use super::{changes, hub_move, hub_plan};
 
-/// A hub that does not answer in this time has no quorum to lose.
+/// The timeout for probing the hub's members. A hub that does not answer in this time has no quorum to lose.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Fails if the installation would restart a voter while a node elsewhere is down, and the hub needs that voter.
@@ -36,13 +36,14 @@ pub(crate) async fn check(client: &Client, home: &Home, installation: &HubInstal
     ))
 }
 
-/// A voter elsewhere that is down, if the quorum now depends on every running voter. `own` are the nodes that are to restart.
+/// Returns a voter in another location that is down, if the quorum now depends on every running voter. `own` lists the
+/// nodes that are about to restart.
 fn node_to_repair_first(members: &[Member], own: &[u64]) -> Option<u64> {
     let (running, down): (Vec<_>, Vec<_>) = members.iter().filter(|it| it.voter).partition(|it| it.reachable);
     let quorum = (running.len() + down.len()) / 2 + 1;
     let is_own = |member: &&Member| own.contains(&member.id);
 
-    // An update can be the repair of a node in this cluster.
+    // If a node in this cluster is down, allow the update, because it may repair that node.
     let stops_hub = running.len() == quorum && running.iter().any(is_own) && !down.iter().any(is_own);
     down.first().map(|member| member.id).filter(|_| stops_hub)
 }
@@ -53,7 +54,7 @@ mod tests {
 
     #[test]
     fn only_a_restart_that_would_end_the_quorum_is_refused() {
-        // A running voter, a voter that is down, and a learner. The first node is to restart.
+        // `r` is a running voter, `d` is a voter that is down, and `l` is a learner. Node 1 is about to restart.
         let cases = [
             ("rrr", None),
             ("rdr", Some(2)),

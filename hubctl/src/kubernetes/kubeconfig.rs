@@ -14,11 +14,11 @@ pub(super) use token_file::TokenFile;
 
 /// One context of a kubeconfig.
 pub(super) struct Selection {
-    /// Has only this context, as its current context.
+    /// A kubeconfig that contains only this context, as its current context.
     pub(super) kubeconfig: Kubeconfig,
     /// The cluster's `proxy-url`. As in `kubectl`, this proxy is used even for hosts in `NO_PROXY`.
     pub(super) proxy_url: Option<String>,
-    /// The user's `tokenFile`, which the client library would not trim.
+    /// The user's `tokenFile`. It is read here, because the client library would not trim the token.
     pub(super) token_file: Option<TokenFile>,
 }
 
@@ -28,6 +28,7 @@ pub(super) fn read() -> Result<Kubeconfig> {
         Hint::error(what, "check the file in KUBECONFIG, or ~/.kube/config, with `kubectl config get-contexts`")
     };
     let whole = |error| unreadable(format!("the kubeconfig cannot be read: {error}"));
+
     let variable = std::env::var_os("KUBECONFIG").unwrap_or_default();
     let paths: Vec<_> = std::env::split_paths(&variable).filter(|path| !path.as_os_str().is_empty()).collect();
     if paths.len() < 2 {
@@ -80,10 +81,12 @@ pub(super) fn select(all: Kubeconfig, name: &str) -> Result<Selection> {
     Ok(Selection { kubeconfig, proxy_url, token_file })
 }
 
-/// Makes `server` a URL. Without a scheme it uses TLS if the context has TLS settings, and otherwise gets no credentials.
+/// Completes `server` to a URL. A server without a scheme uses TLS if the context has TLS settings. Otherwise it uses
+/// plain HTTP, and the user's credentials are dropped.
 fn complete_server(cluster: &mut Cluster, user: &mut AuthInfo) -> Result<()> {
     let hint = "\nhint: use a URL such as https://api.example.com:6443";
     let written = cluster.server.as_deref().ok_or_else(|| anyhow!("server: it is missing{hint}"))?.trim();
+
     let has_tls_settings = cluster.certificate_authority_data.is_some()
         || cluster.insecure_skip_tls_verify == Some(true)
         || user.client_certificate_data.is_some();
@@ -106,7 +109,7 @@ fn complete_server(cluster: &mut Cluster, user: &mut AuthInfo) -> Result<()> {
     Ok(())
 }
 
-/// For `kubectl`, an empty field is the same as a missing field.
+/// Sets empty fields to `None`, because `kubectl` treats an empty field as a missing field.
 fn unset_empty<const N: usize>(fields: [&mut Option<String>; N]) {
     for field in fields {
         field.take_if(|text| text.is_empty());

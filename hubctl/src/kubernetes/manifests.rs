@@ -112,6 +112,7 @@ impl Member {
         let mut own_namespace = namespace(mesh::model::SYSTEM_NAMESPACE);
         rollout::request_readiness_gates(&mut own_namespace, &self.gateways.services(&self.effective_settings()));
         let mut objects = vec![Object::new(&own_namespace)?];
+
         // Before the ClusterRole loses these rules.
         for namespace in BTreeSet::from_iter(&self.settings.managed_gateways_in) {
             objects.extend(gateway_manager(namespace.as_str())?);
@@ -123,6 +124,7 @@ impl Member {
             }
             objects.push(Object::new(&agent::join_secret(join)?)?);
         }
+
         objects.extend(agent::objects(
             &self.cluster,
             None,

@@ -8,10 +8,11 @@ use mesh::transport::TAKEOVER_WAIT_MAX;
 
 /// The path with which a gateway's readiness probe waits for other clusters.
 pub(crate) const REACHABLE_PATH: &str = "/readyz?reachable";
-/// For a gateway's start, and for the probes that end the wait.
+/// Extra waiting time that covers a gateway's start, and the probes that end the wait.
 const MARGIN: Duration = Duration::from_secs(15);
 
-/// Whether the pod is within the time that it may wait. `min_ready` is the `minReadySeconds` of its Deployment.
+/// Returns true if the pod is waiting for its load balancer, and has not yet exceeded the time that it may wait.
+/// `min_ready` is the `minReadySeconds` of its Deployment.
 pub(crate) fn is_waiting(pod: &Pod, min_ready: Duration, now: Timestamp) -> bool {
     // The operator's clock may be behind the cluster's.
     wait_of(pod, min_ready).is_some_and(|wait| now.duration_since(wait.since).unsigned_abs() < wait.longest)
@@ -51,7 +52,7 @@ mod tests {
 
     const START: &str = "1970-01-01T00:00:00Z";
 
-    /// A pod that runs since the second 0, and is not ready.
+    /// Returns a pod that has been running since second 0, and is not ready.
     fn pod(path: &str, initial_delay: u32) -> Value {
         let probe = json!({"httpGet": {"path": path, "port": 15020}, "initialDelaySeconds": initial_delay});
         let state =
@@ -59,7 +60,7 @@ mod tests {
         json!({"spec": {"containers": [{"name": "it", "readinessProbe": probe}]}, "status": {"containerStatuses": [state]}})
     }
 
-    /// The number of seconds for which it waits.
+    /// Returns the number of seconds for which the pod waits.
     fn seconds(pod: Value, min_ready: u64) -> usize {
         let pod = serde_json::from_value(pod).unwrap();
         let waits =

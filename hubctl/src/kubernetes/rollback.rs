@@ -26,7 +26,8 @@ pub(crate) struct Rollback {
 }
 
 impl Rollback {
-    /// Looks at the cluster before these objects are applied, and the Secrets of a backup are restored.
+    /// Records the state of the cluster. Call this before `objects` are applied and the Secrets in `restored` are
+    /// created.
     pub(crate) async fn prepare(
         client: &Client,
         objects: impl IntoIterator<Item = &Object>,
@@ -53,6 +54,7 @@ impl Rollback {
         }
         cluster_dns::restore(client).await?;
         Box::pin(remove_member(client)).await?;
+
         let secrets = agent_secrets::names(client).await?;
         let has_joined = secrets.contains(MEMBERSHIP);
         for object in self.new_objects.iter().rev().filter(|object| !kind(object, "Namespace")) {
@@ -67,6 +69,7 @@ impl Rollback {
         deleted(
             Api::<Lease>::namespaced(client.clone(), SYSTEM_NAMESPACE).delete("agent", &DeleteParams::default()).await,
         )?;
+
         if has_joined {
             mark_exports_withdrawn(client).await?;
             return Ok(format!(
@@ -74,6 +77,7 @@ impl Rollback {
                  Run the same command again to finish, or `hubctl cluster leave` and `hubctl uninstall` to give up"
             ));
         }
+
         let of_agent =
             |name: &&String| *name == CA || name.starts_with("agent-state-") || self.restored_secrets.contains(*name);
         for name in secrets.difference(&self.earlier_secrets).filter(of_agent) {

@@ -196,7 +196,8 @@ impl Workloads {
     }
 }
 
-/// The API server would reject an invalid quantity without naming it.
+/// Rejects an invalid resource quantity, and reports its path. The API server would reject it without saying which one
+/// it is.
 fn check_quantities(path: &str, pods: &PodOptions) -> Result<()> {
     let Some(resources) = &pods.resources else { return Ok(()) };
     for (kind, quantities) in [("requests", &resources.requests), ("limits", &resources.limits)] {
@@ -237,6 +238,7 @@ impl MemberSettings {
         refuse_replicas("gatewayPods", &self.gateway_pods)?;
         check_quantities("gatewayPods", &self.gateway_pods)?;
         check_quantities("dnsPods", &self.dns_pods)?;
+
         let invalid = |what: String, hint: &str| Err(Hint::error(what, hint));
         self.config.check().map_err(explain_field)?;
         if let Some(own) = self.managed_gateways_in.iter().find(|it| OWN_NAMESPACES.contains(&it.as_str())) {
@@ -254,6 +256,7 @@ impl MemberSettings {
         if let Some(port) = self.webhook_port.filter(|port| *port < 1024 || AGENT_PORTS.contains(port)) {
             return invalid(format!("webhookPort: the agent cannot use port {port} for it"), "use a port such as 9443");
         }
+
         let is_url =
             |url: &String| url.starts_with("http://") && !url.contains('$') && url.parse::<http::Uri>().is_ok();
         if self.hub_proxy.as_ref().is_some_and(|url| !is_url(url)) {
@@ -321,6 +324,7 @@ mod tests {
     fn a_mistake_in_the_values_is_rejected_with_its_key() {
         assert_eq!(read("").unwrap(), MemberSettings::default());
         assert!(read("pods: {resources: {limits: {cpu: 1}}}").unwrap().workloads.pods.resources.is_some());
+
         for (text, expected) in [
             ("pods: {toleration: [{operator: Exists}]}", "values.pods.toleration[0].operator: unknown field"),
             ("gatewayPods: {tolerations: [{operater: Exists}]}", "operater: unknown field"),

@@ -79,8 +79,9 @@ pub(crate) async fn until_ready(client: &Client, components: &[&str], mut deadli
     }
 }
 
-/// Waits while a pod of a StatefulSet waits for its load balancer. An update stops the last pod at once, even if it is the only one
-/// that can be reached. Returns how long this took.
+/// Waits until no pod of a StatefulSet is waiting for its load balancer, and returns how long this took.
+///
+/// An update stops the last pod at once, even if that is the only pod that can be reached.
 pub(crate) async fn until_safe_to_update(client: &Client, component: &str) -> Result<Duration> {
     let began = Instant::now();
     let mut interval = tokio::time::interval(INTERVAL);
@@ -180,6 +181,7 @@ pub(crate) async fn states(client: &Client, components: &[&str]) -> Result<Vec<C
         let found = found.chain(daemons.iter().map(Workload::from));
         workloads.extend(found.map(|workload| (namespace, workload)));
     }
+
     let state = |component: &&str| {
         let workload =
             workloads.iter().find(|(namespace, workload)| (*namespace, workload.name.as_str()) == locate(component));

@@ -44,6 +44,7 @@ pub(crate) fn edges(reports: &[Report]) -> BTreeMap<Flow, Figures> {
     let (mut clients, mut servers): (Vec<Report>, Vec<Report>) =
         reports.iter().cloned().partition(Report::is_of_client);
     remove_known_plain_text(&mut servers, &mut clients);
+
     let called: BTreeSet<(&Peer, &str)> = clients.iter().map(|it| (&it.edge.source, &*it.edge.service)).collect_tree();
     // Beyond its limit of edges, a proxy no longer names the service or the other end.
     let is_counted_by_client = |edge: &EdgeKey| {
@@ -55,6 +56,7 @@ pub(crate) fn edges(reports: &[Report]) -> BTreeMap<Flow, Figures> {
             && (!is_opaque_to_client || edge.service == OTHER)
             && (edge.service == OTHER || is_called(&edge.service) || is_called(OTHER))
     };
+
     let mut edges: BTreeMap<Flow, Figures> = BTreeMap::new();
     for client in &clients {
         edges.entry(Flow::from(&client.edge)).or_default().totals.add(&client.totals());
@@ -65,6 +67,7 @@ pub(crate) fn edges(reports: &[Report]) -> BTreeMap<Flow, Figures> {
         totals.add(&server.totals());
         *is_extra |= is_counted_by_client(&server.edge);
     }
+
     for (flow, (server, is_extra)) in served {
         // Only the client knows the reason, so the server's edge can be several of the client's.
         let same = edges.range_mut(&flow..).take_while(|(it, _)| Flow { reason: None, ..(*it).clone() } == flow);

@@ -10,7 +10,7 @@ pub(crate) struct Totals {
     pub(super) mtls: u64,
     /// How many of them reached a server without it.
     pub(super) plaintext: u64,
-    /// How many of those came from a pod that a gateway has identified by its address.
+    /// How many of the plaintext requests and connections came from a pod that a gateway has identified by its address.
     claimed: u64,
     /// Attempts that could not connect to the chosen pod.
     unreached: u64,

@@ -46,7 +46,8 @@ impl Home {
         let resolver = Arc::new(SingleCertAndKey::from(pair.unwrap()));
         let tls = TlsAcceptor::from(Arc::new(config.unwrap().with_no_client_auth().with_cert_resolver(resolver)));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let (address, (seen, head)) = (listener.local_addr().unwrap().to_string(), watch::channel(String::new()));
+        let address = listener.local_addr().unwrap().to_string();
+        let (seen, head) = watch::channel(String::new());
 
         tokio::spawn(async move {
             const TLS_HANDSHAKE: u8 = 22;
@@ -63,7 +64,8 @@ impl Home {
         (address, head)
     }
 
-    /// What `hubctl` prints on standard error. `KUBECONFIG` also lists a file that does not exist.
+    /// Runs `hubctl preflight` with this cluster and user, and returns its standard error. `KUBECONFIG` also lists a
+    /// file that does not exist.
     async fn run(&self, cluster: &Value, user: &Value) -> String {
         let config = json!({
             "clusters": [{"name": "east", "cluster": cluster}],
@@ -71,6 +73,7 @@ impl Home {
             "contexts": [{"name": "east", "context": {"cluster": "east", "user": "jane"}}],
         });
         self.write("kubeconfig", &config.to_string());
+
         let home: &Path = self.0.path();
         let output = tokio::process::Command::new(env!("CARGO_BIN_EXE_hubctl"))
             .args(["preflight", "--context", "east"])
@@ -111,6 +114,7 @@ async fn what_kubectl_reads_reaches_the_server() {
         (json!({"server": "ADDRESS", "certificate-authority": "both.pem"}), json!({"token": "a"}), "https", Some("a")),
         (json!({"server": "ADDRESS"}), json!({"token": "never-in-plain-text"}), "http", None),
     ];
+
     for (mut cluster, user, scheme, token) in cases {
         let (address, head) = home.serve().await;
         cluster["server"] = cluster["server"].as_str().unwrap().replace("ADDRESS", &address).into();
@@ -131,6 +135,7 @@ async fn an_error_names_what_is_wrong() {
     let verified = json!({"server": server, "certificate-authority": "server.crt"});
     let pair = |key: &str| json!({"client-certificate": "server.crt", "client-key": key});
     let plugin = json!({"exec": {"command": "cloud-login", "installHint": "install cloud-login"}});
+
     for (cluster, user, expected) in [
         (&verified, plugin, ["the exec plugin \"cloud-login\"", "hint: install cloud-login"]),
         (&verified, pair("other.key"), ["other.key", "does not belong to its certificate"]),

@@ -111,7 +111,7 @@ pub struct WorkloadSpec {
     pub service: String,
     /// Who may use the Service from other clusters.
     pub export: Export,
-    /// Whether its pods have names of their own; default a Deployment.
+    /// The kind of the workload, which determines how its pods are reached. The default is a Deployment.
     #[serde(default, skip_serializing_if = "WorkloadKind::is_deployment")]
     pub kind: WorkloadKind,
 }
@@ -119,20 +119,20 @@ pub struct WorkloadSpec {
 /// How a workload's pods are reached.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WorkloadKind {
-    /// Through the address of their Service.
+    /// Pods that are reached through the address of their Service.
     #[default]
     Deployment,
-    /// By their hostnames in a headless Service, also before they are ready.
+    /// Pods that are reached by their hostnames in a headless Service, even before they are ready.
     StatefulSet {
         /// Whether the export gives each pod one address in all clusters.
         has_global_addresses: bool,
     },
-    /// Only by their addresses: they are machines in the cluster's network, of which the cluster knows nothing.
+    /// Machines in the cluster's network that the cluster does not know. They are reached only by their addresses.
     Host,
 }
 
 impl WorkloadKind {
-    /// Whether it is the default.
+    /// Returns true for a Deployment, which is the default kind.
     pub fn is_deployment(&self) -> bool {
         *self == Self::Deployment
     }

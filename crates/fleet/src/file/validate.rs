@@ -159,6 +159,7 @@ fn workload(path: &str, value: &Value, problems: &mut Problems) -> Option<Worklo
     if reader.get("name").is_none() {
         reader.missing("name", "for example `name: web`", problems);
     }
+
     let named = label(&reader, "name", problems);
     let or_name = |given: Option<String>| given.or_else(|| named.clone()).unwrap_or_default();
     let namespace = reader.text("namespace", problems).unwrap_or_else(|| "default".to_owned());
@@ -169,6 +170,7 @@ fn workload(path: &str, value: &Value, problems: &mut Problems) -> Option<Worklo
     check_labels(&reader, &labels, problems);
     let annotations = reader.texts("annotations", problems).unwrap_or_default();
     let locality = locality(&reader, problems);
+
     let mesh = reader.flag("mesh", problems).unwrap_or(true);
     if !mesh && !annotations.is_empty() {
         let hint = "remove the annotations: they configure sidecar traffic capture".to_owned();
@@ -179,12 +181,14 @@ fn workload(path: &str, value: &Value, problems: &mut Problems) -> Option<Worklo
             hint,
         );
     }
+
     let ports = ports(&reader, mesh, problems);
     let export = export(&reader, problems);
     if export != Export::No && ports.is_empty() && reader.get("ports").is_none() {
         let hint = "give it ports, or remove `export`".to_owned();
         report(problems, &reader.at("export"), "a workload without ports has no Service to export".to_owned(), hint);
     }
+
     Some(WorkloadSpec {
         kind: workload_kind(&reader, mesh, &export, problems),
         replicas: reader.number("replicas", (1, PODS_MAX as u64), problems).unwrap_or(1),
@@ -228,7 +232,7 @@ fn workload_kind(reader: &Reader<'_>, mesh: bool, export: &Export, problems: &mu
     kind
 }
 
-/// A field with one of these values, of which the first is the default.
+/// Reads a field that must have one of `values`, and reports any other value. The first of `values` is the default.
 fn one_of(reader: &Reader<'_>, field: &str, values: &[&str], problems: &mut Problems) -> String {
     let value = reader.text(field, problems).unwrap_or_else(|| values[0].to_owned());
     if !values.contains(&value.as_str()) {
@@ -334,12 +338,14 @@ fn in_cluster(reader: &Reader<'_>, workloads: &[WorkloadSpec], problems: &mut Pr
         let hint = "spread them over more clusters".to_owned();
         report(problems, &path, format!("too many pods: found {pods}, the maximum is {PODS_MAX}"), hint);
     }
+
     let mut names = BTreeSet::new();
     for workload in workloads.iter().filter(|workload| !names.insert(workload.name.as_str())) {
         let hint =
             "use unique names; to put workloads behind one Service, give them the same `service: <name>`".to_owned();
         report(problems, &path, format!("workload {:?} is listed twice", workload.name), hint);
     }
+
     let mut services: BTreeMap<(&Namespace, &str), &WorkloadSpec> = BTreeMap::new();
     for workload in workloads.iter().filter(|workload| !workload.ports.is_empty()) {
         let first = services.entry((&workload.namespace, &workload.service)).or_insert(workload);

@@ -29,7 +29,7 @@ pub(super) fn namespaces(clusters: &[ClusterPlan]) -> Vec<Value> {
     names.into_iter().map(|name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata(name)})).collect()
 }
 
-/// Accounts, Services, exports, Deployments and StatefulSets of a cluster.
+/// Returns the ServiceAccounts, Services, ServiceExports, Deployments and StatefulSets of a cluster.
 pub(super) fn workloads(cluster: &ClusterPlan) -> Vec<Value> {
     let accounts: BTreeSet<_> =
         cluster.pods.iter().map(|pod| (pod.namespace.as_str(), &pod.service_account)).collect_tree();

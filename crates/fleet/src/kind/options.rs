@@ -89,6 +89,7 @@ pub(crate) fn check_file(file: &FleetFile) -> Result<()> {
             "the hub runs on the first cluster: use that cluster's name",
         );
     }
+
     for (index, cluster) in file.clusters.iter().enumerate() {
         if !cluster.edges.is_empty() {
             let what = format!("clusters[{index}]: ingress and egress gateways are not supported");

@@ -165,23 +165,27 @@ async fn a_directory_that_is_no_fleet_is_not_touched() {
 fn claims_are_exclusive_until_they_are_stale() {
     let temporary = tempfile::tempdir().expect("a directory");
     let registry = temporary.path().join("claims");
+
     let first = block::claim(&registry, &temporary.path().join("a"), "instance-a").expect("a block");
     let second = block::claim(&registry, &temporary.path().join("b"), "instance-b").expect("a block");
     assert_ne!(first.block, second.block);
+
     // The claimant is gone and no process has the instance id: a crash.
     let mut stale = first.clone();
     stale.claimant = PidRecord { pid: i32::MAX, start_time: 1 };
     let path = registry.join(first.block.to_string());
     std::fs::write(&path, serde_json::to_vec(&stale).expect("json")).expect("written");
-    // By number, because a lower block becomes free whenever another fleet on this machine ends.
+    // Claim the block by its number, because a lower block becomes free whenever another fleet on this machine stops.
     let take = |name: &str| {
         block::claim_block(&registry, &temporary.path().join(name), &format!("instance-{name}"), first.block)
     };
     take("c").expect("asked").expect("the stale claim is taken over");
     assert!(take("d").expect("asked").is_none(), "a live claim is not");
+
     // Truncated by a crash.
     std::fs::write(&path, "{").expect("written");
     let fourth = take("d").expect("asked").expect("the broken claim is taken over");
+
     block::release(&registry, fourth.block, "instance-a").expect("asked");
     assert_eq!(block::claims(&registry).len(), 2, "another's claim is not released");
     block::release(&registry, fourth.block, "instance-d").expect("released");

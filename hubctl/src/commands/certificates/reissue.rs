@@ -14,7 +14,7 @@ use crate::output::note;
 #[derive(Debug, PartialEq, Eq)]
 struct NodeFiles {
     directory: PathBuf,
-    /// How they get to the node.
+    /// The instruction that tells the operator how to get the files to the node.
     next_step: String,
 }
 
@@ -26,7 +26,8 @@ pub(super) fn of_node(authority: &Authority, id: u64) -> Result<()> {
     Ok(())
 }
 
-/// The files that a number can mean: those of the node with this ID, and those of the first cluster's pod with this number.
+/// Returns the directories that `--node <id>` can refer to: the directory of the node with this ID, and the directory
+/// of the pod with this number in the hub's first cluster.
 fn node_files(home: &Home, id: u64) -> Result<Vec<NodeFiles>> {
     let mut files = Vec::new();
     for cluster in home.installations()? {

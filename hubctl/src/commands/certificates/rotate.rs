@@ -20,6 +20,7 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     if rollout.on_timeout == OnTimeout::Fail {
         refuse_other_rotation(authority, &found)?;
     }
+
     for member in hub.status().await?.members {
         let location = if member.location.is_empty() { String::new() } else { format!(" in {}", member.location) };
         note(&format!("sending the new root's key to node {} at {}{location}", member.id, member.api_address));
@@ -27,6 +28,7 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     let rotation = authority.directory.begin_rotation()?;
     let (switch, retire) = (Step::Switch(&rotation), Step::Retire(&rotation));
     note(&format!("old root {}\nnew root {}", rotation.old.hash(), rotation.new.hash()));
+
     if !switch.has_begun(&found) && !retire.has_begun(&found) {
         note("1/3 distributing the new root to nodes and clusters");
         // Finds out now whether the file can be written.
@@ -35,6 +37,7 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     }
     authority.directory.promote_next()?;
     authority.replace_credentials()?;
+
     if !retire.has_begun(&found) {
         note("2/3 switching nodes to certificates from the new root");
         let switched = rollout.reach(authority, &switch).await?;
@@ -42,14 +45,17 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
             note(&format!("warning: join token {id} may refer to the old root; revoke it and create another"));
         }
     }
+
     note("3/3 removing the old root from nodes and clusters");
     let report = rollout.reach(authority, &retire).await?;
     authority.record_retired(rotation.old.hash())?;
     finish(authority, &report)?;
     retire.pending(&report).keys().for_each(|party| warn_cut_off(authority, party));
+
     note(&format!("the root is rotated, and {} was reissued", authority.operator_file.display()));
     warn_about_credentials(authority).await;
     note(&format!("back up {} again", authority.directory.path().display()));
+
     let mut clusters = Home::at(authority.directory.path().to_owned()).installations()?;
     clusters.retain(|cluster| !cluster.voters.is_empty());
     if !clusters.is_empty() {

@@ -1,4 +1,4 @@
-//! The hop from each east-west gateway to each host that its cluster exports.
+//! Checks the hop from each east-west gateway to each host that its cluster exports.
 
 use admin_api::gateway::{GetExportedHosts, HostRow};
 use futures_util::future::join_all;
@@ -9,7 +9,8 @@ use crate::installation::{Cluster, Process};
 const HINT: &str =
     "hint: allow this egress in the gateways' NetworkPolicy, and allow the gateways in the host's firewall";
 
-/// One row for each address and port. A gateway that does not answer has none, because its own row reports that.
+/// Returns one check for each gateway and each address and port of an exported host. A gateway that does not answer is
+/// skipped, because the gateway's own check reports that.
 pub(super) async fn checks(clusters: &[Cluster]) -> Vec<Check> {
     let mut gateways = Vec::new();
     for cluster in clusters {

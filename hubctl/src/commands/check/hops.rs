@@ -22,6 +22,7 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     if !installation.clusters.is_empty() {
         checks.push(versions::of_clusters(installation.clusters.clone()));
     }
+
     let (standing, mut imports, records, hosts) = tokio::join!(
         Box::pin(states::standing(context, installation)),
         installation.imports(),
@@ -29,6 +30,7 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
         Box::pin(exported_hosts::checks(&installation.clusters))
     );
     imports.retain(|import| members::is_in_scope(&records, import));
+
     checks.extend(Box::pin(members::checks(&records, &installation.clusters)).await);
     checks.extend(Box::pin(super::join_entries::checks(context, &records)).await);
     checks.extend(states::checks(context, installation, &standing));
@@ -36,6 +38,7 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     checks.extend(between_clusters(&installation.clusters, &imports, &standing));
     let of_clients = installation.clusters.iter().map(|it| unmeshed_clients::checks(installation, it, &imports));
     checks.extend(join_all(of_clients).await.into_iter().flatten());
+
     let of_gateways = join_all(installation.clusters.iter().map(|it| gateways::checks(installation, it))).await;
     for (cluster, of_gateways) in installation.clusters.iter().zip(of_gateways) {
         checks.extend(edges(installation, cluster));

@@ -33,7 +33,10 @@ pub(super) fn checks(context: &Context) -> Vec<Check> {
     checks
 }
 
-/// Pods that were left in a cluster while it was down still have the root key, and may serve the agents that reach only them.
+/// Warns about clusters that still have pods of nodes that are no longer members of the hub.
+///
+/// Pods that were left in a cluster while it was down still have the root key, and may serve the agents that reach only
+/// them.
 async fn former_nodes(client: HubClient, clusters: Vec<HubInstallation>) -> (Verdict, String) {
     let Ok(status) = client.with_deadline(PROBE_TIMEOUT).status().await else {
         return (Verdict::Warn, "not tested: the hub does not respond".to_owned());

@@ -1,4 +1,4 @@
-//! Entries of the hub's `joins` that do not have the effect that their text suggests.
+//! Finds entries of the hub's `joins` that do not have the effect that their text suggests.
 
 use std::future::ready;
 
@@ -8,7 +8,8 @@ use mesh::model::Scope;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::context::Context;
 
-/// None if the hub does not answer, which has its own row, or is too old to have entries.
+/// Returns a warning for each join entry that has a problem. The list is empty if the hub is too old to have entries,
+/// or if it does not answer, which another check reports.
 pub(super) async fn checks(context: &Context, records: &[Record]) -> Vec<Check> {
     let Ok(hub) = context.hub() else { return Vec::new() };
     let listed = hub.with_deadline(PROBE_TIMEOUT).list_join_entries().await.unwrap_or_default();
@@ -22,7 +23,8 @@ pub(super) async fn checks(context: &Context, records: &[Record]) -> Vec<Check> 
     listed.entries.iter().filter_map(row).collect()
 }
 
-/// `rights` are those of the member with the entry's name.
+/// Describes why an entry does not have its intended effect, or returns `None` if it does. `rights` is the scope of the
+/// member with the entry's name, if there is such a member.
 fn problem(entry: &JoinEntry, rights: Option<&Scope>) -> Option<String> {
     let name = &entry.cluster;
     let listed = entry.scope.as_ref().map_or_else(Scope::unrestricted, api::trust::Scope::rights);

@@ -25,11 +25,13 @@ pub(super) fn check(
                    `relays` of both, and both in its `relayFor`";
         return Check::judged(hop, ready((Verdict::Fail, why.to_owned())));
     }
+
     let problem = standing.problem(remote).or_else(|| standing.problem(&cluster.name));
     let reaches = |from: &str, to: &str| standing.observations.get(from)?.reachable.get(to).copied();
     let may_call_out = reaches(remote, &cluster.name) != Some(false);
     let trusted_by_remote = standing.observations.get(remote).and_then(|it| it.trusted.as_ref());
     let is_untrusted = trusted_by_remote.is_some_and(|trusted| !trusted.contains(&cluster.name));
+
     let own = cluster.name.clone();
     let gateway = gateway.clone();
     let remote = remote.to_owned();

@@ -70,7 +70,10 @@ async fn hub_nodes(hub: Result<HubClient>) -> Result<Judged> {
     Ok(require(voters >= 3, format!("{voters} voting"), "run three; see `hubctl hub add`"))
 }
 
-/// A mesh of two clusters cannot meet this, so it is a warning at most. `None` if no node is known to run on Kubernetes.
+/// Judges whether the hub survives the loss of any one cluster. Returns `None` if no node is known to run on
+/// Kubernetes.
+///
+/// A mesh of two clusters cannot meet this requirement, so the result is a warning at most.
 async fn hub_clusters(context: &Context, hub: Result<HubClient>) -> Option<Judged> {
     let hub = hub.ok()?;
     let tolerance = Tolerance::of_hub(context, &hub, &Membership::from(&hub.status().await.ok()?)).await;

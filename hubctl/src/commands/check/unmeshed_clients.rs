@@ -1,4 +1,5 @@
-//! Why clients without a sidecar are not identified: addresses that lead to no pod, and proxies that are too old (ADR 48).
+//! Finds out why clients without a sidecar are not identified: their addresses belong to no pod, or proxies are too old
+//! (ADR 48).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
@@ -12,15 +13,15 @@ use mesh::model::Unidentified;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::installation::{Cluster, Import, Installation};
 
-/// The discovery level from which gateways name the pods of clients, and servers read these names.
+/// The lowest discovery level at which gateways report a client's pod, and servers read that report.
 const IDENTIFYING_LEVEL: u32 = 7;
 /// For how long a client that was not identified is reported, in seconds.
 const RECENT_SECONDS: u64 = 600;
-/// The most proxies in one message.
+/// The maximum number of proxies that one message lists.
 const NAMED_MAX: usize = 5;
 
-/// Warnings about the clients of a cluster, and about its exports that identify clients. Other rows report the processes
-/// that do not answer.
+/// Returns warnings about a cluster's unidentified clients, and about its exports that identify clients but involve old
+/// proxies. Processes that do not answer are reported by other checks.
 pub(super) async fn checks(installation: &Installation, cluster: &Cluster, imports: &[Import]) -> Vec<Check> {
     let warning = |hop: String, detail: String| Check::judged(hop, ready((Verdict::Warn, detail)));
 
@@ -58,10 +59,10 @@ pub(super) async fn checks(installation: &Installation, cluster: &Cluster, impor
     checks
 }
 
-/// A proxy that neither makes nor reads claims.
+/// A proxy that is too old to send or read the claim that identifies an unmeshed client.
 struct OldProxy {
     cluster: String,
-    /// `<role>~<namespace>/<name>`.
+    /// The proxy's node ID, as `<role>~<namespace>/<name>`.
     node: String,
 }
 
@@ -89,7 +90,8 @@ fn describe_old(proxies: &[&OldProxy]) -> Option<String> {
     })
 }
 
-/// By service, the most recent client that one of the gateways could not identify.
+/// Returns, for each service, the most recent client that a gateway could not identify within the last
+/// [`RECENT_SECONDS`].
 fn latest_failures(listeners: impl Iterator<Item = ListenerRow>) -> BTreeMap<String, UnidentifiedRow> {
     let mut latest: BTreeMap<String, UnidentifiedRow> = BTreeMap::new();
     for ListenerRow { service, unidentified, .. } in listeners {

@@ -1,4 +1,4 @@
-//! Who has called a cluster, by the reports of its proxies and of their clients. Pure.
+//! Finds the callers of a cluster in the traffic reports of its proxies and of their clients. Pure.
 
 use std::collections::BTreeMap;
 
@@ -13,15 +13,15 @@ use crate::live::Measured;
 pub(super) struct Caller {
     pub(super) caller: String,
     pub(super) service: String,
-    /// Requests and new connections in the window, or open connections. It is 0 for a caller that has made no new call, but
-    /// has used a connection or stream that was open.
+    /// The number of requests and new connections in the window, or the number of open connections. It is 0 for a
+    /// caller that has made no new call, but has used a connection or stream that was already open.
     pub(super) count: u64,
 }
 
-/// Numbers by caller and service.
+/// Counts of calls or connections, keyed by caller and service.
 pub(super) type Counts = BTreeMap<(String, String), u64>;
 
-/// Adds to a number. The sum saturates, because proxies choose the numbers.
+/// Adds `number` to the count for `key`. The sum saturates, because proxies can report any number.
 pub(super) fn add(counts: &mut Counts, key: (String, String), number: u64) {
     let count = counts.entry(key).or_default();
     *count = count.saturating_add(number);
@@ -31,18 +31,20 @@ pub(super) fn rows(counts: Counts) -> Vec<Caller> {
     counts.into_iter().map(|((caller, service), count)| Caller { caller, service, count }).collect()
 }
 
-/// Whether every cluster needs this Service for as long as it runs.
+/// Returns true for a Service that every cluster needs for as long as it runs, such as the Kubernetes API.
 pub(super) fn is_infrastructure(service: &str) -> bool {
     let namespace = service.split('/').next().unwrap_or_default();
     service == "default/kubernetes" || ["kube-system", SYSTEM_NAMESPACE].contains(&namespace)
 }
 
-/// Whether a call is one that should leave. Plain text at a port of no Service is a probe or a scrape.
+/// Returns true if a call goes to an application, so that a drain should move it. Plain text to a port that belongs to
+/// no Service is a probe or a scrape.
 pub(super) fn is_for_application(service: &str, has_mtls: bool) -> bool {
     (has_mtls || !service.is_empty()) && !is_infrastructure(service)
 }
 
-/// The name of a caller that should leave. Without `all`, only the callers of other clusters are expected to leave.
+/// Returns the display name of a caller, or `None` if the drain is not expected to move it. Without `all`, only callers
+/// in other clusters are expected to move.
 pub(super) fn caller_name(peer: &Peer, cluster: &str, all: bool) -> Option<String> {
     let known = |part: &&str| !["", "unknown"].contains(part);
     let parts: Vec<_> =
@@ -56,6 +58,7 @@ pub(super) fn callers(measured: &Measured, cluster: &str, all: bool) -> Vec<Call
     let mut of_clients = Counts::new();
     let mut of_servers = Counts::new();
     let mut denied = Counts::new();
+
     for report in &measured.reports {
         let edge = &report.edge;
         if let Some(caller) = caller_name(&edge.source, cluster, all)
@@ -70,7 +73,8 @@ pub(super) fn callers(measured: &Measured, cluster: &str, all: bool) -> Vec<Call
             }
         }
     }
-    // Both ends report most calls.
+
+    // Both ends report most calls, so the server's count replaces the client's count.
     of_clients.extend(of_servers);
     of_clients.retain(|key, count| denied.get(key).is_none_or(|denied| denied < count));
     rows(of_clients)
@@ -93,7 +97,8 @@ pub(super) fn denied_elsewhere(measured: &Measured, cluster: &str) -> Vec<Caller
 
 /// The calls from the workloads of one cluster to those of another.
 pub(super) fn calls_between(measured: &Measured, from: &str, to: &str) -> Counts {
-    let (mut of_clients, mut of_servers) = (Counts::new(), Counts::new());
+    let mut of_clients = Counts::new();
+    let mut of_servers = Counts::new();
     for report in &measured.reports {
         let edge = &report.edge;
         if let Some(caller) = caller_name(&edge.source, from, true)

@@ -22,15 +22,15 @@ pub(super) struct Forecast {
     services: Vec<ServiceForecast>,
     /// The clusters whose callers are not covered.
     unanswered: Vec<String>,
-    /// The clusters whose agents ignore relays, caps and ingress gateways.
+    /// The clusters whose agents are too old to consider relays, caps and ingress gateways.
     outdated: Vec<String>,
-    /// The clusters that use the cluster as a relay.
+    /// The clusters that use the drained cluster as a relay.
     relay_for: Vec<String>,
     /// The ingress gateways whose visitors are not known to have another cluster.
     ingress: Vec<IngressDependence>,
     /// The WebSockets and streams that the cluster serves now. They do not move.
     pub(super) open_streams: Vec<Caller>,
-    /// Why that list may be incomplete.
+    /// The reasons why `open_streams` may be incomplete.
     pub(super) incomplete: Vec<String>,
     /// Other clusters that may be about to be switched off too.
     drained: Vec<String>,
@@ -38,7 +38,7 @@ pub(super) struct Forecast {
     pub(super) unprotected: Vec<String>,
     /// The callers that are allowed today, and that another cluster would deny.
     denied: Vec<DeniedCallers>,
-    /// The clusters whose policies could not be compared by their decisions.
+    /// The clusters whose authorization decisions could not be compared.
     unchecked: Vec<String>,
 }
 
@@ -73,6 +73,7 @@ impl Forecast {
         services.iter_mut().for_each(|it| it.add_denials(&policies.denied));
         services.retain(|it| it.outcome != Outcome::Stays || !is_infrastructure(&it.service));
         services.sort_by_key(|it| it.outcome);
+
         let drained: BTreeSet<_> =
             known.iter().flat_map(|(_, it)| &it.drained).filter(|it| *it != cluster).collect_tree();
         let own = answers.get(cluster).and_then(Option::as_ref);
@@ -161,7 +162,7 @@ impl Forecast {
 }
 
 impl ServiceForecast {
-    /// Makes a service fail whose calls would move to a cluster that denies them.
+    /// Marks the service as failing if its calls would move to a cluster that denies them.
     fn add_denials(&mut self, denied: &[DeniedCallers]) {
         let own = Vec::from_iter(denied.iter().filter(|it| it.service == self.service).map(DeniedCallers::describe));
         if self.outcome != Outcome::Fails && !own.is_empty() {
@@ -170,7 +171,8 @@ impl ServiceForecast {
     }
 }
 
-/// The policies that another cluster lacks, added to those that `lifted` has by their decisions.
+/// Returns the policies of `cluster` that another cluster lacks, together with `lifted`, the policies that were found
+/// by comparing authorization decisions.
 fn missing_policies(cluster: &str, answers: &[(&str, &Dependence)], lifted: Vec<String>) -> Vec<String> {
     let Some((_, own)) = answers.iter().find(|(name, _)| *name == cluster) else { return Vec::new() };
     let mut missing = lifted;

@@ -1,4 +1,5 @@
-//! What is open in a cluster and would end if it were switched off: TCP connections, streams and relayed tunnels.
+//! Lists what is open in a cluster and would be closed if it were switched off: TCP connections, streams and relayed
+//! tunnels.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ use crate::installation::{Cluster, Installation, Listener};
 /// How many proxies are asked at a time.
 const SCRAPES_MAX: usize = 16;
 
-/// A list, and a sentence about the proxies that it does not cover.
+/// The result of asking many proxies. `gap` is a message about the proxies that did not answer, if there are any.
 #[derive(Debug, Default)]
 pub(super) struct Survey<T> {
     pub(super) found: T,
@@ -28,7 +29,8 @@ pub(super) struct Survey<T> {
 #[derive(Debug, Default, PartialEq)]
 pub(super) struct Streams {
     pub(super) open: Counts,
-    /// The callers and services of those that have carried data within [`WINDOW`], and of other requests that are under way.
+    /// The caller and service of each stream that has carried data within [`WINDOW`], and of other requests that are in
+    /// progress.
     pub(super) busy: BTreeSet<(String, String)>,
 }
 
@@ -38,11 +40,12 @@ pub(super) struct Streams {
 pub(super) struct RelayedTunnel {
     pub(super) from: String,
     pub(super) to: String,
-    /// Whether they can use another relay. `None` if the gateways of `from` cannot be asked.
+    /// Whether the two clusters can use another relay. `None` if the gateways of `from` cannot be asked.
     pub(super) has_other_relay: Option<bool>,
 }
 
-/// The documents of the proxies that answer.
+/// Requests `route` from each proxy, and returns the documents of the proxies that answer. `subject` describes the
+/// documents in the message about missing answers.
 async fn ask_all<R: Route>(proxies: Vec<&Listener>, route: &R, subject: &str) -> Survey<Vec<R::Document>> {
     let total = proxies.len();
     let asked = futures_util::stream::iter(proxies).map(|it| it.get_document(route, ANSWER_TIMEOUT));
@@ -56,7 +59,7 @@ async fn ask_all<R: Route>(proxies: Vec<&Listener>, route: &R, subject: &str) ->
     Survey { found, gap }
 }
 
-/// Asks the cluster's sidecars, and its ingress and egress gateways.
+/// Collects the open streams from the cluster's sidecars, and from its ingress and egress gateways.
 pub(super) async fn streams(cluster: &Cluster, all: bool) -> Survey<Streams> {
     let sidecars = cluster.meshed().filter(|(_, it)| !it.is_starting).map(|(_, it)| &it.admin);
     let proxies = sidecars.chain(cluster.edges.iter().map(|it| &it.process.admin)).collect();
@@ -88,7 +91,8 @@ impl Streams {
     }
 }
 
-/// Asks the cluster's east-west gateways, and then the clusters that use them as a relay.
+/// Lists the tunnels that the east-west gateways of `relay` carry, and asks the clusters that use them whether they
+/// have another relay.
 pub(super) async fn relayed_tunnels(installation: &Installation, relay: &Cluster) -> Survey<Vec<RelayedTunnel>> {
     let gateways = relay.gateways.iter().map(|it| &it.admin).collect();
     let Survey { found, gap } = ask_all(gateways, &GetRelayedTunnels, "relayed tunnels").await;
@@ -127,7 +131,7 @@ pub(super) async fn connections(cluster: &Cluster, all: bool) -> Survey<Vec<Call
     Survey { found: rows(open), gap }
 }
 
-/// The TCP connections to a sidecar's application, by its metrics.
+/// Counts the open TCP connections to a sidecar's application, from the sidecar's metrics.
 fn open_in(metrics: &str, cluster: &str, all: bool) -> Counts {
     let sample = |line: &str| {
         let (labels, value) = line.rsplit_once("} ")?;
@@ -145,6 +149,7 @@ fn open_in(metrics: &str, cluster: &str, all: bool) -> Counts {
         Some(((caller, service), value.parse::<u64>().ok()?))
     };
     let samples = |name: &'static str| metrics.lines().filter_map(move |line| sample(line.strip_prefix(name)?));
+
     let mut open = Counts::new();
     for (key, opened) in samples("istio_tcp_connections_opened_total{") {
         add(&mut open, key, opened);

@@ -1,4 +1,5 @@
-//! Whose calls the policies of other clusters would decide differently, by the decision that the proxies run. Pure.
+//! Finds the calls that the policies of other clusters would decide differently, using the same authorization code as
+//! the proxies. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,14 +8,15 @@ use mesh::CollectTree as _;
 use mesh::request::{CallerNames, ClusterAccess, Move, MoveEffects};
 use serde::{Deserialize as _, Serialize};
 
-/// What the move of all calls away from one cluster changes about their authorization.
+/// The changes in authorization that result from moving all calls away from one cluster.
 #[derive(Debug, Default)]
 pub(super) struct PolicyChanges {
     /// Callers that are allowed today and would be denied.
     pub(super) denied: Vec<DeniedCallers>,
     /// The policies that the cluster's own callers would escape, each with its service and the other cluster.
     pub(super) lifted: Vec<String>,
-    /// The clusters that have or would get restricted calls, and whose agents report no rules that this `hubctl` can read.
+    /// The clusters that have or would get restricted calls, and whose agents report no rules that this `hubctl` can
+    /// read.
     pub(super) unchecked: BTreeSet<String>,
 }
 
@@ -28,7 +30,7 @@ pub(super) struct DeniedCallers {
     /// The AuthorizationPolicy in that cluster, as `<namespace>/<name>`.
     policy: String,
     caller_cluster: String,
-    /// All service accounts, as `<namespace>/<name>`. A star stands for any other name.
+    /// All denied service accounts, as `<namespace>/<name>`. `*` stands for any other name.
     callers: BTreeSet<String>,
 }
 
@@ -41,7 +43,7 @@ impl DeniedCallers {
     }
 }
 
-/// The names of one [`Move`].
+/// The names of the service and the three clusters that take part in one [`Move`].
 struct MovedCalls<'a> {
     service: &'a str,
     callers: &'a str,
@@ -109,7 +111,8 @@ mod tests {
 
     use super::*;
 
-    /// The answer of a cluster whose callers reach `a/api` in east and west. Its own pod allows only the trust domain `allowed`.
+    /// Builds the answer of a cluster whose callers reach `a/api` in east and west. The cluster's own pod allows only
+    /// trust domains that end with `allowed`.
     fn answer(cluster: &str, allowed: Option<&str>) -> Value {
         let origin = json!({"kind": "AuthorizationPolicy", "namespace": "a", "name": "own"});
         let pod = |allowed| {

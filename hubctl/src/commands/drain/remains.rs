@@ -1,4 +1,4 @@
-//! What still reaches a drained cluster, and how `hubctl drain --wait` reports it.
+//! The traffic that still reaches a drained cluster, and how `hubctl drain --wait` reports it.
 
 use anyhow::Result;
 use serde::Serialize;
@@ -8,7 +8,7 @@ use super::open::{RelayedTunnel, Streams};
 use super::times::WINDOW;
 use crate::output::{self, Table};
 
-/// What still reaches the cluster.
+/// The traffic and the open connections that still reach a drained cluster.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Remains {
@@ -17,17 +17,18 @@ pub(super) struct Remains {
     pub(super) open_connections: Vec<Caller>,
     /// The cluster's own callers that the policies of other clusters deny.
     pub(super) denied_elsewhere: Vec<Caller>,
-    /// The drill has ended before the cluster was idle.
+    /// Whether the drill ended before the cluster was idle.
     #[serde(skip)]
     pub(super) is_drill_over: bool,
     /// Why it is not known whether the cluster is idle.
     pub(super) problems: Vec<String>,
-    /// Open WebSockets, gRPC streams and streamed responses. They count like TCP connections.
+    /// Open WebSockets, gRPC streams and streamed responses. As with TCP connections, an idle one does not count as
+    /// traffic.
     pub(super) open_streams: Vec<Caller>,
     /// The calls between other clusters that have no other relay.
     pub(super) relayed_calls: Vec<Caller>,
     pub(super) relayed_tunnels: Vec<RelayedTunnel>,
-    /// Why the lists of what is open may be incomplete.
+    /// The reasons why the lists of open connections, streams and tunnels may be incomplete.
     pub(super) incomplete: Vec<String>,
 }
 
@@ -36,7 +37,7 @@ impl Remains {
         self.callers.is_empty() && self.relayed_calls.is_empty() && self.problems.is_empty() && !self.is_drill_over
     }
 
-    /// Lists the open streams, and adds the clients of busy ones to the callers.
+    /// Records the open streams, and adds the clients of busy streams to the callers.
     pub(super) fn add_streams(&mut self, streams: Streams) {
         for (caller, service) in streams.busy {
             if !self.callers.iter().any(|it| it.caller == caller && it.service == service) {
@@ -46,7 +47,7 @@ impl Remains {
         self.open_streams = rows(streams.open);
     }
 
-    /// The recent traffic, as a part of the line that shows the progress.
+    /// Describes the recent traffic, for the progress line.
     pub(super) fn traffic(&self) -> String {
         let calls = self.callers.iter().fold(0, |sum: u64, it| sum.saturating_add(it.count));
         let traffic = match calls {

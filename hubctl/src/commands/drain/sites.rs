@@ -12,7 +12,8 @@ use super::times::ANSWER_TIMEOUT;
 use crate::context::Context;
 use crate::installation::Cluster;
 
-/// Fails if `cluster` is the last site for visitors. A hub or a cluster that does not answer prevents nothing.
+/// Fails if `cluster` is the last cluster with an ingress gateway that is not evacuated. The check passes if the hub or
+/// the clusters do not answer.
 pub(super) async fn check_other_site(context: &Context, hub: &HubClient, cluster: &str) -> Result<()> {
     let asking = async {
         let evacuated = crate::commands::mesh::evacuated(hub).await.ok()?;
@@ -28,8 +29,10 @@ pub(super) async fn check_other_site(context: &Context, hub: &HubClient, cluster
     Err(Hint::error(message, format!("undrain {} first, or pass --force", others.join(" or "))))
 }
 
-/// The other sites, if all of them are evacuated and `cluster` is a site too. `has_ingress` lacks the clusters that cannot be
-/// inspected: such a cluster may be an evacuated site, but is not known to be a remaining one.
+/// Returns the other sites (clusters with an ingress gateway) if all of them are evacuated and `cluster` is a site too.
+///
+/// `has_ingress` omits the clusters that cannot be inspected. Such a cluster may be an evacuated site, but does not
+/// count as a remaining site.
 fn evacuated_sites(cluster: &str, evacuated: &[String], has_ingress: &BTreeMap<String, bool>) -> Option<Vec<String>> {
     let remaining =
         has_ingress.iter().filter(|(name, is_site)| **is_site && (*name == cluster || !evacuated.contains(name)));

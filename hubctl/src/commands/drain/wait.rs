@@ -40,10 +40,11 @@ pub(super) async fn until_idle(installation: &Installation, name: &str, options:
         };
         remains.problems.extend((share != Some(0)).then(|| state.clone()));
 
-        // A caller that has just begun is in no report yet.
+        // A caller that has just started does not appear in any report yet, so wait for one reporting interval.
         let is_idle = |remains: &Remains| remains.is_idle() && elapsed > REPORT_SECONDS;
         let is_late = elapsed >= options.over.saturating_add(options.timeout).max(WINDOW.as_secs());
-        // Listing the streams takes a request to every proxy, so it waits until nothing else remains.
+        // Listing the streams takes a request to every proxy, so do it only when no other traffic remains or the time
+        // is up.
         if is_idle(&remains) || is_late {
             let streams = open::streams(cluster, options.all).await;
             remains.add_streams(streams.found);

@@ -12,7 +12,7 @@ use serde_json::Value;
 pub(super) use paths::GatewayPaths;
 pub(super) use server::ServerAuthorization;
 
-/// The whole response as text. `client` has the lines about a caller without a sidecar.
+/// Renders the whole response as text. `client` holds the lines that describe a caller without a sidecar.
 pub(super) fn render(
     from: &str,
     client: &str,
@@ -22,6 +22,7 @@ pub(super) fn render(
 ) -> Result<String> {
     let Explanation { host, port, age_ms, request, because, .. } = explained;
     let decision = explained.decision.read().context("cannot parse the sidecar's response; view it with -o json")?;
+
     let mut text = format!("from      {from}\nto        {host}:{port}\n{client}");
     let mut line = |label: &str, value: &str| text.push_str(&format!("{label:<9} {value}\n"));
     if let Some(request) = request {
@@ -32,12 +33,14 @@ pub(super) fn render(
     }
     line("view", &view(decision.revision, *age_ms));
     line("decision", &describe_outcome(&decision.outcome));
+
     let originates_tls =
         decision.policy.as_ref().is_some_and(|it| matches!(it.tls, mesh::model::ClientTls::Originate(_)));
     for (number, tier) in decision.tiers().iter().enumerate() {
         text.push_str(&format!("  tier {}\n", number + 1));
         text.extend(tier.targets.iter().map(|target| format!("    {}\n", describe_target(target, originates_tls))));
     }
+
     text.push_str("because\n");
     let sentences = if because.is_empty() { decision.reasons.iter().map(sentence).collect() } else { because.clone() };
     text.extend(sentences.iter().map(|sentence| format!("  - {sentence}\n")));
@@ -48,6 +51,7 @@ pub(super) fn render(
     if !matches!(decision.outcome, Outcome::Refuse) {
         text.push_str(&details::render(&decision));
     }
+
     for server in servers {
         text.push_str(&server.render());
     }

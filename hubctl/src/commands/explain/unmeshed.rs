@@ -1,4 +1,4 @@
-//! A call of a pod without a sidecar, for which an east-west gateway takes the place of the client's proxy.
+//! Explains a call from a pod without a sidecar, for which an east-west gateway acts as the client's proxy.
 
 use admin_api::gateway::{ClientExplanation, ExplainClient};
 use admin_api::proxy::RequestQuery;
@@ -10,13 +10,13 @@ use serde_json::{Value, json};
 use crate::commands::proxy::ADMIN_TIMEOUT;
 use crate::installation::{Process, UnmeshedPod};
 
-/// What one of its cluster's gateways says about a client.
+/// A gateway's explanation of a call from an unmeshed client in its cluster.
 pub(super) struct GatewayVerdict<'a> {
     pub(super) gateway: &'a Process,
     pub(super) answer: ClientExplanation,
 }
 
-/// Asks the first gateway that answers.
+/// Asks the gateways of the pod's cluster to explain the request, and returns the first explanation.
 pub(super) async fn ask_gateway<'a>(pod: &UnmeshedPod<'a>, request: &RequestQuery) -> Result<GatewayVerdict<'a>> {
     if request.udp {
         return Err(Hint::error("gateways forward no UDP for pods without a sidecar", "give the pod a sidecar"));
@@ -45,7 +45,7 @@ fn bypass_error(pod: &UnmeshedPod<'_>, host: &str) -> anyhow::Error {
     )
 }
 
-/// A short name as the pod's resolver completes it. The gateway would complete it with its own namespace.
+/// Completes a short name as the pod's resolver would. The gateway would otherwise complete it with its own namespace.
 fn qualified(host: &str, namespace: &str) -> String {
     match host.split('.').collect::<Vec<_>>()[..] {
         [_] => format!("{host}.{namespace}.svc.{CLUSTER_ZONE}"),
@@ -57,10 +57,10 @@ fn qualified(host: &str, namespace: &str) -> String {
 
 /// The client's side of an explanation.
 pub(super) struct UnmeshedClient {
-    /// `<namespace>/<name>`.
+    /// The client's pod, as `<namespace>/<name>`.
     pod: String,
     address: String,
-    /// `<cluster>/<name>`.
+    /// The gateway that explained the call, as `<cluster>/<name>`.
     gateway: String,
     identity: Option<String>,
     unidentified: Option<String>,

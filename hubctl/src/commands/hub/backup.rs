@@ -23,12 +23,12 @@ use crate::output::{self, note};
 /// The end of the year 9999, after which RFC 3339 has no dates.
 const LAST_DATE_MS: u64 = 253_402_300_799_000;
 
-/// A time in Unix milliseconds, for people.
+/// Formats a time in Unix milliseconds as an RFC 3339 date.
 pub(super) fn date(at_ms: u64) -> String {
     humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(at_ms.min(LAST_DATE_MS))).to_string()
 }
 
-/// The nodes that the hub had.
+/// Returns the nodes that the hub had when the backup was taken.
 pub(super) fn nodes(metadata: &Metadata) -> Nodes {
     metadata.nodes.clone().into_iter().map(|(id, node)| (id, node.into())).collect_tree()
 }
@@ -102,6 +102,7 @@ fn print(context: &Context, Backup { metadata, state }: &Backup) -> Result<()> {
     let history = state.history_id().map(|id| id.to_string());
     let exports = keys(state, Kind::Export).count();
     let source = json!(metadata.source);
+
     if context.output.is_document() {
         let document = json!({
             "meshId": metadata.mesh_id, "createdAt": created, "source": source, "revision": state.revision(),
@@ -110,6 +111,7 @@ fn print(context: &Context, Backup { metadata, state }: &Backup) -> Result<()> {
         });
         return output::document(context.output, &document);
     }
+
     let nodes = nodes.iter().map(|(id, node)| format!("{id} ({}, {})", role(node), for_clients(node).api));
     let lines = [
         ("mesh", metadata.mesh_id.to_string()),

@@ -84,7 +84,8 @@ pub(super) async fn add(context: &Context, options: AddNode) -> Result<u8> {
         }
     }
     platform.start(id).await?;
-    // Before it votes: a node elsewhere that lost its volume must not form a hub of its own.
+    // Share the member list before the node votes, so that a node elsewhere that loses its volume does not form a
+    // separate hub.
     places.share_members(&admin.membership().await?).await?;
 
     match &platform {
@@ -98,7 +99,8 @@ pub(super) async fn add(context: &Context, options: AddNode) -> Result<u8> {
     report(context, &admin, &places).await
 }
 
-/// A cluster's last node, if it is a learner: what an interrupted command has left, or a learner that is to vote now.
+/// Returns the last node in a cluster if that node is a learner. Such a node was left by an interrupted command, or is
+/// a learner that should now become a voter.
 fn last_learner(cluster: &Kubernetes, membership: &Membership) -> Option<(u64, Node)> {
     let id = cluster.installation().node_ids().pop()?;
     membership.nodes.get(&id).filter(|node| !node.voter).map(|node| (id, node.clone()))
@@ -108,6 +110,9 @@ fn check_location(node: &Node, membership: &Membership) -> Result<()> {
     if node.location.is_some() { membership.check_locations() } else { Ok(()) }
 }
 
+/// Fails if the cluster must not get a hub node: the hub's feature level is too low, or the cluster is a member with a
+/// scope.
+///
 /// A node gets the hub's root key, and with it more rights than a scope could limit.
 async fn check_cluster(admin: &Admin, cluster: &Kubernetes, membership: &Membership) -> Result<()> {
     let installation = cluster.installation();
@@ -202,11 +207,13 @@ pub(super) async fn replace(context: &Context, options: ReplaceNode) -> Result<u
         Some(begun) => resume(begun, options.address)?,
         None => begin(&admin, &platform, &membership, options.node.id, options.address).await?,
     };
+
     let Replacement { old_id, new_id, ref node, order } = replacement;
     note(&format!("node {new_id} at {} replaces node {old_id}", node.addresses.api));
     if membership.nodes.get(&new_id).is_some_and(|new| !new.voter) {
         platform.start(new_id).await?;
     }
+
     for step in replacement.steps(&membership) {
         match step {
             Step::RemoveOld if order == Order::AddFirst => {
@@ -221,6 +228,7 @@ pub(super) async fn replace(context: &Context, options: ReplaceNode) -> Result<u
             Step::Promote => admin.promote(new_id, node, timeout).await?,
         }
     }
+
     if order == Order::AddFirst {
         platform.retire(old_id, &admin.membership().await?).await?;
     }
@@ -247,6 +255,7 @@ async fn begin(
     let mut others = membership.clone();
     others.nodes.remove(&old_id);
     others.check_free(&node)?;
+
     let in_place = membership.at(&node).is_some();
     let probed = admin.hub.probe_members().await?.members;
     let runs = probed.iter().any(|member| member.id == old_id && member.reachable);
@@ -260,6 +269,7 @@ async fn begin(
         let message = format!("node {old_id} is still running at {}", node.addresses.api);
         return Err(Hint::error(message, "stop it, or give the new node another --address"));
     }
+
     let order = if runs && !in_place { Order::AddFirst } else { Order::RemoveFirst };
     let replacement = Replacement { old_id, new_id: new_id(admin, platform, membership, &node).await, node, order };
     replacement.save(&platform.files().home)?;

@@ -1,4 +1,4 @@
-//! `hubctl hub recover`: a restore from the state of the surviving nodes, onto those in one cluster.
+//! `hubctl hub recover`: restores the hub onto the nodes in one cluster, from the state of the surviving nodes.
 //!
 //! **Invariant:** that state is in a file before any node is stopped, so an interrupted command can be repeated.
 
@@ -21,9 +21,9 @@ use crate::hub_nodes::places::Places;
 use crate::hub_nodes::platform::Platform;
 use crate::output::note;
 
-/// The state of the survivors, in the hub directory, until the recovered hub runs.
+/// The file in the hub directory that holds the state of the surviving nodes until the recovered hub runs.
 const STATE_FILE: &str = "recovery.backup";
-/// Longer than an election takes.
+/// How long to wait for the hub to confirm that it has a quorum. This is longer than an election takes.
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
@@ -73,7 +73,8 @@ pub(super) async fn run(context: &Context, options: Recover) -> Result<u8> {
     Ok(code)
 }
 
-/// A hub that works loses nothing if it is moved instead.
+/// Handles a hub that still has a quorum. If `nodes` are already its only members, the recovery is complete, and the
+/// state file `leftover` is deleted. Otherwise this fails, because a working hub can be moved without losing anything.
 fn with_quorum(context: &Context, membership: &Membership, nodes: &Nodes, leftover: &Path) -> Result<u8> {
     if !membership.nodes.keys().eq(nodes.keys()) {
         return Err(Hint::error(
@@ -83,7 +84,7 @@ fn with_quorum(context: &Context, membership: &Membership, nodes: &Nodes, leftov
     }
 
     note("the nodes in this cluster are the hub already");
-    // There is none unless an earlier run was interrupted.
+    // The file exists only if an earlier run was interrupted.
     let _ = std::fs::remove_file(leftover);
     members::print(context, &membership.nodes)
 }

@@ -50,7 +50,7 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     start(context, &mut platform, backup, nodes, timeout).await
 }
 
-/// Starts a new history on nodes that are stopped, and says what the operator must repeat.
+/// Starts a new history from the backup on stopped nodes, and tells the operator which changes to repeat.
 pub(super) async fn start(
     context: &Context,
     platform: &mut Platform,

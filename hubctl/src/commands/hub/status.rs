@@ -44,6 +44,7 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
         row["isLocationCritical"] = json!(tolerance.critical.contains(&location));
         row["location"] = json!(location);
     }
+
     output::print(context.output, &table(&rows), &rows)?;
     if survey.answers().iter().all(|answer| answer.status.leader_id == 0) {
         note(

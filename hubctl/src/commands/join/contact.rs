@@ -27,7 +27,7 @@ use judge::{Gap, Observed, Peer};
 const HUB_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long an agent that has just started may take to apply the hub's state and the accepted fingerprints.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long another cluster may take to answer. It may be lost too.
+/// How long another cluster may take to answer. That cluster may have been lost too.
 const PEER_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -42,7 +42,8 @@ pub(super) struct Joined<'a> {
 }
 
 impl Joined<'_> {
-    /// Warns of members that an operator has yet to accept, and fails if a restored cluster has lost any.
+    /// Warns about members that an operator has yet to accept, and fails if a restored cluster can no longer exchange
+    /// calls with a member.
     pub(super) async fn check(&self) -> Result<()> {
         let start = Instant::now();
         let (lost, pending) = loop {
@@ -79,7 +80,7 @@ impl Joined<'_> {
         ))
     }
 
-    /// What the agents have made of the hub's state. `None` if that is unknown.
+    /// Returns what the agents have imported from the hub, or `None` if that cannot be determined.
     async fn imports(&self) -> Result<Option<Imports>> {
         let is_new = self.arrival != Arrival::Repeated;
         let deadline = Instant::now() + if is_new { HUB_TIMEOUT } else { APPLY_TIMEOUT };

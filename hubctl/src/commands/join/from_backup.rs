@@ -35,14 +35,16 @@ pub(super) async fn read(context: &Context, path: &Path, options: &JoinCluster) 
 }
 
 fn check_options(backup: &Backup, options: &JoinCluster, now: SystemTime) -> Result<()> {
-    let (cluster, ca) = (&backup.cluster, backup.ca()?);
+    let cluster = &backup.cluster;
+    let ca = backup.ca()?;
     if cluster.as_str() != options.name {
         let hint = format!("use a backup of {}, or create the token with --cluster {cluster}", options.name);
         return Err(Hint::error(format!("it is a backup of {cluster}, not of {}", options.name), hint));
     }
 
     let default = TrustDomain::of_cluster(cluster, &backup.mesh_id);
-    let (wanted, saved) = (options.trust_domain.as_deref().unwrap_or(default.as_str()), ca.trust_domain());
+    let wanted = options.trust_domain.as_deref().unwrap_or(default.as_str());
+    let saved = ca.trust_domain();
     if wanted != saved.as_str() {
         let hint = format!("create the token with --trust-domain {saved}");
         return Err(Hint::error(format!("its CA has the trust domain {saved}, not {wanted}"), hint));
@@ -55,7 +57,7 @@ fn check_options(backup: &Backup, options: &JoinCluster, now: SystemTime) -> Res
         ));
     }
 
-    // The defaults would silently turn manual acceptance off.
+    // Without settings, the defaults would apply and silently turn manual acceptance off.
     if backup.member()?.is_none() && options.install.platform.values.is_none() && !options.install.helm_values {
         let hint = "add --helm-values and install the chart with your values, or pass the settings with --values";
         return Err(Hint::error("it has no settings, because hubctl did not install the cluster", hint));
@@ -63,9 +65,13 @@ fn check_options(backup: &Backup, options: &JoinCluster, now: SystemTime) -> Res
     Ok(())
 }
 
-/// Two meshes can have the same ID and the same names, so only roots tell them apart. The hub's root may have been rotated.
+/// Fails unless the backup belongs to the mesh that the cluster joins.
+///
+/// Two meshes can have the same ID and the same cluster names, so only roots tell them apart. The hub's root may have
+/// been rotated, so the CA that the hub has `registered` for the cluster is compared if it is known.
 fn check_mesh(backup: &Backup, hub_root: &str, registered: Option<&TrustBundle>) -> Result<()> {
-    let (cluster, ca) = (&backup.cluster, backup.ca()?);
+    let cluster = &backup.cluster;
+    let ca = backup.ca()?;
     match registered {
         Some(bundle) if bundle.roots().iter().any(|root| ca.has_key_of(root)) => Ok(()),
         Some(_) => Err(Hint::error(
@@ -80,7 +86,7 @@ fn check_mesh(backup: &Backup, hub_root: &str, registered: Option<&TrustBundle>)
     }
 }
 
-/// Fills in the omitted options of the gateways and of DNS from an installation in this cluster.
+/// Fills in the omitted gateway and DNS options from the existing installation in this cluster.
 pub(super) fn keep_gateways(installed: &Member, options: &mut JoinCluster) -> Result<()> {
     options.no_dns |= installed.no_dns;
     complete_gateways(&mut options.gateways, installed.gateways.clone(), true)

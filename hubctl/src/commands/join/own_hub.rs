@@ -1,4 +1,5 @@
-//! What the operator can read from the hub that a cluster joins. A join needs only its token, so that may be nothing.
+//! Reads from the hub that a cluster joins, with the operator's credential. A join needs only a token, so the operator
+//! may have no credential for that hub.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +13,8 @@ use crate::context::Context;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The trust bundles of all members, by name. `None` unless the operator can read from the hub with this root.
+/// Returns the trust bundles of all members by name, or `None` if the operator cannot read from the hub whose root has
+/// the hash `ca_hash`.
 pub(super) async fn bundles(context: &Context, ca_hash: &str) -> Option<BTreeMap<String, SignedBundle>> {
     let credential = context.read_operator().ok()?;
     let roots = files::certs_from_pem(&credential.hub_roots_pem).ok()?;

@@ -34,7 +34,7 @@ impl Steps<'_> {
         self.crds.iter().chain(&self.control_plane).chain(&self.proxies)
     }
 
-    /// Like `run`, but removes what it has installed if it fails.
+    /// Runs the installation steps, and removes what they have installed if one of them fails.
     pub(super) async fn run_or_undo(&self, client: &Client, deadline: Instant) -> Result<()> {
         let rollback = Rollback::prepare(client, self.objects(), &self.restored).await?;
         let Err(error) = Box::pin(self.run(client, deadline)).await else { return Ok(()) };
@@ -51,17 +51,21 @@ impl Steps<'_> {
         if self.is_new {
             self.try_out(client, deadline).await?;
         }
+
         apply::apply(client, &self.restored).await?;
         apply::apply(client, &self.control_plane).await?;
         let forwards = !self.member.no_dns && !self.dns.is_empty();
         // The cluster's DNS takes its time to load it, so the other steps run meanwhile.
         let point = async || self.dns.point_at_shim(client, &crate::installation::host_names(client).await?).await;
         let pointed = if forwards { point().await } else { Ok(()) };
+
         wait::until_ready(client, &["agent"], deadline).await?;
         changes::execute(client, &deployed_gateways::surplus_roles(client, &self.member.settings).await?).await?;
+
         let deadline = deadline + wait::until_safe_to_update(client, "gateway").await?;
         apply::apply(client, &self.proxies).await?;
         until_proxies_are_ready(client, self.member, deadline).await?;
+
         let loaded = match pointed {
             Ok(()) if forwards => self.dns.until_loaded(client, &[], deadline.min(Instant::now() + DNS_TIMEOUT)).await,
             outcome => outcome,

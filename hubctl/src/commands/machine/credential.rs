@@ -1,4 +1,4 @@
-//! The credential with which `machine join` joins in place of a token.
+//! The credential that `machine join` uses in place of a token.
 
 use std::fs::File;
 use std::io::{ErrorKind, Read as _};
@@ -12,7 +12,8 @@ use hub_client::OperatorCredential;
 use crate::cli::JoinMachine;
 use crate::output::note;
 
-/// Tells the command that root repeats as the directory's owner to read its standard input, because it may not open the file.
+/// The environment variable that tells `hubctl` to read the credential from standard input. Root sets it when it
+/// repeats the command as the directory's owner, who may not be allowed to open the file.
 const ON_STDIN_VARIABLE: &str = "ISTHMUS_MACHINE_CREDENTIAL_ON_STDIN";
 const FILE_MAX: u64 = 1024 * 1024;
 
@@ -29,15 +30,19 @@ pub(super) fn read(path: &Path) -> Result<OperatorCredential> {
         .map_err(|_| Hint::error(format!("--credential: {} is not a credential", path.display()), hint))
 }
 
-/// Passes the file to a command that runs as another user. That command reports a file that it needs and does not get.
+/// Passes the credential file as standard input to a command that runs as another user. If the file cannot be opened,
+/// that command reports the error when it needs the file.
 pub(super) fn hand_to(as_owner: &mut Command, options: &JoinMachine) {
     if let Some(file) = options.credential.as_ref().and_then(|path| File::open(path).ok()) {
         as_owner.stdin(file).env(ON_STDIN_VARIABLE, "1");
     }
 }
 
-/// Deletes the file if the options ask for that. The machine is a member, so a failure is only a warning. If it `was_member`
-/// before, nothing has shown that the file is a credential for sites.
+/// Deletes the credential file if `--delete-credential` is given. The machine has joined by now, so a failure is only a
+/// warning.
+///
+/// The file is kept if the machine `was_member` before this command, because nothing has then shown that the file is a
+/// credential for sites.
 pub(super) fn delete_if_asked(options: &JoinMachine, was_member: bool) {
     let Some(path) = options.credential.as_ref().filter(|_| options.delete_credential && !is_on_stdin()) else {
         return;

@@ -230,6 +230,7 @@ impl Reports {
             return Err("unknown, because the agent does not answer".to_owned());
         }
         self.check_scope(settings, port)?;
+
         if *is_export {
             let own = self.exports.exports.iter().filter(|it| it.service == target.service.to_string());
             let is_problem = |it: &&Condition| it.reason == "Refused" || (it.kind == "Resolved" && it.is_false());
@@ -244,6 +245,7 @@ impl Reports {
                 || matches!(timeout(ADMIN_TIMEOUT, tokio::net::TcpStream::connect(local.to_string())).await, Ok(Ok(_)));
             return listens.then(|| format!("at {local}")).ok_or_else(|| format!("nothing listens at {local}"));
         }
+
         let is_port =
             |port: &String| port.strip_prefix(&format!("{}/", target.port)).is_some_and(|protocol| protocol != "udp");
         let offers = |it: &ImportedExport| {
@@ -256,6 +258,7 @@ impl Reports {
             .filter(|it| it.exports.iter().any(offers))
             .map(|it| it.cluster.as_str())
             .collect();
+
         if exporters.is_empty() {
             Err(format!("no cluster exports {target} to this machine; hint: see `hubctl services`"))
         } else if self.paths.iter().all(|path| !exporters.contains(&path.cluster.as_str())) {

@@ -27,7 +27,7 @@ pub(in crate::commands) struct Observed {
     pub(in crate::commands) lacking_relay: BTreeSet<String>,
     /// The cluster names and SPIFFE IDs on its revocation list, which the hub does not know.
     pub(in crate::commands) revoked: Vec<String>,
-    /// Those whose CAs its proxies trust; `None` if its agent did not answer.
+    /// The clusters whose CAs this cluster's proxies trust; `None` if its agent did not answer.
     pub(in crate::commands) trusted: Option<Vec<String>>,
 }
 

@@ -39,15 +39,17 @@ pub(in crate::commands) async fn narrowed(
     Ok(narrowed)
 }
 
-/// The scope that a restored hub has lost for a name that is no member, if agents still have it.
+/// Returns the scope that agents still have for `name`, if the hub was restored from a backup in which `name` is not a
+/// member.
 ///
-/// The restore may not have reached the member's peers. They have often returned by the time that it joins again.
+/// The restore may have been unable to ask the member's peers. They are often available again by the time that the
+/// member rejoins.
 pub(in crate::commands) async fn lost(
     context: &Context,
     operator: &OperatorCredential,
     name: &ClusterName,
 ) -> Result<Option<Scope>> {
-    // A token creator may read neither.
+    // A token creator may read neither the hub's status nor its members, so a failed read means that no scope is known.
     let hub = operator.client()?;
     if !hub.status().await.is_ok_and(|it| State::is_revision_of_restored(it.revision)) {
         return Ok(None);
@@ -68,9 +70,9 @@ pub(in crate::commands) async fn lost(
     Ok(scope)
 }
 
-/// What the operator's clusters say.
+/// The answers of the agents in the operator's clusters about the scopes in effect.
 struct Answers {
-    /// Those that have answered.
+    /// The names of the clusters that have answered.
     clusters: BTreeSet<String>,
     in_effect: Vec<(ClusterName, ScopeRecord)>,
 }

@@ -1,4 +1,4 @@
-//! The pods without a sidecar. They are many, so they are read only when a command names one.
+//! Reads the pods without a sidecar. There can be many, so they are read only when a command refers to one.
 
 use anyhow::{Context as _, Result};
 use k8s_openapi::api::core::v1::Pod;
@@ -8,7 +8,8 @@ use kube::{Api, Client};
 use super::pods::workload;
 use crate::installation::model::Pod as MeshPod;
 
-/// The running pods without a sidecar, in one namespace or in all. Only their metadata is read, so they have no account.
+/// Lists the running pods without a sidecar, in one namespace or in all. Only their metadata is read, so
+/// `service_account` is empty.
 pub(in crate::installation) async fn pods(client: &Client, namespace: Option<&str>) -> Result<Vec<MeshPod>> {
     let api = namespace.map_or_else(|| Api::<Pod>::all(client.clone()), |it| Api::namespaced(client.clone(), it));
     let wanted = ListParams::default().labels("isthmus.dev/meshed!=true").fields("status.phase=Running");
@@ -26,7 +27,7 @@ pub(in crate::installation) async fn pods(client: &Client, namespace: Option<&st
     Ok(pods.collect())
 }
 
-/// One of these pods, with its account and its addresses.
+/// Reads one pod without a sidecar, including its service account and its addresses.
 pub(in crate::installation) async fn read(client: &Client, namespace: &str, name: &str) -> Result<config::Pod> {
     let pod = Api::<Pod>::namespaced(client.clone(), namespace).get(name).await;
     let pod = pod.with_context(|| format!("cannot read the pod {namespace}/{name}"))?;

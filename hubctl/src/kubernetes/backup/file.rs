@@ -14,13 +14,14 @@ const FORMAT: u64 = 1;
 pub(super) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 impl Backup {
-    /// The content of the file.
+    /// Returns the content of the backup file.
     pub(crate) fn encode(&self) -> Result<String> {
         let json = serde_json::to_string(self)?;
         Ok(format!("{MAGIC} {FORMAT} {}\n{json}\n", identity::root_hash(json.as_bytes())))
     }
 
-    /// Reads a file, and checks all that needs no cluster. Secret stores and editors may have changed the line endings.
+    /// Parses a backup file, and runs all checks that need no cluster. Changed line endings are accepted, because
+    /// secret stores and editors may change them.
     pub(crate) fn decode(file: &[u8]) -> Result<Self> {
         let text = String::from_utf8_lossy(file);
         let (header, json) = text.split_once('\n').unwrap_or((&text, ""));
@@ -38,13 +39,15 @@ impl Backup {
             }
             _ => return Err(damaged("it has no format version")),
         }
+
         let json = json.trim();
         if words.next() != Some(identity::root_hash(json.as_bytes()).as_str()) {
             return Err(damaged("its checksum does not match"));
         }
 
         let backup: Self = serde_json::from_str(json).map_err(|error| damaged(&error.to_string()))?;
-        // This build would silently drop the settings that it does not know.
+        // Reject a backup from a newer release, because this build would silently drop the settings that it does not
+        // know.
         if release(&backup.version) > release(VERSION) {
             return Err(newer(&format!("hubctl {} wrote it, and this is {VERSION}", backup.version)));
         }

@@ -17,7 +17,8 @@ use crate::kubernetes::object::Object;
 use crate::output::note;
 
 impl Backup {
-    /// The Secrets that the cluster lacks, in the order in which to apply them. Those that it has may be newer, and stay.
+    /// Returns the backup's Secrets that the cluster lacks, in the order in which to apply them. Secrets that the
+    /// cluster already has are kept, because they may be newer.
     pub(crate) async fn missing_secrets(&self, client: &Client) -> Result<Vec<Object>> {
         let live = agent_secrets::api(client).list(&ListParams::default()).await.map_err(explain)?;
         let live: BTreeMap<_, _> = live.into_iter().map(|it| (it.name_any(), SavedSecret::from(it))).collect_tree();
@@ -38,7 +39,7 @@ impl Backup {
             return Err(Hint::error("--from-backup: the cluster has another CA than the backup", hint));
         }
 
-        // In reverse order, the pieces of a file come before its index.
+        // Reverse the order of the names, so that the pieces of a split Secret are applied before its index.
         let missing = self.secrets.iter().rev().filter(|(name, _)| !live.contains_key(*name));
         missing.map(|(name, saved)| Object::new(&saved.to_secret(name))).collect()
     }

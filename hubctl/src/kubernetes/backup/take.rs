@@ -18,9 +18,9 @@ use crate::kubernetes::manifests::{Member, SECRET_READER};
 use crate::kubernetes::{changes, hub_plan};
 
 impl Backup {
-    /// The backup of a member.
+    /// Takes a backup of the member cluster that `client` connects to.
     pub(crate) async fn take(client: &Client) -> Result<Self> {
-        // One list is one moment, so a large file and its pieces belong together.
+        // A single list is a consistent snapshot, so a split Secret and its pieces belong together.
         let secrets = agent_secrets::api(client).list(&ListParams::default()).await.map_err(explain)?.items;
         let membership = secrets.iter().find(|it| it.name_any() == MEMBERSHIP).ok_or_else(|| {
             Hint::error("the cluster is not a member of a mesh", "check --context, or join with `hubctl join-cluster`")

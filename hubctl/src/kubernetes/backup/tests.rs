@@ -67,7 +67,8 @@ fn a_file_that_cannot_be_restored_is_rejected_with_a_hint() {
     }
 }
 
-/// The text never changes. Keys are not committed, so the test makes the CA.
+/// Checks that a file in format 1 stays readable. Never change the JSON below. The test creates the CA, because keys
+/// are not committed.
 #[test]
 fn format_1_stays_readable() {
     let json = r#"{"version":"0.6.0","createdAt":"2027-01-05T00:00:00Z","cluster":"west","meshId":"demo","hubRoots":["sha256:aa"],"clusterUid":"1","record":"{\"cluster\":\"west\",\"image\":\"image\",\"gateways\":{\"replicas\":3},\"profile\":{}}","secretsIn":["shop"],"secrets":{"ca":{"type":"Opaque","labels":{},"data":DATA}}}"#

@@ -71,7 +71,7 @@ async fn annotate_pods(client: &Client, now: Option<String>) -> Result<()> {
     Ok(())
 }
 
-/// A sentence for each pod of CoreDNS that does not answer for the zone, or for one of the `host_names`, yet.
+/// Returns a message for each CoreDNS pod that does not yet answer for the zone or for one of the `host_names`.
 pub(super) async fn pods_without_zone(client: &Client, host_names: &[String]) -> Result<Vec<String>> {
     let pods: Api<Pod> = Api::namespaced(client.clone(), NAMESPACE);
     let mut without = Vec::new();
@@ -90,7 +90,8 @@ pub(super) async fn pods_without_zone(client: &Client, host_names: &[String]) ->
     Ok(without)
 }
 
-/// Other name servers know a host name too, but only the shim makes it an alias of a clusterset name.
+/// Returns true if the answer for `zone` came from the DNS shim. Other name servers can resolve a host name too, but
+/// only the shim makes it an alias of a clusterset name.
 fn is_from_shim(zone: &str, answer: &DnsAnswer) -> bool {
     match zone {
         CLUSTERSET_ZONE => answer.code == 0,
@@ -156,7 +157,7 @@ async fn write(client: &Client, read: &ConfigMap, corefile: &str) -> Result<bool
     }
 }
 
-/// The keys of the providers' ConfigMap, which need not exist.
+/// Returns the data of the ConfigMap `coredns-custom`, which is empty if the ConfigMap does not exist.
 async fn read_custom(client: &Client) -> Result<BTreeMap<String, String>> {
     let config_map = api(client).get_opt(CUSTOM_CONFIG_MAP).await.map_err(explain)?;
     Ok(config_map.and_then(|found| found.data).unwrap_or_default())

@@ -23,7 +23,7 @@ pub(crate) enum CorefileError {
 }
 
 impl CorefileError {
-    /// What the operator can do about it.
+    /// Returns the hint that tells the operator how to fix the error.
     pub(crate) fn hint(&self, shim: &str) -> String {
         match self {
             Self::ZoneTaken { .. } | Self::ZoneImported { .. } => format!(
@@ -68,8 +68,8 @@ pub(crate) fn imports_servers(corefile: &str) -> bool {
     corefile.lines().map(str::trim).any(|line| line.starts_with("import ") && line.ends_with("/*.server"))
 }
 
-/// Fails if an additional imported block for the zone would be the second one. `imported` has the other keys of
-/// `coredns-custom`.
+/// Fails if the Corefile or a file that it imports already has a server block for one of the zones. `imported` holds
+/// the other keys of `coredns-custom`.
 pub(super) fn check_import(
     corefile: &str,
     imported: &BTreeMap<String, String>,

@@ -2,12 +2,13 @@
 
 use mesh::model::CLUSTERSET_ZONE;
 
-/// The zones that go to the shim, and its address.
+/// The zones that are forwarded to the DNS shim, and the shim's address.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Forwarding<'a> {
     /// The cluster IP of the Service `dns`.
     pub(super) shim: &'a str,
-    /// The `hostNames` of the cluster's ClusterTrafficPolicies. DNS servers forward only zones, so each name is one.
+    /// The `hostNames` of the cluster's ClusterTrafficPolicies. DNS servers forward only zones, so each name is
+    /// forwarded as a zone.
     pub(super) host_names: &'a [String],
 }
 
@@ -17,7 +18,7 @@ impl<'a> Forwarding<'a> {
         Self { shim, host_names: &[] }
     }
 
-    /// `clusterset.local`, then the host names.
+    /// Returns all forwarded zones: `clusterset.local`, followed by the host names.
     pub(super) fn zones(self) -> Vec<&'a str> {
         std::iter::once(CLUSTERSET_ZONE).chain(self.host_names.iter().map(String::as_str)).collect()
     }

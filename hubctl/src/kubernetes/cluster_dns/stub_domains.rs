@@ -15,7 +15,8 @@ use crate::kubernetes::client::explain;
 const NAMESPACE: &str = "kube-system";
 const NAME: &str = "kube-dns";
 const KEY: &str = "stubDomains";
-/// Lists the zones whose entries are ours, separated by commas, because JSON has no comments.
+/// The annotation that lists the zones whose entries Isthmus owns, separated by commas. It is needed because JSON has
+/// no comments to mark them with.
 const OWNED: &str = "isthmus.dev/stub-domain";
 
 /// Whether something in the cluster reads the ConfigMap.

@@ -15,13 +15,14 @@ const PEM_HINT: &str = "use a PEM file, or its content in base64";
 
 /// The content of a field, or of the file that it names.
 struct Loaded {
-    /// The field, and the file if there is one.
+    /// The name of the field, and the path of the file if there is one, for error messages.
     source: String,
     content: Vec<u8>,
 }
 
 pub(super) fn load_roots(cluster: &mut Cluster) -> Result<()> {
-    let (data, path) = (cluster.certificate_authority_data.take(), cluster.certificate_authority.take());
+    let data = cluster.certificate_authority_data.take();
+    let path = cluster.certificate_authority.take();
     if let Some(roots) = load("certificate-authority", data.as_deref(), path)? {
         cluster.certificate_authority_data = Some(roots.certificates()?);
     }
@@ -29,7 +30,8 @@ pub(super) fn load_roots(cluster: &mut Cluster) -> Result<()> {
 }
 
 pub(super) fn load_client_certificate(user: &mut AuthInfo) -> Result<()> {
-    let (chain_data, key_data) = (user.client_certificate_data.take(), user.client_key_data.take());
+    let chain_data = user.client_certificate_data.take();
+    let key_data = user.client_key_data.take();
     let key_path = user.client_key.take();
     let Some(chain) = load("client-certificate", chain_data.as_deref(), user.client_certificate.take())? else {
         return Ok(());
@@ -47,7 +49,8 @@ pub(super) fn load_client_certificate(user: &mut AuthInfo) -> Result<()> {
     })
 }
 
-/// Trims `token`, or replaces it by the returned `tokenFile`, which takes precedence if it can be read.
+/// Loads the user's bearer token. A readable `tokenFile` takes precedence, and is returned. Otherwise `token` is
+/// trimmed in place.
 pub(super) fn load_token(user: &mut AuthInfo) -> Result<Option<TokenFile>> {
     let token = user.token.take().map(|token| token.expose_secret().trim().to_owned()).filter(|it| !it.is_empty());
     let file = user.token_file.take().filter(|path| names_file(path)).map(|path| TokenFile::open(path.into()));
@@ -78,7 +81,7 @@ pub(crate) fn explain_plugin(error: kube::Error, plugin: Option<&ExecConfig>) ->
             let hint = given.unwrap_or("install it in a directory of PATH, or correct exec.command");
             Hint::error(format!("cannot run the exec plugin {command:?}: {why}"), hint)
         }
-        // Its standard output can contain a credential.
+        // Report only standard error, because the plugin's standard output can contain a credential.
         AuthError::AuthExecRun { out, .. } => {
             let said = String::from_utf8_lossy(&out.stderr);
             let what = format!("the exec plugin {command:?} failed ({}) {}", out.status, said.trim());
@@ -109,13 +112,14 @@ fn load(field: &str, data: Option<&str>, path: Option<String>) -> Result<Option<
     Ok(Some(Loaded { source, content }))
 }
 
-/// The client library turns an empty path into the directory of the kubeconfig.
+/// Returns true if `path` refers to a file. The client library turns an empty path into the directory of the
+/// kubeconfig, so a path that ends with a separator counts as empty.
 fn names_file(path: &str) -> bool {
     !path.is_empty() && !path.ends_with(std::path::is_separator)
 }
 
 impl Loaded {
-    /// Only the certificates, as the value of a `-data` field.
+    /// Returns the certificates in the content, without any other PEM blocks, encoded as the value of a `-data` field.
     fn certificates(&self) -> Result<String> {
         let certificates = identity::decode_certificates(&self.content).map_err(|error| self.invalid(&error))?;
         Ok(STANDARD.encode(certs_to_pem(&certificates)))

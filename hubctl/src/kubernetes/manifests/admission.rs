@@ -16,7 +16,8 @@ use crate::kubernetes::settings::MemberSettings;
 const POLICY: &str = "isthmus-agent";
 const FAILOVER_POLICY: &str = "isthmus-agent-failover";
 
-/// The Service to which kube-proxy adds the endpoints of a slice. The slices of a headless import have none.
+/// A CEL expression for the Service to which kube-proxy adds the endpoints of a slice. The slices of a headless import
+/// have no such Service.
 const SERVICE_OF_SLICE: &str = "object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-')";
 /// The label of the slices of a derived Service. The agent's slices without it are subject to [`failover_policy`].
 const SOURCE_CLUSTER: &str = "multicluster.kubernetes.io/source-cluster";
@@ -30,8 +31,8 @@ pub(super) fn validator(scope: &Scope) -> Result<Object> {
 }
 
 /// A role can only allow all Services and EndpointSlices or none. This narrows it to those that the agent derives from
-/// imports, and [`failover_policy`] keeps those from taking the traffic of a Service that is not global. If the agent deploys
-/// Gateways, it may also write their objects.
+/// imports, and [`failover_policy`] keeps those from taking the traffic of a Service that is not global. If the agent
+/// deploys Gateways, it may also write their objects.
 pub(super) fn agent_policy(image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {
     let rule = |group: &str, resource: &str| {
         let operations = ["CREATE", "UPDATE", "DELETE"];
@@ -60,6 +61,7 @@ pub(super) fn agent_policy(image: &str, settings: &MemberSettings) -> Result<Vec
         let of_imports = format!("request.resource.resource in ['services', 'endpointslices'] && {of_imports}");
         validations = gateway_policy::validations(&of_imports);
     }
+
     let spec = from_value(json!({
         "failurePolicy": "Fail",
         "matchConstraints": {"resourceRules": rules},
@@ -67,6 +69,7 @@ pub(super) fn agent_policy(image: &str, settings: &MemberSettings) -> Result<Vec
         "variables": settings.deploys_gateways().then(|| gateway_policy::variables(image, settings)),
         "validations": validations,
     }))?;
+
     let metadata = cluster_metadata("agent", POLICY);
     let policy = ValidatingAdmissionPolicy { metadata: metadata.clone(), spec, status: None };
     let spec = from_value(json!({"policyName": POLICY, "validationActions": ["Deny"]}))?;
@@ -76,8 +79,8 @@ pub(super) fn agent_policy(image: &str, settings: &MemberSettings) -> Result<Vec
     Ok([failover_policy()?, [Object::new(&policy)?, Object::new(&binding)?]].into_iter().flatten().collect())
 }
 
-/// Lets the agent add endpoints to a user's Service only if that Service is global. A policy cannot read other objects, so
-/// its parameters are the Services of the namespace that are not global, and the slice must belong to none of them.
+/// Lets the agent add endpoints to a user's Service only if that Service is global. A policy cannot read other objects,
+/// so its parameters are the Services of the namespace that are not global, and the slice must belong to none of them.
 fn failover_policy() -> Result<[Object; 2]> {
     let slices = json!({
         "apiGroups": ["discovery.k8s.io"], "apiVersions": ["*"], "resources": ["endpointslices"],

@@ -98,8 +98,8 @@ fn service(gateway: &EdgeGateway, mut metadata: ObjectMeta) -> Service {
     Service { metadata, spec: Some(spec), ..Service::default() }
 }
 
-/// Adds the port for the health checks of load balancers, unless a port has its number or leads to it. It comes last, so that
-/// the other ports keep their positions. The chart's `edge-gateways.yaml` does the same.
+/// Adds the port for the health checks of load balancers, unless a port has its number or leads to it. It comes last,
+/// so that the other ports keep their positions. The chart's `edge-gateways.yaml` does the same.
 fn add_status_port(ports: &mut Vec<ServicePort>) {
     let number = i32::from(STATUS_PORT);
     let target_port = Some(IntOrString::Int(number));
@@ -113,7 +113,8 @@ fn add_status_port(ports: &mut Vec<ServicePort>) {
     ports.push(ServicePort { name: Some(name), port: number, target_port, protocol, ..ServicePort::default() });
 }
 
-/// `registration` is the seconds for which the load balancer may still send connections to a pod that terminates.
+/// Returns the pod template of an ingress or egress gateway. `registration` is the time, in seconds, for which the load
+/// balancer may still send connections to a terminating pod.
 fn template(
     gateway: &EdgeGateway,
     image: &str,
@@ -135,6 +136,7 @@ fn template(
     };
     let template = replaceable_after(registration.max(PROPAGATION_SECONDS), &gateway.name, pod.template());
     let mut template = placed(template, all, &gateway.pods);
+
     // It is a workload of the mesh like a pod with a sidecar, and needs none.
     let own = [
         PART_OF,
@@ -144,6 +146,7 @@ fn template(
     ];
     let labels = gateway.labels.clone().into_iter().chain(to_map(own)).chain(name_label(&gateway.name));
     template.metadata.get_or_insert_default().labels.get_or_insert_default().extend(labels);
+
     let pod = template.spec.get_or_insert_default();
     pod.service_account_name = Some(account_name(gateway));
     // For Gateways whose target port is below 1024. Pod Security counts this setting as safe.
@@ -165,7 +168,7 @@ fn container_ports(gateway: &EdgeGateway) -> Vec<ContainerPort> {
 }
 
 fn deployment(gateway: &EdgeGateway, metadata: ObjectMeta, template: PodTemplateSpec, registration: i32) -> Deployment {
-    // A second pod finds no place while the first has the ports of the node.
+    // A new pod cannot be scheduled on a node while the old pod holds the host ports.
     let mut strategy = if gateway.host_ports.is_empty() { strategy(1, 0) } else { strategy(0, 1) };
     if registration > 0 && gateway.host_ports.is_empty() {
         // All new pods wait for the load balancer together.

@@ -28,7 +28,7 @@ const HBONE: u16 = 15008;
 const TUNNEL: u16 = 15443;
 /// The port of the nodes that leads to `gateway-0`.
 const FIRST_NODE_PORT: u16 = 31443;
-/// A gateway that has no certificate or configuration after this time is restarted.
+/// The time, in seconds, after which a gateway that still has no certificate or configuration is restarted.
 const START_SECONDS_MAX: i32 = 900;
 
 /// Settings of the east-west gateways.
@@ -177,8 +177,8 @@ drain_seconds: {DRAIN_SECONDS}
     )
 }
 
-/// Keeps a new pod unready until other clusters reach it, which holds up rollouts and evictions. The agent announces the gateway
-/// when it has passed its startup probe.
+/// Keeps a new pod unready until other clusters reach it, which holds up rollouts and evictions. The agent announces
+/// the gateway when it has passed its startup probe.
 fn hold_rollout(template: &mut PodTemplateSpec) {
     for container in &mut template.spec.get_or_insert_default().containers {
         container.startup_probe = Some(probe("/readyz", 1, START_SECONDS_MAX));

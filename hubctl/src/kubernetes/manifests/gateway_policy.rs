@@ -108,7 +108,8 @@ fn is_of_a_gateway() -> String {
 const IMAGE: &str = "container.image == variables.image || container.image.startsWith(variables.image + '@') \
     || container.image == variables.oldContainer.?image.orValue('')";
 
-/// The only hook is `sleep`, for as long as the load balancer needs.
+/// A CEL rule that allows only one lifecycle hook: a `sleep` before the container stops, for as long as the load
+/// balancer needs.
 const SLEEPS_BEFORE_STOP: &str = "size(value) == 1 && size(value.preStop) == 1 && size(value.preStop.exec.command) == 2 \
     && value.preStop.exec.command[0] == 'sleep' && value.preStop.exec.command[1].matches('^[0-9]{1,3}$')";
 

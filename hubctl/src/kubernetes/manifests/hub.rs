@@ -151,7 +151,7 @@ impl Hub {
         Ok(ConfigMap { metadata: metadata(NAME, NAME), data, ..ConfigMap::default() })
     }
 
-    /// The file of a node, up to the list of members.
+    /// Returns the configuration file of a node, up to and including the key `members:`.
     fn config(&self, id: u64) -> Result<String> {
         let own = format!(
             "node_id: {id}
@@ -167,7 +167,7 @@ listen:
         Ok(self.settings.config.apply_to_text(&own)? + "members:\n")
     }
 
-    /// The pods in their order, and then the nodes in other locations.
+    /// Returns the YAML list of members: this cluster's pods in their order, and then the nodes in other locations.
     fn members(&self) -> String {
         let mut text = String::new();
         for Voter { pod, id, advertised, .. } in &self.voters {
@@ -200,14 +200,15 @@ listen:
             calls_api_server: true,
         };
         let mut template = placed(spread(NAME, pod.template()), &self.settings.workloads, &PodOptions::default());
-        // Of the first pod only, because the template must not depend on the members.
+        // Use only the first pod's Service, because the template must not depend on the members.
         let registration = registration_seconds(&voter_services(self.service_type, &self.settings.service, 1))?;
         let pod = template.spec.get_or_insert_default();
         pod.volumes.get_or_insert_default().push(Self::tls_volume());
         for container in &mut pod.containers {
             let (name, value) = ("ISTHMUS_CLUSTER_PROFILES".to_owned(), Some(HUB_NAMESPACE.to_owned()));
             container.env.get_or_insert_default().push(EnvVar { name, value, value_from: None });
-            // Unlike `minReadySeconds`, this also holds up evictions. The Services lead to pods that are not ready.
+            // Unlike `minReadySeconds`, a delayed readiness probe also holds up evictions. The Services send traffic to
+            // pods even before they are ready.
             container.readiness_probe.get_or_insert_default().initial_delay_seconds =
                 Some(registration).filter(|seconds| *seconds > 0);
 
@@ -289,13 +290,14 @@ pub(crate) fn pod_host(pod: u64) -> String {
 }
 
 impl Node {
-    /// Whether it is a pod, in whichever cluster.
+    /// Returns true if the node runs in a pod, in any cluster.
     pub(crate) fn is_pod(&self) -> bool {
         (1..=PODS_MAX).any(|pod| self.addresses.api == format!("{}:{API_PORT}", pod_host(pod)))
     }
 }
 
-/// A line of a member. A JSON string is valid YAML, whatever a context is called.
+/// Returns the `location` line of a member, which is empty without a location. The name is written as a JSON string,
+/// which is valid YAML whatever the context is called.
 fn location_line(location: Option<&String>) -> String {
     location.map(|name| format!("  location: {}\n", serde_json::Value::from(name.as_str()))).unwrap_or_default()
 }

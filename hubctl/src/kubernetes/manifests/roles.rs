@@ -168,8 +168,8 @@ pub(super) fn for_agent(metadata: ObjectMeta, rules: Vec<PolicyRule>) -> Result<
     ])
 }
 
-/// In our own namespace: the cluster's CA, the agent's state, the lease of the agent that writes, and the token with
-/// which a listed cluster joins.
+/// Returns the agent's rules in its own namespace. They cover the cluster's CA, the agent's state, the Lease of the
+/// agent that writes, and the token with which a listed cluster joins.
 fn namespace_rules() -> Vec<PolicyRule> {
     vec![
         rule("", &["secrets"], &[READ, &["create", "update", "delete"]].concat()),

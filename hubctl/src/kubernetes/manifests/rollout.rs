@@ -55,7 +55,8 @@ pub(super) fn replaceable(component: &str, template: PodTemplateSpec) -> PodTemp
     replaceable_after(PROPAGATION_SECONDS, component, template)
 }
 
-/// The same for clients that need these seconds.
+/// Spreads the pods of a component, and keeps each terminating pod serving for `seconds`, until its clients know that
+/// it is stopping.
 pub(super) fn replaceable_after(seconds: i32, component: &str, template: PodTemplateSpec) -> PodTemplateSpec {
     let mut template = spread(component, template);
     let pod = template.spec.get_or_insert_default();
@@ -100,7 +101,8 @@ pub(super) fn placed(mut template: PodTemplateSpec, all: &Workloads, own: &PodOp
     template
 }
 
-/// Tells the Cluster Autoscaler that the pod's `emptyDir` volumes hold only caches. It would otherwise never remove the node.
+/// Tells the Cluster Autoscaler that the pod's `emptyDir` volumes hold only caches. It would otherwise never remove the
+/// node.
 fn allow_scale_down(template: &mut PodTemplateSpec) {
     let volumes = template.spec.iter().flat_map(|pod| pod.volumes.iter().flatten());
     let caches: Vec<&str> = volumes.filter(|it| it.empty_dir.is_some()).map(|it| it.name.as_str()).collect();
@@ -133,7 +135,8 @@ pub(super) fn strategy(surge: i32, unavailable: i32) -> DeploymentStrategy {
     DeploymentStrategy { type_: Some("RollingUpdate".to_owned()), rolling_update }
 }
 
-/// Evictions take one ready pod of a component at a time. Pods that are not ready never keep a node from being drained.
+/// Returns a PodDisruptionBudget that lets evictions take one ready pod of a component at a time. Pods that are not
+/// ready never keep a node from being drained.
 pub(super) fn disruption_budget(component: &str) -> PodDisruptionBudget {
     let spec = PodDisruptionBudgetSpec {
         max_unavailable: Some(IntOrString::Int(1)),

@@ -109,7 +109,8 @@ impl Fields {
     }
 }
 
-/// Reads a file of `--values`. Also returns it as it was written. `Flattened` is the struct that `T` flattens.
+/// Reads a file of `--values`, and returns both the parsed settings and the value as it was written. `Flattened` is the
+/// struct that `T` flattens.
 pub(crate) fn read_values<T, Flattened>(file: &SourceText) -> Result<(T, Value)>
 where
     T: DeserializeOwned + Serialize + Default,

@@ -52,7 +52,7 @@ async fn back_up(home: &Path) -> (Option<i32>, String, String) {
     hubctl(home, &["cluster", "backup", &file, "--context", "kind-east", "-o", "json"]).await
 }
 
-/// The error of a join with the backup, at a hub with another root.
+/// Returns the error of a join that uses the backup with a hub that has a different root.
 async fn join_error(home: &Path) -> String {
     let file = format!("--from-backup={}", home.join("east.backup").display());
     let line =

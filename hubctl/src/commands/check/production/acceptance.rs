@@ -5,7 +5,8 @@ use admin_api::agent::Imports;
 use super::judged::Judged;
 use crate::commands::check::probe::Verdict;
 
-/// An operator may leave some members out on purpose, but not all.
+/// Judges whether a cluster accepts members manually, and whether it has accepted them. An operator may leave some
+/// members out on purpose, so that is a warning, but accepting none of them is a failure.
 pub(super) fn judge(imports: &Imports) -> Judged {
     let unaccepted = Vec::from_iter(imports.unaccepted());
     let has_peer = imports.clusters.iter().any(|it| it.bundle.present && !unaccepted.contains(&it.cluster.as_str()));

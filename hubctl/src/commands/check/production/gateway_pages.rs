@@ -6,9 +6,10 @@ use super::judged::{Judged, require};
 use crate::commands::check::probe::{PROBE_TIMEOUT, Verdict};
 use crate::installation::Cluster;
 
-/// Fewer packets of fast transfers show nothing. These are about 150 MB.
+/// The number of packets that a gateway must have received in fast transfers before packet merging can be judged. This
+/// is about 150 MB.
 const FAST_PACKETS_MIN: u64 = 100_000;
-/// A node that merges packets hands over at least this many at once, on average.
+/// The lowest average number of packets per buffer that shows that a node merges packets.
 const MERGED_PACKETS_MIN: u64 = 2;
 
 /// The metrics of all gateways of a cluster.
@@ -37,7 +38,8 @@ impl GatewayPages {
         Ok(require(granted == self.0.len(), seen, hint))
     }
 
-    /// It only saves CPU, so this is a warning at most.
+    /// Judges whether the gateways' nodes merge the UDP packets of fast transfers. Merging only saves CPU, so the
+    /// result is a warning at most.
     pub(super) fn packet_merging(&self) -> Result<Judged> {
         let packets = |page: &Page| page.value("isthmus_gateway_udp_fast_packets_total");
         let buffers = |page: &Page| page.value("isthmus_gateway_udp_fast_buffers_total");
@@ -61,7 +63,8 @@ impl GatewayPages {
         })
     }
 
-    /// It only saves CPU, so this is a warning at most. The sidecars come from the same image.
+    /// Judges whether the gateways run the optimised build. The sidecars come from the same image. That build only
+    /// saves CPU, so the result is a warning at most.
     pub(super) fn build(&self) -> Result<Judged> {
         let plain = self.count(|page| Ok(page.value("isthmus_gateway_optimised_build")? == 0))?;
 
@@ -78,7 +81,7 @@ impl GatewayPages {
 }
 
 impl Page {
-    /// The value of a metric without labels.
+    /// Returns the value of a metric that has no labels.
     fn value(&self, metric: &str) -> Result<u64> {
         let value = self.text.lines().find_map(|line| line.strip_prefix(metric)?.strip_prefix(' ')?.parse().ok());
         value.with_context(|| format!("{} does not report it", self.gateway))

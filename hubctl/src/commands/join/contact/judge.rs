@@ -8,11 +8,12 @@ use mesh::CollectTree as _;
 /// How a cluster came to be a member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::commands::join) enum Arrival {
-    /// Its agent has made a CA. Nobody can have accepted that yet, so acceptance is the operator's next step.
+    /// The agent has created a new CA. No member can have accepted that CA yet, so acceptance is the operator's next
+    /// step.
     First,
-    /// It has the CA of an earlier installation, and should work as that did.
+    /// The cluster has the CA of an earlier installation, and should work as that installation did.
     Restored,
-    /// It was installed already.
+    /// The cluster was already installed.
     Repeated,
 }
 
@@ -23,10 +24,11 @@ pub(super) struct Observed<'a> {
     pub(super) imports: Imports,
     /// The fingerprints that an operator has accepted, by member.
     pub(super) fingerprints: BTreeMap<String, String>,
-    /// The subjects of its revocations.
+    /// The clusters and identities that this cluster has revoked.
     pub(super) revoked: BTreeSet<String>,
     pub(super) peers: Vec<Peer>,
-    /// All members with the fingerprints of their CA and its predecessors, if the operator could ask the hub.
+    /// All members, each with the fingerprints of its CA and that CA's predecessors. `None` if the operator could not
+    /// ask the hub.
     pub(super) members: Option<BTreeMap<String, Vec<String>>>,
 }
 
@@ -35,16 +37,16 @@ pub(super) struct Peer {
     pub(super) cluster: String,
     pub(super) context: String,
     pub(super) imports: Imports,
-    /// The subjects of its revocations.
+    /// The clusters and identities that this member has revoked.
     pub(super) revoked: BTreeSet<String>,
 }
 
-/// A reason why calls do not cross.
+/// A reason why two members cannot exchange calls, with its remedy.
 #[derive(Debug)]
 pub(super) struct Gap {
     pub(super) what: String,
     pub(super) remedy: String,
-    /// Whether an earlier installation of the cluster probably had those calls.
+    /// Whether an earlier installation of the cluster could probably exchange these calls.
     pub(super) is_loss: bool,
 }
 
@@ -59,7 +61,8 @@ impl Observed<'_> {
         self.own_gaps().into_iter().chain(of_peers).collect()
     }
 
-    /// What other members have revoked and this cluster has not, as when its backup is older. Members may differ on purpose.
+    /// Returns the revocations that other members have and this cluster lacks, for example because its backup is older.
+    /// They never count as losses, because members may differ on purpose.
     pub(super) fn missing_revocations(&self) -> Vec<Gap> {
         let mut missing = BTreeMap::new();
         for peer in &self.peers {
@@ -75,8 +78,10 @@ impl Observed<'_> {
         missing.into_iter().map(gap).collect()
     }
 
-    /// The hub shows a cluster only the members with which it exchanges services, and a restored cluster may export nothing
-    /// yet. With manual acceptance, it will reject the hidden members that it does not know.
+    /// Returns a gap for each member that this cluster has not accepted, including members that it cannot see yet.
+    ///
+    /// The hub shows a cluster only the members with which it exchanges services, and a restored cluster may export
+    /// nothing yet. With manual acceptance, the cluster will reject the hidden members that it does not know.
     fn own_gaps(&self) -> Vec<Gap> {
         let Self { cluster, context, imports, .. } = self;
         let is_manual = self.is_manual();
@@ -103,7 +108,7 @@ impl Observed<'_> {
         names.into_iter().map(gap).collect()
     }
 
-    /// The members whose CA does not follow from any root that the cluster trusts for them.
+    /// Returns the members whose CA is neither a root that the cluster trusts for them, nor a successor of such a root.
     fn with_another_ca(&self) -> impl Iterator<Item = &str> {
         let is_changed = |(name, lineage): &(&String, &Vec<String>)| {
             let is_pinned = self.imports.knows(name) || (self.is_manual() && self.fingerprints.contains_key(*name));
@@ -122,7 +127,8 @@ impl Observed<'_> {
     }
 }
 
-/// How the cluster of a context accepts a member. The fingerprint must come from that member, never from the hub.
+/// Returns the instruction that makes the cluster of `context` accept `member`. The fingerprint must come from that
+/// member, never from the hub.
 fn remedy(member: &str, context_of_member: Option<&str>, context: &str) -> String {
     let accept = format!("hubctl trust accept {member} --context {context} --fingerprint");
     match context_of_member {

@@ -13,7 +13,8 @@ fn options(line: &str) -> JoinCluster {
 
 #[test]
 fn a_backup_must_fit_the_token() {
-    let (backup, now) = (backup(), SystemTime::now());
+    let backup = backup();
+    let now = SystemTime::now();
     let error = |line, now| describe(&check_options(&backup, &options(line), now).unwrap_err());
 
     check_options(&backup, &options("west"), now).unwrap();

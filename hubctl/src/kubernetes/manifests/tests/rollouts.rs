@@ -64,7 +64,7 @@ fn an_ingress_gateway_overlaps_with_its_replacement_for_the_registration_time() 
     assert!(error.contains("Service istio-ingressgateway") && error.contains("hint:"), "{error}");
 }
 
-/// The rules of the Cluster Autoscaler and of Karpenter. Both ignore the pods of a DaemonSet.
+/// Checks the pods against the rules of the Cluster Autoscaler and of Karpenter. Both ignore the pods of a DaemonSet.
 #[test]
 fn no_pod_keeps_an_autoscaler_from_removing_its_node() {
     let objects = [member(), hub(3).objects().unwrap()].concat();

@@ -25,6 +25,7 @@ fn installed(section: &str, keys: &Value) -> Option<Value> {
 fn a_documented_key_reaches_its_file_or_the_manual_says_how_it_is_set() {
     let joins = json!([{"cluster": "west", "issuer": "https://west.example", "scope": {"mayImport": ["*"]}}]);
     let mut passed = 0;
+
     for (component, sections) in [
         ("Hub", ["hub"].as_slice()),
         ("Agent", &["agent"]),
@@ -51,6 +52,7 @@ fn a_documented_key_reaches_its_file_or_the_manual_says_how_it_is_set() {
             passed += usize::from(is_passed);
         }
     }
+
     assert!(passed > 30, "{passed}");
 }
 
