@@ -163,7 +163,7 @@ impl Paths {
         }
     }
 
-    /// Connects the relayed paths to a cluster, which are idle without flows.
+    /// Connects the relayed paths to a cluster. Such paths stay idle while they have no flows.
     fn demand_relayed(&self, cluster: &ClusterName, now: Instant) {
         for peer in self.peers.matching(|target| target.is_relayed() && target.cluster == *cluster) {
             peer.demand(now);

@@ -1,5 +1,6 @@
-//! Lists the members as ClusterProfiles (KEP-4322) in the Kubernetes clusters where the hub runs, for other multi-cluster
-//! software. One node in each such cluster writes them, if it has the kind. They have no address and no credential: the hub knows none.
+//! Lists the members as ClusterProfiles (KEP-4322) in the Kubernetes clusters where the hub runs, for other
+//! multi-cluster software. One node in each such cluster writes the profiles, if the cluster has that kind. The
+//! profiles have no address and no credential, because the hub knows neither.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -67,7 +68,8 @@ pub(crate) async fn run(node: Node) {
     }
 }
 
-/// The leader writes in its own cluster, and the node with the lowest id in each of the others.
+/// Whether this node writes the profiles in its cluster. The leader writes them in its own cluster, and the node with
+/// the lowest ID in each other cluster.
 fn is_writer(node: &Node) -> bool {
     let leader = node.raft().server_metrics().borrow().current_leader;
     let mut neighbours = node.replica().nodes();

@@ -55,7 +55,8 @@ pub struct Member {
     pub join: String,
     /// Where agents, operators and joining clusters reach the node, if not at `api` and `join`.
     pub advertised: Option<Advertised>,
-    /// The cluster or machine within which `api` is valid; `None` where the hub was installed.
+    /// The cluster or machine within which `api` is valid; `None` for the location in which the hub was first
+    /// installed.
     pub location: Option<String>,
 }
 

@@ -15,20 +15,22 @@ pub(crate) struct HubNode {
     pub join: String,
     /// Where agents, operators and joining clusters reach the node, if not there.
     pub advertised: Option<Advertised>,
-    /// The cluster or machine within which `api` is valid; `None` where the hub was installed (ADR 47).
+    /// The cluster or machine within which `api` is valid; `None` for the location in which the hub was first installed
+    /// (ADR 47).
     pub location: Option<String>,
 }
 
 /// The longest name of a location, in bytes.
 const LOCATION_MAX: usize = 512;
 
-/// Whether a text can name a location. Operators' terminals show it.
+/// Whether a text is a valid name for a location. Control characters are rejected, because the name is printed in
+/// operators' terminals.
 pub(crate) fn is_location(text: &str) -> bool {
     (1..=LOCATION_MAX).contains(&text.len()) && !text.contains(char::is_control)
 }
 
 impl HubNode {
-    /// The API address for a node in this location.
+    /// Returns the API address at which a node in `location` reaches this node.
     pub(crate) fn api_from(&self, location: Option<&str>) -> &String {
         if self.location.as_deref() == location { &self.api } else { self.api_for_clients() }
     }

@@ -117,7 +117,7 @@ impl JoinService {
         refused.map_err(|refusal| self.refuse(&claim.token_id, &refusal))
     }
 
-    /// Counts and logs a rejection that has not gone through the log.
+    /// Counts and logs a join that was rejected before it reached the Raft log, and returns the status for the caller.
     fn refuse(&self, token_id: &str, refusal: &Refusal) -> Status {
         self.node.inner.metrics.refused.inc();
         tracing::warn!(target: "audit", token = token_id, action = "join", reason = refusal.code(), "refused");

@@ -58,7 +58,7 @@ fn check(config: &Config, metadata: &Metadata) -> Result<()> {
     Ok(())
 }
 
-/// A hub is restored in one location.
+/// Converts a node of a backup. All nodes get the same `location`, because a hub is restored in one location.
 fn hub_node(node: backup::Node, location: Option<String>) -> HubNode {
     let advertised = node.advertised.map(|Addresses { api, join }| Advertised { api, join });
     HubNode { api: node.addresses.api, join: node.addresses.join, advertised, location }

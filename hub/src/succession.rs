@@ -1,4 +1,4 @@
-//! The end of a node whose hub has been replaced by a restored or recovered one (ADR 47).
+//! Stops a node whose hub has been replaced by a restored or recovered hub (ADR 47).
 //!
 //! **Guarantee:** a node stops as soon as it finds one of its members working in a later history, and does not start again.
 //! Its clients then move to that member, whose address they know.
@@ -13,7 +13,8 @@ use crate::consensus::had_leader;
 use crate::peer::NodeStatus;
 use crate::raft_types::NodeId;
 
-/// The file in the data directory that has the id of the successor.
+/// The name of the file in the data directory that marks the node as replaced. It contains the node ID of the
+/// successor.
 const MARKER: &str = "superseded";
 
 /// Why a node of a replaced hub does not run.
@@ -27,7 +28,7 @@ pub(crate) struct Superseded {
 }
 
 impl Superseded {
-    /// Keeps the node from starting again, when the successor may be out of reach.
+    /// Writes the marker file, which keeps the node from starting again even if the successor is unreachable by then.
     pub(crate) fn record(self, data_dir: &Path) {
         if let Err(error) = files::write_private(&data_dir.join(MARKER), self.successor.to_string().as_bytes()) {
             tracing::warn!(%error, "cannot record that this node has been replaced");
@@ -47,9 +48,10 @@ pub(crate) fn check_not_superseded(data_dir: &Path) -> Result<()> {
     }
 }
 
-/// Whether a member's hub has replaced the one with this history and revision. A restore begins above all earlier revisions.
+/// Whether `member` belongs to a hub that has replaced the hub with this history and revision. A restored hub begins
+/// above all earlier revisions.
 ///
-/// That hub must have had a leader, so that a single node with the wrong restore file stops nobody.
+/// The other hub must have had a leader, so that a single node with the wrong restore file stops nobody.
 pub(crate) fn supersedes(member: &NodeStatus, history_id: Option<HistoryId>, revision: u64) -> bool {
     let is_other = member.history_id.zip(history_id).is_some_and(|(theirs, own)| theirs != own);
     let is_later = member.revision > revision && State::is_revision_of_restored(member.revision);

@@ -95,6 +95,7 @@ pub(crate) fn to_resource(key: &Key, resource: &Resource) -> pb::Resource {
                 .encode_to_vec()
         }
     };
+
     pb::Resource { key: Some(to_key(key)), revision: resource.revision, value }
 }
 

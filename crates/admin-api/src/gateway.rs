@@ -139,7 +139,8 @@ pub struct ConnectionRow {
     pub usable: bool,
     /// Whether it is short and loses few packets, so that sidecars share inner connections on it.
     pub near: bool,
-    /// Whether it loses so few packets that requests share inner connections on it, however long it is.
+    /// Whether the connection loses so few packets that requests share inner connections on it, whatever its round-trip
+    /// time.
     pub clean: bool,
     /// Whether both gateways allow lanes between them. Busy flows move to lanes only while the connection is near.
     pub splicing: bool,

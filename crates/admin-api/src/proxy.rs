@@ -83,20 +83,21 @@ pub struct PoolEntry {
 /// The open streams from one workload to another. Live traffic counts a stream only when it ends.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StreamRow {
-    /// The end at which the proxy is.
+    /// The end of the streams at which the reporting proxy runs.
     pub observer: Observer,
     /// The client.
     pub source: Peer,
     /// The server.
     pub destination: Peer,
-    /// `<namespace>/<name>`; empty if the streams are for no service.
+    /// The service that the streams call, as `<namespace>/<name>`; empty if they call no service.
     pub service: String,
     /// Whether client and server have authenticated with mutual TLS.
     pub mtls: bool,
     /// The number of open streams.
     pub open: u64,
-    /// The number of other requests that the application is serving. Only a server reports them.
+    /// The number of requests, other than streams, that the application is serving. Only a server's proxy reports them.
     pub requests: u64,
-    /// The time since any of them last carried data, or 0 if there are other requests. A WebSocket reports its data up to 10 seconds late.
+    /// The time since any of the streams last carried data, or 0 if other requests are in progress. A WebSocket reports
+    /// its data up to 10 seconds late.
     pub idle_seconds: u64,
 }

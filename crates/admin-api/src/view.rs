@@ -91,7 +91,7 @@ pub struct Endpoint {
     pub ready: bool,
     /// The labels of the pod.
     pub labels: BTreeMap<String, String>,
-    /// For a pod without a sidecar, the identity under which gateways serve it.
+    /// The identity under which gateways serve the pod, if it has no sidecar.
     #[serde(rename = "stand_in")]
     pub unmeshed_identity: Option<String>,
 }

@@ -64,7 +64,7 @@ pub fn version(labels: &Labels) -> Option<&str> {
     values(labels, ["version", RECOMMENDED_VERSION]).chain(canonical).next()
 }
 
-/// The labels from which the app, the version and the canonical names follow.
+/// Returns the labels that telemetry needs to derive the app, the version and the canonical names.
 pub fn for_telemetry(labels: &Labels) -> Labels {
     let present = SERVICE_KEYS.into_iter().chain(REVISION_KEYS).filter_map(|key| labels.get_key_value(key));
     present.map(|(key, value)| (key.clone(), value.clone())).collect()

@@ -100,7 +100,8 @@ impl Dialer {
         self.connect_udp_from(Source::Default, address).await
     }
 
-    /// The same for an application, which sees `source` as its client. It must not be a [`Source::Client`].
+    /// Opens a UDP socket that is connected to an application, which sees `source` as its client's address. `source`
+    /// must not be a [`Source::Client`].
     pub async fn connect_udp_from(&self, source: Source, address: SocketAddr) -> io::Result<UdpSocket> {
         own_listener::check(address, self.chooser)?;
         let socket = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP))?;
@@ -114,8 +115,8 @@ impl Dialer {
         Ok(socket)
     }
 
-    /// A socket that sends datagrams from a foreign address, from which an application expects its responses. It needs
-    /// `CAP_NET_RAW` or `CAP_NET_ADMIN`.
+    /// Opens a socket that sends datagrams from `address`, a non-local address from which an application expects its
+    /// responses. Needs `CAP_NET_RAW` or `CAP_NET_ADMIN`.
     pub fn udp_responder(&self, address: SocketAddr) -> io::Result<UdpResponder> {
         UdpResponder::open(address, |socket| self.mark(socket))
     }

@@ -12,11 +12,13 @@ use socket2::{Domain, Protocol, Socket, Type};
 const UDP_HEADER_LENGTH: usize = 8;
 const HOP_LIMIT: u8 = 64;
 
-/// A socket that sends from one foreign address. It receives nothing and never blocks, so it is not registered with the runtime.
+/// A socket that sends datagrams from one non-local address. It receives nothing and never blocks, so it is not
+/// registered with the runtime.
 #[derive(Debug)]
 pub struct UdpResponder {
     socket: Socket,
-    /// The source of each datagram if the socket is raw. `None` if the socket is bound to it.
+    /// The source address to write into each datagram if the socket is raw. `None` for a UDP socket, which is bound to
+    /// that address.
     raw_source: Option<SocketAddr>,
 }
 
@@ -25,7 +27,7 @@ impl UdpResponder {
         let domain = Domain::for_address(source);
         let responder = match Socket::new(domain, Type::RAW, Some(Protocol::from(IPPROTO_RAW))) {
             Ok(socket) => Self { socket, raw_source: Some(source) },
-            // `CAP_NET_ADMIN` alone is enough to bind.
+            // Fall back to a bound UDP socket, for which `CAP_NET_ADMIN` alone is enough.
             Err(error) if error.kind() == io::ErrorKind::PermissionDenied => {
                 let socket = Socket::new(domain, Type::DGRAM, Some(Protocol::UDP))?;
                 socket.set_reuse_address(true)?;
@@ -47,7 +49,7 @@ impl UdpResponder {
         let Some(source) = self.raw_source else { return self.socket.send_to(payload, &client.into()).map(drop) };
         let headers = headers(source, client, payload).ok_or(io::ErrorKind::InvalidInput)?;
 
-        // For a raw IPv6 socket, the port would be a protocol number.
+        // The port must be 0, because a raw IPv6 socket would read it as a protocol number.
         let destination = SocketAddr::new(client.ip(), 0).into();
         self.socket.send_to_vectored(&[IoSlice::new(&headers), IoSlice::new(payload)], &destination).map(drop)
     }
@@ -79,7 +81,7 @@ fn checksum(parts: &[&[u8]]) -> u16 {
     let word = |pair: &[u8]| u64::from(u16::from_be_bytes([pair[0], pair.get(1).copied().unwrap_or(0)]));
     let sum: u64 = parts.iter().flat_map(|part| part.chunks(2)).map(word).sum();
 
-    // A sum in ones' complement is a remainder. The result is never 0, which would mean "no checksum".
+    // A ones' complement sum equals the remainder modulo 0xffff. The result is never 0, which would mean "no checksum".
     u16::try_from(0xffff - sum % 0xffff).unwrap_or(u16::MAX)
 }
 

@@ -15,8 +15,11 @@ const PLACEHOLDER_V4: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 6);
 /// The address that stands for a client in IPv6, as in Istio. It needs a local route, which the capture adds.
 pub const PLACEHOLDER_V6: Ipv6Addr = Ipv6Addr::new(0, 0, 0, 0, 0, 0, 0, 6);
 
-/// The first stand-in of each family. A process without privileges cannot connect from a pod's global address, so it connects
-/// from the stand-in with the same offset, which the capture rules translate (ADR 50). The IPv6 ones need a local route.
+/// The first address of the IPv4 and of the IPv6 range of stand-ins, which are local substitutes for the global
+/// addresses of pods.
+///
+/// An unprivileged process cannot connect from a pod's global address, so it connects from the stand-in with the same
+/// offset, which the capture rules translate (ADR 50). The IPv6 range needs a local route.
 pub const FIRST_STAND_IN: (Ipv4Addr, Ipv6Addr) =
     (Ipv4Addr::new(127, 128, 0, 0), Ipv6Addr::new(0xfd49, 0x5354, 0x484d, 0, 0, 2, 0x80, 0));
 
@@ -75,6 +78,7 @@ impl Source {
                 client
             }
         };
+
         // Without it `bind` chooses the port, and cannot take one whose last connection is in TIME_WAIT.
         setsockopt(socket, sockopt::IpBindAddressNoPort, &true)?;
         SockRef::from(socket).bind(&SocketAddr::new(address, 0).into())
@@ -89,8 +93,8 @@ fn is_local(address: IpAddr) -> io::Result<bool> {
     Ok(probe.bind(&address.into()).is_ok())
 }
 
-/// Whether the network that begins at `first` is routed to the loopback interface. The capture may be applied or removed at
-/// any time.
+/// Whether the network that begins at `first` is routed to the loopback interface. The routes are read on each call,
+/// because the capture may be applied or removed at any time.
 fn has_local_route(first: Ipv6Addr) -> bool {
     use io::BufRead as _;
     let Ok(routes) = std::fs::File::open("/proc/thread-self/net/ipv6_route") else { return false };

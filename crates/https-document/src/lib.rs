@@ -17,7 +17,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_REDIRECTS: usize = 3;
 
-/// The text at a URL, after a few redirects. `tls` authenticates every server on the way.
+/// Fetches the text at an HTTPS URL, following a few redirects. `tls` authenticates every server on the way.
 pub async fn get(url: &str, tls: Arc<ClientConfig>, max_bytes: usize) -> Result<String> {
     let url: Uri = url.parse()?;
     ensure!(url.scheme_str() == Some("https"), "the URL is not https");
@@ -52,9 +52,11 @@ async fn request(url: &Uri, tls: Arc<ClientConfig>, max_bytes: usize) -> Result<
     let host = authority.host().trim_matches(['[', ']']);
     let stream = TcpStream::connect((host, authority.port_u16().unwrap_or(443))).await?;
     let stream = TlsConnector::from(tls).connect(ServerName::try_from(host.to_owned())?, stream).await?;
+
     let request = Request::get(url.path_and_query().map_or("/", |target| target.as_str()));
     let request = request.header(HOST, authority.as_str()).header(CONNECTION, "close").body(Empty::<Bytes>::new())?;
     let (head, body) = http1_client::send(stream, request).await?.into_parts();
+
     let body = Limited::new(body, max_bytes).collect().await;
     let body = body.map_err(|error| anyhow!("cannot read the response (limit {max_bytes} bytes): {error}"))?;
     Ok(Response::from_parts(head, body.to_bytes()))

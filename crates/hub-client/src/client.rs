@@ -194,7 +194,8 @@ impl HubClient {
         self.request_status_of(address, StatusRequest::default()).await
     }
 
-    /// The same, with what the other members tell that node about themselves.
+    /// Returns the status of one node, including what the other hub nodes tell that node about themselves. Does not
+    /// retry.
     pub async fn probe_members_from(&self, address: &str) -> Result<StatusResponse, HubError> {
         self.request_status_of(address, StatusRequest { probe_members: true }).await
     }
@@ -230,9 +231,10 @@ impl HubClient {
         self.call(request, |mut rpc, request| async move { rpc.remove_member(request).await }).await
     }
 
-    /// Takes the addresses in an answer, unless it comes from a hub that has been replaced.
+    /// Adopts the hub addresses in an answer. Fails if the answer comes from a hub that has been replaced.
     pub(crate) fn follow(&self, history_id: &[u8], revision: u64, addresses: &[String]) -> Result<(), Status> {
-        // Held until the addresses are set, so that those of the predecessor cannot come last.
+        // The lock is held until the addresses are set, so that a concurrent answer of the replaced hub cannot
+        // overwrite them.
         let mut succession = self.inner.succession.lock().unwrap_or_else(PoisonError::into_inner);
         match succession.observe(history_id, revision) {
             Origin::Predecessor => return Err(Status::unavailable("the node belongs to a hub that has been replaced")),

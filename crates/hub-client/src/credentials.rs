@@ -25,7 +25,7 @@ impl HubClient {
         self.call_service(request, send).await
     }
 
-    /// The clusters that one node admits without a secret.
+    /// Lists the clusters that one hub node is configured to admit without a secret.
     pub async fn list_join_entries(&self) -> Result<pb::ListJoinEntriesResponse, HubError> {
         let send = |channel, request| async move { Rpc::new(channel).list_join_entries(request).await };
         self.call_service(pb::ListJoinEntriesRequest {}, send).await

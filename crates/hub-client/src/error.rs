@@ -138,7 +138,7 @@ impl HubError {
 pub(crate) struct Intercepted {
     /// The cause, and the hint about the proxy.
     pub(crate) description: String,
-    /// The failure itself. It is not the `source`, because `description` already includes it.
+    /// The TLS error of the handshake. It is not the error's `source`, because `description` already includes it.
     pub(crate) error: TlsError,
 }
 

@@ -18,7 +18,7 @@ pub struct Lineage {
     /// The number of checkpoints that the instance has stored.
     #[serde(rename = "mark_count")]
     pub checkpoint_count: u64,
-    /// When it stored the last one, in Unix nanoseconds.
+    /// When the instance stored its last checkpoint, in Unix nanoseconds.
     #[serde(rename = "marked_at_ns")]
     pub checkpoint_at_ns: u64,
     /// When it learned that it may come from a snapshot.
@@ -28,7 +28,8 @@ pub struct Lineage {
 impl Lineage {
     /// How often a cluster on Kubernetes stores a checkpoint.
     pub const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(60);
-    /// How often an agent with a data directory stores a checkpoint. Only a clone of its machine's memory has its ID, and its disk may be an SD card.
+    /// How often an agent with a data directory stores a checkpoint. The interval is long, because only a clone of the
+    /// machine's memory has the same instance ID, and because the disk may be an SD card.
     pub const CHECKPOINT_INTERVAL_IN_DIRECTORY: Duration = Duration::from_secs(3600);
 
     /// Where the agent stores it.

@@ -29,7 +29,8 @@ pub use error::JoinError;
 
 /// The serial of the bundle that a cluster joins with; the next one is higher.
 pub const FIRST_BUNDLE_SERIAL: u64 = 1;
-/// Takes the place of the token's id in the proof of a join without a token. The ids of tokens are hexadecimal.
+/// The token ID that the proof of possession names in a join without a token. It cannot collide with a real token ID,
+/// which is hexadecimal.
 pub const UNATTENDED_TOKEN_ID: &str = "unattended";
 
 /// A cluster that is a member now.
@@ -48,8 +49,8 @@ pub fn join_proof_message(token_id: &str, request_id: &str) -> Vec<u8> {
     [b"isthmus-join/1\0".as_slice(), token_id.as_bytes(), b"\0", request_id.as_bytes()].concat()
 }
 
-/// The audience of the service account token with which a listed cluster joins. It names the root that signs the join, so
-/// the token admits no other CA.
+/// Returns the audience of the service account token with which a listed cluster joins. The audience names the root
+/// that signs the join, so the token admits no other CA.
 pub fn join_audience(mesh: &MeshId, cluster: &ClusterName, root_sha256: &[u8]) -> String {
     format!("isthmus.dev/join/{mesh}/{cluster}/{}", identity::hex(root_sha256))
 }
@@ -61,7 +62,7 @@ pub async fn join(config: JoinConfig) -> Result<JoinOutcome, JoinError> {
     leaving_no_ca_if_refused(&data_dir, async { PreparedJoin::new(config).await?.redeem().await }).await
 }
 
-/// Like [`join`], with a credential for sites in place of a token.
+/// Makes the cluster a member and writes `hub.json`, using a credential for sites instead of a token.
 pub async fn join_with_credential(
     credential: OperatorCredential,
     cluster: ClusterName,
@@ -96,8 +97,8 @@ impl JoinConfig {
     }
 }
 
-/// A join that has not been sent yet. What a retry needs is in the data directory: `ca/` and `join-request`. Whoever
-/// keeps them elsewhere too does so now.
+/// A join that has not been sent yet. Everything that a retry needs is in the data directory: `ca/` and `join-request`.
+/// A caller that also stores these files elsewhere must do so before it sends the join.
 #[derive(Debug)]
 pub struct PreparedJoin {
     applicant: Applicant,
@@ -111,16 +112,16 @@ struct Applicant {
     trust_domain: TrustDomain,
     mesh_id: MeshId,
     data_dir: PathBuf,
-    /// What its proof of possession names.
+    /// The token ID that the cluster's proof of possession names.
     token_id: String,
 }
 
 /// How the request reaches the hub.
 #[derive(Debug)]
 enum Route {
-    /// The join listener, without a client certificate.
+    /// Through the hub's join listener, without a client certificate.
     JoinListener { config: JoinConfig, hub: PinnedHub },
-    /// The API, as the holder of this credential.
+    /// Through the hub's API, authenticated by this credential.
     Api(OperatorCredential),
 }
 
@@ -134,12 +135,13 @@ impl PreparedJoin {
         Self::at_join_listener(token_id(&config.token).to_owned(), config).await
     }
 
-    /// Like [`Self::new`], for a cluster that the hub lists. It ignores the token, and ends with [`Self::redeem_as_listed`].
+    /// Prepares the join of a cluster that the hub lists: finds the hub and writes what a retry needs. The token in
+    /// `config` is ignored. Send the join with [`Self::redeem_as_listed`].
     pub async fn listed(config: JoinConfig) -> Result<Self, JoinError> {
         Self::at_join_listener(UNATTENDED_TOKEN_ID.to_owned(), JoinConfig { token: String::new(), ..config }).await
     }
 
-    /// Like [`Self::new`], with a credential for sites. The credential names the hub.
+    /// Prepares a join with a credential for sites, and writes what a retry needs. The credential names the hub.
     pub fn with_credential(
         credential: OperatorCredential,
         cluster: ClusterName,
@@ -175,7 +177,8 @@ impl PreparedJoin {
         Ok(Self { applicant, route })
     }
 
-    /// The audience of the token for [`Self::redeem_as_listed`], with the CA that is in the data directory now.
+    /// Returns the audience that the token for [`Self::redeem_as_listed`] must have. It depends on the CA that is in
+    /// the data directory now.
     pub fn audience(&self) -> Result<String, JoinError> {
         let Applicant { cluster, trust_domain, mesh_id, data_dir, .. } = &self.applicant;
         let ca = ClusterCa::of_cluster(data_dir, trust_domain)?;
@@ -183,13 +186,14 @@ impl PreparedJoin {
         Ok(join_audience(mesh_id, cluster, &identity::sha256(ca.root_der())))
     }
 
-    /// Joins, with what is in the data directory now, and writes `hub.json`.
+    /// Sends the join, using the CA and request ID that are in the data directory now, and writes `hub.json`.
     pub async fn redeem(self) -> Result<JoinOutcome, JoinError> {
         let request = request(&self.applicant)?;
         self.send(request).await
     }
 
-    /// Like [`Self::redeem`], with a token of the agent's service account for [`Self::audience`].
+    /// Sends the join of a listed cluster, and writes `hub.json`. `service_account_token` is a token of the agent's
+    /// service account for [`Self::audience`].
     pub async fn redeem_as_listed(self, service_account_token: String) -> Result<JoinOutcome, JoinError> {
         let request = JoinRequest { service_account_token, ..request(&self.applicant)? };
         self.send(request).await
@@ -246,7 +250,7 @@ fn refuse_other_membership(applicant: &Applicant) -> Result<(), JoinError> {
     Err(JoinError::OtherMember { path, found, wanted })
 }
 
-/// The request, without what shows the right to join.
+/// Builds the join request without a join token or service account token. The caller adds the one that applies.
 fn request(applicant: &Applicant) -> Result<JoinRequest, JoinError> {
     let Applicant { cluster, trust_domain, data_dir, token_id, .. } = applicant;
     let ca = ClusterCa::of_cluster(data_dir, trust_domain)?;

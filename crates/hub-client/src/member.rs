@@ -49,7 +49,7 @@ pub fn member_client(data_dir: &Path) -> Result<HubClient, MemberClientError> {
     let client = HubClient::new(member.hub_addresses, credentials, member.hub_trust_domain)?;
     let lineage = match versioned::read(&Lineage::path(data_dir)) {
         Err(error) if error.is_not_found() => Lineage::default(),
-        // The agent ignores it too.
+        // Ignore a malformed file, as the agent does.
         Err(VersionedError::Format { source: versioned::FormatError::Malformed(_), .. }) => Lineage::default(),
         read => read.map_err(MemberClientError::Lineage)?,
     };

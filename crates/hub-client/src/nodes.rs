@@ -76,7 +76,8 @@ impl Nodes {
         }
     }
 
-    /// Cancels what waits on nodes that are not among these addresses, before the set is replaced by them.
+    /// Cancels the watches on nodes that are not among `addresses`. Call it before these addresses replace the set of
+    /// nodes.
     pub(crate) fn end_watches_except(&self, addresses: &[String]) {
         let dropped = self.all.iter().filter(|node| !addresses.is_empty() && !addresses.contains(&node.address));
         dropped.for_each(|node| node.replaced.cancel());

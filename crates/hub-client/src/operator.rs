@@ -122,8 +122,8 @@ impl OperatorCredential {
         self.create_limited(name, role, ttl, None, None).await
     }
 
-    /// The same with the widest scope of its tokens, and the sites that it admits. An older node ignores these, so check the
-    /// feature level first.
+    /// Has the hub create a named credential with limits: `ceiling` is the widest scope of its tokens, and `sites`
+    /// limits the sites that it admits. An older hub node ignores both, so check the feature level first.
     pub async fn create_limited(
         &self,
         name: &str,

@@ -2,7 +2,8 @@
 //!
 //! **Guarantee:** a client that has moved to a later history never accepts an answer from the one that it has left.
 
-/// Histories that a client remembers. Each needs a restore while the client runs.
+/// The maximum number of earlier histories that a client remembers. Each one takes a restore of the hub while the
+/// client runs.
 const LEFT_MAX: usize = 16;
 
 /// The histories that a client has seen.
@@ -14,19 +15,21 @@ pub(crate) struct Succession {
     left: Vec<Vec<u8>>,
 }
 
-/// Where an answer comes from.
+/// Which history an answer comes from, relative to the history that the client follows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Origin {
     Current,
-    /// A history that is the current one from now on.
+    /// A different history, which the client follows from now on.
     Successor,
     Predecessor,
 }
 
 impl Succession {
-    /// Judges an answer. Nodes before 0.6.0 do not always name their history.
+    /// Records the history and revision of an answer, and returns where the answer comes from. An answer without a
+    /// history is taken as current, because nodes before 0.6.0 do not always name their history.
     ///
-    /// A history that was left is followed again if it is the later one, because the client may have met the two in reverse.
+    /// The client returns to a history that it has left if that history is the later one, because it may have met the
+    /// two in reverse order.
     pub(crate) fn observe(&mut self, history_id: &[u8], revision: u64) -> Origin {
         if history_id.is_empty() {
             return Origin::Current;

@@ -52,7 +52,7 @@ pub fn install_crypto() {
     let _ = CryptoProvider { key_provider: &OpaqueKeys, ..CryptoProvider::clone(&PROVIDER) }.install_default();
 }
 
-/// Loads keys that do not reveal their public key.
+/// A key provider whose keys do not reveal their public key, so that rustls cannot compare them with a certificate.
 #[derive(Debug)]
 struct OpaqueKeys;
 

@@ -7,10 +7,10 @@ use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
 use x509_parser::asn1_rs::{Any, Class, FromDer as _, Oid, Tag};
 
-/// `serverAuth`, `clientAuth` and `anyExtendedKeyUsage`.
+/// The OIDs of the purposes that allow TLS: `serverAuth`, `clientAuth` and `anyExtendedKeyUsage`.
 const TLS_PURPOSES: [&str; 3] = ["1.3.6.1.5.5.7.3.1", "1.3.6.1.5.5.7.3.2", "2.5.29.37.0"];
 
-/// All certificates in a PEM file, in their order; at least one.
+/// Decodes all certificates in a PEM file, in their order. Fails if there is none.
 pub fn decode_certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
     let mut certificates = Vec::new();
     for block in pem_blocks::certificates(text)? {
@@ -31,7 +31,7 @@ pub(crate) fn decode_private_key(text: &[u8]) -> Result<PrivateKeyDer<'static>, 
     PrivateKeyDer::from_pem_slice(block.to_pem().as_bytes()).map_err(|_| Error::NotBase64(block.label))
 }
 
-/// All revocation lists in a PEM file; at least one.
+/// Decodes all revocation lists in a PEM file. Fails if there is none.
 pub fn decode_revocation_lists(text: &[u8]) -> Result<Vec<CertificateRevocationListDer<'static>>, Error> {
     pem_blocks::revocation_lists(text)?.iter().map(|block| decode(block).map(Into::into)).collect()
 }
@@ -40,8 +40,8 @@ fn decode(block: &Block) -> Result<Vec<u8>, Error> {
     STANDARD_PAD_INDIFFERENT.decode(&block.base64).map_err(|_| Error::NotBase64(block.label.clone()))
 }
 
-/// The certificate without OpenSSL's trust settings. `None` if they rule out TLS, as they do for the distrusted CAs in
-/// the bundles of operating systems.
+/// Returns the certificate without the trust settings that OpenSSL appends. `None` if the settings rule out TLS, as
+/// they do for the distrusted CAs in the bundles of operating systems.
 fn trusted_for_tls(der: &[u8]) -> Option<&[u8]> {
     let (settings, _) = Any::from_der(der).ok()?;
     let certificate = &der[..der.len() - settings.len()];
@@ -82,8 +82,10 @@ mod tests {
     fn trust_settings_decide_whether_a_certificate_is_taken() {
         const SERVER: &[u8] = b"\x06\x08\x2b\x06\x01\x05\x05\x07\x03\x01";
         const EMAIL: &[u8] = b"\x06\x08\x2b\x06\x01\x05\x05\x07\x03\x04";
-        let (trust, reject) = (b"\x30\x0c\x30\x0a".as_slice(), b"\x30\x0c\xa0\x0a".as_slice());
+        let trust = b"\x30\x0c\x30\x0a".as_slice();
+        let reject = b"\x30\x0c\xa0\x0a".as_slice();
         let certificate = rcgen::CertificateParams::default().self_signed(&generate_key().unwrap()).unwrap();
+
         for (settings, is_taken) in [
             (Vec::new(), true),
             ([trust, SERVER].concat(), true),

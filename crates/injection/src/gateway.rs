@@ -48,7 +48,7 @@ fn placeholder(pod: &Pod) -> Option<(usize, &Container)> {
     containers.find(|(_, container)| is_placeholder(container) && container.name == ISTIO_SIDECAR_CONTAINER)
 }
 
-/// A gateway accepts connections itself, so nothing is captured.
+/// Plans the injection of a gateway pod. A gateway accepts connections itself, so nothing is captured.
 pub(crate) fn plan(pod: &Pod, json: &Value, options: &Options) -> Result<Injection, Refusal> {
     let (mut patch, mut warnings) = (PatchBuilder::default(), Vec::new());
     if let Some((spec, (index, placeholder))) = pod.spec.as_ref().zip(placeholder(pod)) {
@@ -90,7 +90,8 @@ pub fn gateway_container(options: &Options) -> (Value, Vec<Value>) {
     (container(options, &resources, &Value::Null), containers::volumes())
 }
 
-/// It has the files, environment and probe of a sidecar. `written` is the placeholder, with all its fields.
+/// Builds the gateway's container, which has the files, environment and probe of a sidecar. `written` is the
+/// placeholder container as it was written, with all its fields.
 fn container(options: &Options, resources: &Value, written: &Value) -> Value {
     let mut gateway = containers::sidecar(SidecarKind::Ordinary, options, resources, Map::new());
     gateway["name"] = json!(GATEWAY_CONTAINER);

@@ -1,14 +1,17 @@
-//! How long the load balancer of a Service takes to notice that a pod has come or gone. The chart's `_shared.tpl` does the same.
+//! How long the load balancer of a Service takes to notice that a pod was added or removed. The chart's `_shared.tpl`
+//! implements the same rules.
 
 use k8s_openapi::api::core::v1::Service;
 
-/// The annotation of a Service that states that time, in seconds.
+/// The annotation of a Service that states how long its load balancer takes to register a pod, in seconds.
 pub const REGISTRATION_ANNOTATION: &str = "rollout.isthmus.dev/registration-seconds";
 /// The annotation's largest value.
 const SECONDS_MAX: u16 = 300;
-/// The maintainers of the AWS Load Balancer Controller expect 90 to 180 s.
+/// The registration time of an AWS load balancer whose targets are pods. The maintainers of the AWS Load Balancer
+/// Controller expect 90 to 180 s.
 const AWS_SECONDS: u16 = 180;
-/// With `externalTrafficPolicy: Local`, a node gets connections after it has passed several health checks.
+/// The registration time with `externalTrafficPolicy: Local`, where a node gets connections only after it has passed
+/// several health checks.
 const HEALTH_CHECK_SECONDS: u16 = 30;
 
 const AWS_TYPE: &str = "service.beta.kubernetes.io/aws-load-balancer-type";

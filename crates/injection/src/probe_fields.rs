@@ -4,7 +4,8 @@
 
 use serde_json::Value;
 
-/// The fields next to the handler. Apart from `timeoutSeconds`, only the kubelet needs them.
+/// The fields of a probe that control its timing, as opposed to its handler. Apart from `timeoutSeconds`, only the
+/// kubelet needs them.
 const SCHEDULE: [&str; 6] = [
     "failureThreshold",
     "initialDelaySeconds",

@@ -11,10 +11,10 @@ use crate::names::{ADMIN_PORT, PROBES_VARIABLE, SIDECAR_CONTAINER};
 use crate::patch::PatchBuilder;
 use crate::probe_fields::first_unsupported;
 
-/// What became of the probes of a pod.
+/// The result of redirecting a pod's probes to the sidecar.
 #[derive(Debug, Default)]
 pub(crate) struct Takeover {
-    /// The original probes, by the path that stands for them.
+    /// The original probes, by the URL path at which the sidecar serves each of them.
     pub(crate) taken: Map<String, Value>,
     /// One warning for each probe that stays as it is because the sidecar does not support one of its fields.
     pub(crate) warnings: Vec<String>,
@@ -33,17 +33,20 @@ pub(crate) fn take_over(
 ) -> Takeover {
     let Takeover { mut taken, mut warnings } = Takeover::default();
     let init = spec.init_containers.iter().flatten().enumerate().map(|found| ("initContainers", found));
+
     for (list, (index, container)) in spec.containers.iter().enumerate().map(|found| ("containers", found)).chain(init)
     {
         if container.name == SIDECAR_CONTAINER {
             continue;
         }
+
         let mut requests = requests(container);
         requests.retain(|request| request.port().is_none_or(|port| capture.captures_inbound(port)));
         // The sidecar cannot answer a request that must succeed before the sidecar starts.
         if list == "initContainers" && native_at.is_none_or(|sidecar| index < sidecar) {
             requests.retain(|request| !request.delays_later_containers());
         }
+
         let index = index.to_string();
         let written = written_container(written, list, &container.name);
         for request in requests {
@@ -51,6 +54,7 @@ pub(crate) fn take_over(
                 warnings.push(warning);
                 continue;
             }
+
             let path = format!("/{}/{}/{}", request.prefix, container.name, request.name);
             let member = [["spec", list, &index].as_slice(), request.member].concat();
             if request.handler != "httpGet" {
@@ -61,10 +65,11 @@ pub(crate) fn take_over(
             taken.insert(path, request.original);
         }
     }
+
     Takeover { taken, warnings }
 }
 
-/// A container in the JSON of a pod; `null` if the list has none of that name.
+/// Returns the container called `name` from a list of containers in a pod's JSON, or `null` if there is none.
 pub(crate) fn written_container<'a>(pod: &'a Value, list: &str, name: &str) -> &'a Value {
     let mut containers = pod["spec"][list].as_array().into_iter().flatten();
     containers.find(|container| container["name"] == name).unwrap_or(&Value::Null)

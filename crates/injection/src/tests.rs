@@ -351,7 +351,7 @@ fn injecting_again_keeps_the_scrape_target_and_follows_edits() {
     assert_eq!(scraping(&pod), (json!([null, "82", "/own"]), None));
 }
 
-/// A pod whose container has one member, such as a probe.
+/// Builds a pod whose only container has one additional field, such as a probe.
 fn with_member(container: &str, member: &str) -> Value {
     serde_saphyr::from_str(&format!("{{kind: Pod, metadata: {{}}, spec: {{containers: [{{{container}, {member}}}]}}}}"))
         .unwrap()

@@ -33,7 +33,7 @@ impl KeySet {
         self.0.iter().any(|key| matches!(key.key, VerifyingKey::Secret(_)))
     }
 
-    /// The keys that may have signed.
+    /// Returns the keys that may have signed a token with this key ID and algorithm.
     pub(crate) fn candidates(&self, id: Option<&str>, algorithm: &str) -> impl Iterator<Item = &VerifyingKey> {
         let fits = move |key: &&Key| {
             id.is_none_or(|id| key.id.as_deref().is_none_or(|own| own == id))
@@ -42,13 +42,13 @@ impl KeySet {
         self.0.iter().filter(fits).map(|key| &key.key)
     }
 
-    /// Whether a key of this id may be among them.
+    /// Whether the set may contain the key with this ID. A missing ID, in the token or in a key, matches any.
     pub fn may_contain(&self, id: Option<&str>) -> bool {
         id.is_none_or(|id| self.0.iter().any(|key| key.id.as_deref().is_none_or(|own| own == id)))
     }
 }
 
-/// Never prints the keys, which may be secrets.
+/// Prints only the key IDs, because the keys may be secrets.
 impl fmt::Debug for KeySet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_list().entries(self.0.iter().map(|key| &key.id)).finish()

@@ -8,13 +8,13 @@ use serde_json::{Map, Value};
 
 use crate::key_set::KeySet;
 
-/// Why a token is not accepted. The texts are those of Envoy, which clients of the proxies know.
+/// Why a token is rejected. The messages match Envoy's, which the clients of the proxies already know.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    /// It is malformed, not valid at this time, or not signed by one of the keys.
+    /// The token is malformed, not valid at this time, or not signed by one of the keys.
     #[error("{0}")]
     Invalid(String),
-    /// It is meant for somebody else.
+    /// The token is meant for another audience.
     #[error("Audiences in Jwt are not allowed")]
     Audience,
 }

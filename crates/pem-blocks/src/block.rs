@@ -1,6 +1,6 @@
-//! A block that a reader gets.
+//! A PEM block that was found intact.
 
-/// An intact block. It can be **a private key**.
+/// An intact PEM block. It can be **a private key**.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Block {
     /// The text after `BEGIN`.
@@ -10,14 +10,14 @@ pub struct Block {
 }
 
 impl Block {
-    /// The block in a form that every decoder reads.
+    /// Returns the block as PEM text, in a form that every decoder reads.
     pub fn to_pem(&self) -> String {
         let Self { label, base64 } = self;
         format!("-----BEGIN {label}-----\n{base64}\n-----END {label}-----\n")
     }
 }
 
-/// Never shows the content.
+/// Prints only the label, because the content can be a private key.
 impl std::fmt::Debug for Block {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("Block").field("label", &self.label).finish_non_exhaustive()

@@ -1,4 +1,4 @@
-//! The reasons why a reader gets no block.
+//! The reasons why a PEM file has no usable block of the wanted kind.
 
 /// Why a file is not usable. The message continues a sentence that names the file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -29,7 +29,7 @@ pub enum Error {
 }
 
 impl Error {
-    /// Whether the file has no block of the kind, as opposed to a block that is unusable.
+    /// Whether the file has no block of the wanted kind, as opposed to a block that is unusable.
     pub fn is_absence(&self) -> bool {
         matches!(self, Self::Binary | Self::NoBlock | Self::OtherBlocks { .. })
     }

@@ -16,7 +16,7 @@ use scan::{Found, scan};
 /// The label of OpenSSL's format in which trust settings follow the certificate.
 pub const TRUSTED_CERTIFICATE: &str = "TRUSTED CERTIFICATE";
 
-/// All certificates, in their order; at least one.
+/// Returns all certificates, in their order. Fails if there is none.
 pub fn certificates(text: &[u8]) -> Result<Vec<Block>, Error> {
     let labels = ["CERTIFICATE", "X509 CERTIFICATE", TRUSTED_CERTIFICATE];
     select(text, "certificate", &labels)?.into_iter().map(Found::into_block).collect()
@@ -29,12 +29,12 @@ pub fn private_key(text: &[u8]) -> Result<Block, Error> {
     keys.find(|key| *key != Err(Error::Encrypted)).unwrap_or(Err(Error::Encrypted))
 }
 
-/// All revocation lists; at least one.
+/// Returns all revocation lists. Fails if there is none.
 pub fn revocation_lists(text: &[u8]) -> Result<Vec<Block>, Error> {
     select(text, "revocation list", &["X509 CRL"])?.into_iter().map(Found::into_block).collect()
 }
 
-/// The blocks that have one of the labels; at least one.
+/// Returns the blocks that have one of `labels`. Fails if there is none; `wanted` names the kind in that error.
 fn select(text: &[u8], wanted: &'static str, labels: &[&str]) -> Result<Vec<Found>, Error> {
     let all = scan(&String::from_utf8_lossy(text));
     if all.is_empty() {

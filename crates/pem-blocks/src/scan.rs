@@ -5,10 +5,10 @@ use crate::error::Error;
 
 pub(crate) const ENCRYPTED_KEY: &str = "ENCRYPTED PRIVATE KEY";
 const DASHES: &str = "-----";
-/// Windows editors begin a file with it, so joined files also have it in the middle.
+/// The Unicode byte order mark. Windows editors begin a file with it, so concatenated files also have it in the middle.
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// A block as it is written.
+/// A block as it is written in the file, which may be damaged.
 pub(crate) struct Found {
     pub(crate) label: String,
     /// The lines between BEGIN and END, without white space.
@@ -34,7 +34,8 @@ pub(crate) fn scan(text: &str) -> Vec<Found> {
     found
 }
 
-/// The label of a BEGIN or END line. A whole block on one line has none, so that no message quotes a key as a label.
+/// Returns the label of a BEGIN or END line. A whole block on one line has no label, so that no error message quotes a
+/// key as a label.
 fn marker<'a>(line: &'a str, word: &str) -> Option<&'a str> {
     let (label, rest) = line.strip_prefix(DASHES)?.strip_prefix(word)?.split_once(DASHES)?;
     (rest.is_empty() || word == "END ").then_some(label)
@@ -43,6 +44,7 @@ fn marker<'a>(line: &'a str, word: &str) -> Option<&'a str> {
 impl Found {
     pub(crate) fn into_block(self) -> Result<Block, Error> {
         let Self { label, content, has_end } = self;
+
         if !has_end {
             return Err(Error::Unterminated(label));
         }
@@ -52,6 +54,7 @@ impl Found {
         if !content.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte)) {
             return Err(Error::NotBase64(label));
         }
+
         Ok(Block { label, base64: content })
     }
 }

@@ -10,7 +10,8 @@ fn key_with_legacy_encryption() -> String {
 
 #[test]
 fn a_chain_is_found_however_it_was_saved() {
-    let (leaf, issuer) = (block("CERTIFICATE", "Leaf"), block("CERTIFICATE", "Root"));
+    let leaf = block("CERTIFICATE", "Leaf");
+    let issuer = block("CERTIFICATE", "Root");
     let chain = format!("{leaf}{issuer}");
     let cases = [
         ("with its key", block("PRIVATE KEY", "AAAA") + &chain),
@@ -28,6 +29,7 @@ fn a_chain_is_found_however_it_was_saved() {
         ("with older labels", block("X509 CERTIFICATE", "Leaf") + &block(TRUSTED_CERTIFICATE, "Root")),
     ];
     let latin_1 = ("with a comment in Latin-1", [b"M\xfcller\n", chain.as_bytes()].concat());
+
     for (name, text) in cases.map(|(name, text)| (name, text.into_bytes())).into_iter().chain([latin_1]) {
         let found = certificates(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
         assert_eq!(Vec::from_iter(found.iter().map(|it| &it.base64)), ["Leaf", "Root"], "{name}");
@@ -49,9 +51,11 @@ fn the_first_usable_key_is_taken() {
 
 #[test]
 fn an_unusable_file_gets_its_own_reason() {
-    let (certificate, key) = (block("CERTIFICATE", "AAAA"), block("PRIVATE KEY", "AAAA"));
+    let certificate = block("CERTIFICATE", "AAAA");
+    let key = block("PRIVATE KEY", "AAAA");
     let of_chain = |text: &str| certificates(text.as_bytes()).unwrap_err().to_string();
     let of_key = |text: &str| private_key(text.as_bytes()).unwrap_err().to_string();
+
     for (reason, expected) in [
         (of_chain(&key), "contains no certificate, only PRIVATE KEY"),
         (of_chain(""), "is not PEM"),

@@ -38,7 +38,8 @@ pub struct JoinEntry {
     pub scope: Option<ScopeEntry>,
 }
 
-/// Reads a key without a value as empty, for keys whose absence gives all rights. Commenting their items out must not do that.
+/// Deserializes a key without a value as empty instead of absent. It is for keys whose absence gives all rights, so
+/// that commenting out their items does not give all rights.
 fn empty_if_null<'de, T: Deserialize<'de> + Default, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<Option<T>, D::Error> {
@@ -64,26 +65,26 @@ pub struct ScopeEntry {
 /// A cluster that may join, from a valid entry.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ListedCluster {
-    /// Its name.
+    /// The name under which the cluster may join.
     pub cluster: ClusterName,
-    /// The claim `iss` of its tokens.
+    /// The claim `iss` of the cluster's service account tokens.
     pub issuer: String,
-    /// The keys that sign them.
+    /// The keys that sign the cluster's service account tokens.
     pub keys: IssuerKeys,
-    /// `None` for `<cluster>.<mesh>`.
+    /// The cluster's trust domain; `None` for `<cluster>.<mesh>`.
     pub trust_domain: Option<TrustDomain>,
-    /// `None` for all rights.
+    /// The cluster's rights when it joins; `None` for all rights.
     pub scope: Option<Scope>,
 }
 
 /// Where the keys of an issuer come from.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IssuerKeys {
-    /// The entry has them, as a JSON Web Key Set.
+    /// The entry contains the keys, as a JSON Web Key Set.
     Inline(String),
-    /// The issuer publishes them.
+    /// The issuer publishes the keys, and the hub fetches them.
     Published {
-        /// The roots of its server, PEM; `None` for the system's.
+        /// The CA certificates (PEM) of the issuer's HTTPS server; `None` for the system's.
         ca: Option<String>,
     },
 }
@@ -107,7 +108,8 @@ pub fn listed_clusters(entries: &[JoinEntry]) -> Result<Vec<ListedCluster>, Inva
             return Err(at(InvalidField::new("cluster", why, "keep one entry for each cluster")));
         }
 
-        // Either cluster could join under the other's name, and with its scope. Published keys may be any of an issuer's.
+        // Reject two entries that accept the same tokens: either cluster could join under the other's name, and with
+        // its scope. Published keys may be any of the issuer's keys, so they overlap with all of them.
         let signers_of_issuer: &mut BTreeMap<Option<String>, usize> =
             signers.entry(cluster.issuer.clone()).or_default();
         let own = signers_of(&cluster).map_err(at)?;
@@ -186,7 +188,8 @@ impl ScopeEntry {
     }
 }
 
-/// A text for each inline key of an entry, which is equal for equal keys. `None` stands for all keys that the issuer publishes.
+/// Returns a string for each inline key of an entry, which is equal for equal keys. `None` stands for all keys that the
+/// issuer publishes.
 fn signers_of(listed: &ListedCluster) -> Result<Vec<Option<String>>, InvalidField> {
     let IssuerKeys::Inline(document) = &listed.keys else { return Ok(vec![None]) };
     let invalid = |why: &str| InvalidField::new("keys", why, KEYS_HINT);

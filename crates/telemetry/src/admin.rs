@@ -70,7 +70,7 @@ type Merge = Arc<dyn Fn(HeaderMap, Format) -> MergeFuture + Send + Sync>;
 pub struct Admin {
     registry: Registry,
     readiness: Readiness,
-    /// What also blocks `/readyz?reachable`.
+    /// The conditions that block `/readyz?reachable`, in addition to those of `readiness`.
     reachability: Readiness,
     routes: BTreeMap<&'static str, Handler>,
     subtrees: BTreeMap<&'static str, SubtreeHandler>,
@@ -131,15 +131,15 @@ impl Admin {
         Self { access: Access::ReadAndQuit, ..self }
     }
 
-    /// Makes `/readyz?reachable` fail while `reachability` is blocked. It is a parameter and no path of its own, so that the same
-    /// probe works with a version that does not know it.
+    /// Makes `/readyz?reachable` fail while `reachability` is blocked. This is a query parameter instead of a separate
+    /// path, so that the same probe works with a version that does not know it.
     #[must_use]
     pub fn with_reachability(self, reachability: Readiness) -> Self {
         Self { reachability, ..self }
     }
 
-    /// Adds `/healthz/serving`, which fails like `/healthz/ready` and also while `is_evacuated` returns true. That function
-    /// limits its own time.
+    /// Adds `/healthz/serving`, which fails like `/healthz/ready` and also while `is_evacuated` returns true.
+    /// `is_evacuated` must apply its own timeout.
     #[must_use]
     pub fn with_serving<F, A>(self, is_evacuated: F) -> Self
     where

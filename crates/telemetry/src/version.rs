@@ -1,4 +1,4 @@
-//! Which build of the proxies this is. The one with profile-guided optimisation needs far less CPU.
+//! Identifies the build of the proxies. The build with profile-guided optimisation needs far less CPU.
 
 /// Whether `deploy/build.sh` has built this binary, with link-time and profile-guided optimisation.
 pub const IS_OPTIMISED_BUILD: bool = option_env!("ISTHMUS_OPTIMISED_BUILD").is_some();

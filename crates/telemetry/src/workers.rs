@@ -9,7 +9,8 @@ pub const WORKERS_VARIABLE: &str = "ISTHMUS_WORKER_THREADS";
 
 const DEFAULT: usize = 2;
 const MAX_WORKERS: usize = 64;
-/// The most threads that a gateway takes without a CPU limit. One task receives for all its peers, so more would wait for that.
+/// The maximum number of worker threads of a gateway without a CPU limit. One task receives the packets of all peers,
+/// so more threads would only wait for that task.
 const GATEWAY_DEFAULT_MAX: usize = 8;
 
 /// The number of worker threads: the value of [`WORKERS_VARIABLE`], or else one for each of `cpus`, or else 2. An invalid
@@ -33,7 +34,8 @@ pub fn gateway_cpus() -> usize {
     cpu_limit_in(Path::new("/")).unwrap_or_else(|| share_of(cores()))
 }
 
-/// Half of the cores, because the node also runs the kernel's network stack and other pods.
+/// Returns how many of a machine's cores a gateway uses: half of them, within fixed bounds, because the node also runs
+/// the kernel's network stack and other pods.
 fn share_of(cores: usize) -> usize {
     (cores / 2).clamp(DEFAULT, GATEWAY_DEFAULT_MAX)
 }

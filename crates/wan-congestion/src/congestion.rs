@@ -47,13 +47,14 @@ const RESTART_PACKETS: u64 = 10;
 const COMMON_PACKET: u64 = 1_472;
 /// The minimum window.
 const MIN_WINDOW_PACKETS: u64 = 4;
-/// The transport sends this many windows in a round trip at most.
+/// The maximum number of windows that the transport's pacer sends in one round trip.
 const PACING_GAIN: f64 = 1.25;
 /// The window over the BDP while cruising: it must be above one, so that the rate can grow where possible.
 const CRUISE_GAIN: f64 = 1.1;
 /// Added to the RTT for short paths, on which timers and processes are a large part of it.
 const RTT_SLACK: Duration = Duration::from_millis(1);
-/// The window lasts at least this long, because a busy peer takes a few milliseconds to answer on any path.
+/// The minimum time of sending that the window covers, because a busy peer takes a few milliseconds to answer on any
+/// path.
 const WINDOW_TIME_MIN: Duration = Duration::from_millis(4);
 /// Acknowledgements come for every second packet, and a packet is sent only if the window exceeds what is in flight then.
 const SLACK_PACKETS: u64 = 3;
@@ -77,7 +78,7 @@ const CRUISE_ROUNDS: u32 = 8;
 const CRUISE_ROUNDS_JITTER: u32 = 5;
 /// Rounds of cruising after startup.
 const FIRST_CRUISE_ROUNDS: u32 = 2;
-/// A rate below this part of the estimate is far lower.
+/// The fraction of the estimated rate below which a measured rate counts as far lower.
 const SLOWER_FACTOR: f64 = 0.8;
 /// Consecutive rounds with a queue and a far lower rate, until the lower rate is accepted.
 const SLOWER_ROUNDS: u32 = 3;
@@ -90,7 +91,8 @@ const STARTUP_LOSS_PACKETS: u64 = 16;
 const BURST_DIVISOR: u64 = 12;
 /// With so many windows a pacer's bursts of 2 ms are longer than that.
 const BURST_WINDOWS: u64 = 8;
-/// With so many windows a train that is behind catches up with the pacer's next burst.
+/// The multiple of the window that the pacer is given while a train is behind, so that the train catches up with the
+/// next burst.
 const CATCH_UP_WINDOWS: u64 = 3;
 /// Packets that quinn sends before it reports them.
 const UNREPORTED_PACKETS: u64 = 10;
@@ -133,7 +135,7 @@ pub struct WanCongestion {
     path: PathSlot,
     /// When the application last had nothing to send.
     app_limited_at: Instant,
-    /// Identifies the connection among those of its path.
+    /// The connection's random seed, which also identifies it among the connections of its path.
     seed: u64,
     /// The state of a random number generator.
     rng_state: u64,
@@ -183,7 +185,7 @@ impl WanCongestion {
         }
     }
 
-    /// Shares estimates with the other connections that have this memory. It also applies to all clones of this controller.
+    /// Makes this controller and all its clones share estimates with the other connections that use `path`.
     pub fn join(&self, path: PathMemory) {
         self.path.set(path);
     }
@@ -197,7 +199,8 @@ impl WanCongestion {
     /// so that one batch of acknowledgements is answered at once. quinn's pacer would need a timer every 2 ms, and
     /// what it may send is lost whenever that is late. The room is for all that quinn sends before [`Self::handle_sent`].
     ///
-    /// A train has no acknowledgements to clock it, so it makes up for late timers in the same way.
+    /// A train has no acknowledgements to clock it, so the pacer also gets a larger window while late timers keep a
+    /// train behind.
     pub fn window_for_pacer(&self) -> u64 {
         let room = self.window.saturating_sub(self.in_flight);
         let is_short_burst = (UNREPORTED_PACKETS * self.packet + 1..=self.window / BURST_DIVISOR).contains(&room);
@@ -283,9 +286,11 @@ impl WanCongestion {
     pub fn handle_acks_end(&mut self, now: Instant, in_flight: u64, app_limited: bool) {
         self.in_flight = in_flight;
         let Some((newest, bytes)) = self.batch.take() else { return };
+
         if !matches!(self.phase, Phase::Startup { .. }) {
             self.ack_aggregation.take(now, bytes, self.rate.get());
         }
+
         // Packets acknowledged out of order do not measure the RTT of the path.
         let rtt = now.saturating_duration_since(newest);
         let is_in_order = newest >= self.delivered.newest_sent;
@@ -302,6 +307,7 @@ impl WanCongestion {
                 low.acked += bytes;
             }
         }
+
         if app_limited {
             self.app_limited_at = now;
         }
@@ -310,16 +316,19 @@ impl WanCongestion {
         if matches!(self.phase, Phase::Startup { .. }) && (!app_limited || is_half_used) {
             self.window += bytes;
         }
+
         if now < self.spurious_until {
             self.train = None;
         }
         self.judge_train(now, app_limited);
+
         let waits = match self.phase {
             Phase::Startup { .. } => self.recent_min_rtt.get().is_some_and(|rtt| self.rtt.indicates_queue(rtt, true)),
             _ => self.round.rtt.get(MIN_RTT_SAMPLES).is_some_and(|mean| self.rtt.indicates_queue(mean, false)),
         };
         // A queue while little of this connection is in flight is not its own.
         let waits = waits && self.uses_window(&self.round);
+
         if newest >= self.round.started {
             self.end_round(now);
         }
@@ -374,12 +383,14 @@ impl WanCongestion {
         let mean = round.rtt.get(1);
         let waits = mean.is_some_and(|mean| self.rtt.indicates_queue(mean, false));
         let excess = self.losses.excess(&round, self.packet);
+
         // A connection that fills a queue has enough to send.
         let app_limited = round.app_limited && !(waits && self.uses_window(&round));
         // The round in which a transfer begins only waits for its first acknowledgement.
         let is_empty = round.acked + round.lost < (MIN_WINDOW_PACKETS * self.packet).min(self.window / 4);
         let has_pause = is_empty || round.measures_from() <= self.app_limited_at;
         let app_limited = app_limited || (has_pause && !round.app_limited);
+
         if let Some(mean) = mean {
             self.rtt.record_round(now, mean, round.rtt.count, app_limited);
         }
@@ -391,8 +402,10 @@ impl WanCongestion {
         if !app_limited {
             self.publish_estimate(now);
         }
+
         let in_flight = self.in_flight_before.max(MIN_WINDOW_PACKETS * self.packet);
         self.in_flight_before = round.in_flight_max;
+
         match &mut self.phase {
             Phase::Startup { best, flat } if !app_limited => {
                 if rate >= *best * 1.25 {
@@ -408,6 +421,7 @@ impl WanCongestion {
             Phase::Startup { .. } => return,
             Phase::Drain(_) | Phase::Cruise { .. } | Phase::ProbeUp { .. } => {}
         }
+
         self.overflow_rounds = if excess.is_some() { self.overflow_rounds + 1 } else { 0 };
         // A short transfer is paced faster than the link, and ends before its overflow could last several rounds.
         let own = !matches!(self.phase, Phase::Cruise { .. }) || self.overflow_rounds >= OVERFLOW_ROUNDS || app_limited;
@@ -419,6 +433,7 @@ impl WanCongestion {
         if (in_flight as f64) < NO_QUEUE_GAIN * self.bdp() {
             self.losses.record_drained_round(&round);
         }
+
         if !app_limited {
             self.end_full_round(now, (before, rate), waits || excess.is_some(), excess.is_some());
         }
@@ -429,6 +444,7 @@ impl WanCongestion {
         let known = self.rate.get();
         self.slower_rounds = if congested && rate < SLOWER_FACTOR * known { self.slower_rounds + 1 } else { 0 };
         let target = self.target();
+
         match &mut self.phase {
             Phase::Cruise { .. } | Phase::ProbeUp { .. } if self.slower_rounds >= SLOWER_ROUNDS => {
                 self.slower_rounds = 0;

@@ -16,7 +16,8 @@ pub(crate) struct Links {
     streams: usize,
     /// The direction of the bytes that come over the link.
     received: Direction,
-    /// An entry without flows is removed when another cluster needs one.
+    /// The shares of the link to each cluster. Entries without flows are removed when an entry for another cluster is
+    /// added.
     by_cluster: Mutex<BTreeMap<ClusterName, Shares>>,
 }
 

@@ -211,6 +211,7 @@ async fn forward(
     let AcceptedFlow { mut io, accepted, flow_guard: _in_use } = opened;
     record.accepted();
     record.endpoint.clone_from(&accepted.endpoint);
+
     let request = &parsed.request;
     let may_move = request.mode != TunnelMode::Probe && !request.has_datagrams();
     let offered =
@@ -218,6 +219,7 @@ async fn forward(
     // The source was admitted only if it is the TLS peer.
     let offer = (may_move && context.paths.context().lanes.sidecars)
         .then(|| context.lane_offers.offer(&request.source, &request.source));
+
     let accepted = Accepted {
         lane: offer.as_ref().map(|offer| offer.token().into()).unwrap_or_default(),
         path: connection.id().to_owned(),
@@ -232,6 +234,7 @@ async fn forward(
         round_trip_us: connection.rtt().as_micros().try_into().unwrap_or(u32::MAX),
         ..accepted
     };
+
     let (reader, responder, sent) = attempt.into_parts();
     let Some(headers) = reply_headers(&header::accepted_reply(accepted)) else { return };
     let writer = match responder.accept(headers) {
@@ -246,6 +249,7 @@ async fn forward(
         // The remote gateway has ended the stream already.
         let _ = io.shutdown().await;
     }
+
     let too_slow = io.too_slow();
     let bytes = record.count_bytes(&context.metrics);
     bytes.to_tunnel.add(sent.len());
@@ -261,6 +265,7 @@ async fn forward(
     if let Some(token) = offered {
         io.dial_when_busy(splice::dial_lane(context, connection, request, token));
     }
+
     let copying = async {
         match parsed.request.has_datagrams() {
             true => {
@@ -272,7 +277,9 @@ async fn forward(
             false => copy_flow(&mut client, &mut io, &share.of_process).await,
         }
     };
-    let (cluster, service) = (request.cluster.clone(), request.service.clone());
+
+    let cluster = request.cluster.clone();
+    let service = request.service.clone();
     let denial = move |view: &View| mesh::transport::withdrawn_import(view, &cluster, &service);
     let withdrawn = until_withdrawn(context.view.clone(), context.export_changes.clone(), denial);
     // The client of a headless service picks another pod itself, once it learns that this one is dead.
@@ -287,6 +294,7 @@ async fn forward(
         () = too_slow.cancelled() => aborted_outcome("the client reads too slowly"),
         () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),
     };
+
     record.closed_by = match outcome.closed_by {
         Side::A => "client",
         Side::B => "server",

@@ -1,5 +1,5 @@
-//! Tells clients in other clusters about pods that are no longer ready, or have left their group. A gateway picks a pod for a connection, and the
-//! requests on it are encrypted, so only the client's sidecar can stop them.
+//! Tells clients in other clusters about pods that are no longer ready, or have left their group. A gateway picks a pod
+//! for a connection, and the requests on it are encrypted, so only the client's sidecar can stop them.
 //!
 //! The destination gateway reports such pods for as long as they have flows, so a report that is lost or overtakes its flow
 //! does no harm. The source gateway passes a report on to the sidecars that have a flow to the pod.
@@ -19,7 +19,7 @@ use crate::tunnel::stream::TunnelIo;
 use crate::tunnel::ticks::next_tick;
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
-/// How often a pod that has left its group is reported. One report could overtake the handshake of a flow.
+/// How many times a pod that has left its group is reported. A single report could overtake the handshake of a flow.
 const REGROUPED_REPORTS: u32 = 4;
 
 /// Counts the flows of pods.
@@ -28,14 +28,14 @@ pub(crate) type PodsInUse = Quota<PodInUse>;
 /// The pods in use that should get no new requests on their flows.
 #[derive(Default)]
 struct Withdrawn {
-    /// They are not ready endpoints of their service.
+    /// The pods that are not ready endpoints of their service.
     unready: Vec<PodInUse>,
-    /// They are ready, but their labels no longer fit the group of a flow.
+    /// The pods that are ready, but whose labels no longer match the group of a flow.
     regrouped: BTreeSet<PodInUse>,
 }
 
 impl Withdrawn {
-    /// `pods` are in order.
+    /// Finds the withdrawn pods among `pods`, which must be sorted.
     fn among(pods: &[PodInUse], view: &View) -> Self {
         let mut withdrawn = Self::default();
         for pods in pods.chunk_by(|a, b| a.service == b.service) {

@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::paths::Paths;
 
-/// How often the states are determined.
+/// How often the states of the other clusters are updated.
 const PERIOD: Duration = Duration::from_secs(1);
 
 /// The state of every cluster of the view. `now_ms` is in Unix milliseconds.
@@ -112,7 +112,8 @@ fn report_outages(outages: &mut Outages, rows: &[ClusterRow], paths: &Paths) {
     };
     let states: Vec<_> = rows.iter().filter_map(state).collect();
 
-    // A relayed path that falls idle counts as usable again, although nothing has shown that.
+    // Keep the relayed paths to dead clusters in demand. An idle relayed path would count as usable again, without any
+    // evidence.
     for (cluster, _) in states.iter().filter(|(_, state)| *state == ClusterState::Dead) {
         paths.demand_relayed(cluster, std::time::Instant::now());
     }

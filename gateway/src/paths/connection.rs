@@ -72,7 +72,7 @@ pub(super) struct PeerReport {
     pub(super) link_rate: u64,
     /// Differs after a restart; zero if it is unknown.
     pub(super) instance: u64,
-    /// See [`mesh::model::MeshInfo::holder_epoch`].
+    /// The holder epoch that the remote gateway presents. See [`mesh::model::MeshInfo::holder_epoch`].
     pub(super) holder_epoch: mesh::model::HolderEpoch,
 }
 
@@ -120,6 +120,7 @@ impl Connection {
             }
             Origin::Dialled | Origin::Relayed(_) => PeerReport::default(),
         };
+
         Self {
             id,
             number: NEXT_NUMBER.fetch_add(1, Ordering::Relaxed),
@@ -193,8 +194,8 @@ impl Connection {
         self.renew_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// For how many milliseconds a new inner connection on it should get requests, 1 at least. `is_site`: this gateway is
-    /// outbound-only.
+    /// Returns for how many milliseconds a new inner connection on this connection should get requests; at least 1.
+    /// `is_site` is true if this gateway is outbound-only.
     pub(crate) fn usable_for_ms(&self, now: Instant, is_site: bool, mode: TunnelMode) -> u64 {
         let inner = NewInnerConnection {
             streams: self.streams(),
@@ -249,7 +250,8 @@ impl Connection {
         self.nearness().is_near(now)
     }
 
-    /// Whether requests may share inner connections on it, however long it is.
+    /// Whether this connection loses so few packets that requests may share inner connections on it, whatever its
+    /// round-trip time.
     pub(crate) fn is_clean(&self) -> bool {
         self.cleanness().is_clean()
     }

@@ -98,7 +98,8 @@ impl PathsContext {
         wire.quic().map_or_else(ConnectionFlows::new, |quic| self.flows_over_quic(quic, peer))
     }
 
-    /// Prepares a new QUIC connection in either direction: gives it windows, and what is known of its path.
+    /// Prepares a new QUIC connection, whether dialled or accepted: sets its flow-control windows, and shares the
+    /// congestion estimates of its path with it.
     pub(crate) fn flows_over_quic(&self, connection: &quinn::Connection, peer: &PeerIdentity) -> ConnectionFlows {
         self.memories.join(connection, peer.id.trust_domain());
 

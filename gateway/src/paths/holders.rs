@@ -59,7 +59,7 @@ impl Holders {
         *newest = holder_epoch.max(*newest);
     }
 
-    /// Whether the name has gone to another instance than the one with this holder epoch.
+    /// Whether a cluster's name has passed from the instance with this holder epoch to a later holder.
     pub(super) fn is_superseded(&self, cluster: &TrustDomain, holder_epoch: HolderEpoch) -> bool {
         !holder_epoch.is_untracked() && holder_epoch < self.state().newest_epoch(cluster)
     }

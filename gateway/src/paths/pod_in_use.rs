@@ -10,7 +10,7 @@ pub(crate) struct PodInUse {
     pub(crate) cluster: ClusterName,
     pub(crate) service: ServiceName,
     pub(crate) name: String,
-    /// The group for which the pod was picked. Only its own cluster's gateway tracks that.
+    /// The group for which the pod was picked. Only a gateway in the pod's own cluster tracks the group.
     pub(crate) group: Option<GroupKey>,
 }
 

@@ -81,7 +81,8 @@ impl Reports {
         });
     }
 
-    /// The clusters that have had no path for a while, live. A path that returns shows here only within a second.
+    /// Subscribes to the clusters that have had no path for a while. A path that returns can take up to a second to
+    /// show here.
     pub(crate) fn lost(&self) -> watch::Receiver<LostClusters> {
         self.lost.subscribe()
     }

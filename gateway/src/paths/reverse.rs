@@ -41,6 +41,7 @@ impl Offer<'_> {
             self.arrivals.put(self.key.clone(), connection);
             std::future::pending().await
         };
+
         let is_passed_over = || {
             let is_passed_over = candidate.is_passed_over();
             if is_passed_over && is_offered.load(Ordering::Relaxed) {
@@ -51,6 +52,7 @@ impl Offer<'_> {
             }
             is_passed_over
         };
+
         tokio::select! {
             biased;
             () = offer => {}
@@ -81,6 +83,7 @@ impl Paths {
             Ok(Err(error)) => return error,
             Err(_) => return "the gateway did not send its name".to_owned(),
         };
+
         let candidate = self.context.holders.arrive(peer.id.trust_domain(), &hello);
         let offer = Offer {
             arrivals: &self.context.arrivals,
@@ -96,6 +99,7 @@ impl Paths {
         };
         let origin = Origin::Reverse(Arc::clone(&offer.dialler));
         let connection = EstablishedConnection { wire: wire.clone(), flows, origin, peer, renewals: None };
+
         let serve = async {
             offer.while_heard(candidate, connection, io).await;
             // A dialler that drains ends its heartbeats before its flows.

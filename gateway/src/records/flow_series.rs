@@ -1,4 +1,4 @@
-//! A counter of flows, by peer and service, that forgets deleted ones.
+//! A counter of flows by peer cluster and service, which removes the series of deleted clusters and services.
 
 use std::hash::Hash;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
-/// Below this many series none is removed, so that the last flows of a deleted service are still scraped.
+/// The number of series at which sweeping begins. Below it no series is removed, so that the last flows of a deleted
+/// service are still scraped.
 const SWEEP_FROM: usize = 1000;
 
-/// A family that knows its label sets. Clones share it.
+/// A family of counters that tracks its label sets, so that it can remove outdated series. Clones share the family.
 #[derive(Debug, Clone)]
 pub(crate) struct FlowSeries<L> {
     family: Family<L, Counter>,
@@ -19,7 +20,7 @@ pub(crate) struct FlowSeries<L> {
 #[derive(Debug)]
 struct Known<L> {
     labels: Vec<L>,
-    /// How many were left by the last sweep.
+    /// The number of series that the last sweep left.
     survivors: usize,
 }
 
@@ -40,7 +41,7 @@ impl<L: Clone + Hash + Eq> FlowSeries<L> {
         self.family.get_or_create_owned(labels)
     }
 
-    /// Removes the series that are not current, once their number has doubled.
+    /// Removes the series for which `is_current` is false, once the number of series has doubled since the last sweep.
     pub(crate) fn sweep(&self, is_current: impl Fn(&L) -> bool) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         if known.labels.len() < SWEEP_FROM.max(2 * known.survivors) {

@@ -115,6 +115,7 @@ pub fn start(parts: GatewayComponents) -> Result<RunningGateway, RunError> {
 pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuotas) -> Result<RunningGateway, RunError> {
     let metrics = Metrics::register(&parts.registry);
     quic::FAST_ARRIVALS.register(&parts.registry);
+
     let min_rtt = SharedMinRtt::default();
     let options = TransportOptions {
         listen: parts.quic,
@@ -128,10 +129,12 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     for _ in 1..parts.tunnel.connections {
         endpoints.push(quic::client_endpoint(parts.quic.ip(), &parts.tunnel, &min_rtt)?);
     }
+
     metrics.socket_refused.set(i64::from(buffers.refused()));
     for (direction, bytes) in [("receive", buffers.receive), ("send", buffers.send)] {
         metrics.socket.get_or_create(&SocketLabels { direction }).set(i64::try_from(bytes).unwrap_or(i64::MAX));
     }
+
     let hbone = parts.hbone.local_addr().map_err(RunError::HboneAddress)?;
     let paths = Paths::new(PathsContext {
         name: parts.name.clone(),
@@ -148,11 +151,13 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         holders: Default::default(),
         memories: Default::default(),
     });
+
     let ended = parts.shutdown.ended();
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
     telemetry::spawn(states);
     telemetry::spawn(super::splice_names::warn_of_unknown(parts.lanes.splice_with.clone(), parts.view.clone()));
     let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, hbone.ip(), &metrics);
+
     // What the connections to one remote gateway carry, so that the shares hold when only one is left.
     let link_streams =
         quotas.streams_per_cluster.min(usize::from(parts.tunnel.connections) * STREAMS_PER_CONNECTION as usize);
@@ -197,6 +202,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         hints: Mutex::default(),
         lane_offers: LaneOffers::default(),
     });
+
     telemetry::spawn(paths.follow(ended.clone()));
     telemetry::spawn(unmeshed_servers.follow(ended));
     telemetry::spawn(Arc::clone(&listeners).follow());
@@ -207,6 +213,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     }
     let reverse = ReverseConnections::default();
     telemetry::spawn(reverse.clone().follow(Arc::clone(&context)));
+
     Ok(RunningGateway { context, endpoint, hbone, listeners, reverse, live })
 }
 
@@ -222,6 +229,7 @@ fn start_unmeshed_engines(
     let recorder = Recorder::new(metrics, move |record| access.record(record));
     let live = Arc::clone(&recorder.live);
     let life = Lifecycle::new(parts.shutdown.draining(), parts.shutdown.ended()).with_shares(parts.shares.clone());
+
     let outbound = Outbound::start(OutboundConfig {
         directory: Arc::new(parts.view.clone()),
         credentials: parts.credentials.clone(),
@@ -231,6 +239,7 @@ fn start_unmeshed_engines(
         namespace: parts.namespace.clone(),
         dialer: dial::Dialer::unmarked(),
     });
+
     let views = parts.view.clone();
     let name = parts.name.clone();
     let of = life.clone();
@@ -241,12 +250,14 @@ fn start_unmeshed_engines(
         unmeshed::servers::EngineContext { identities, limiter, views, recorder, life: of, outbound: engine, name };
     let views = parts.view.clone();
     let name = parts.name.clone();
+
     let drained = life.clone();
     // Draining waits for connections of unmeshed clients, as for flows.
     parts.shutdown.spawn(async move {
         drained.draining.cancelled().await;
         drained.finished().await;
     });
+
     let identifier = Identifier::new(parts.client_pods.clone());
     let metrics = gateway_metrics.clone();
     let listeners =
@@ -323,6 +334,7 @@ impl RunningGateway {
         let probing = Arc::clone(&self.context);
         let clients = Arc::clone(&self.listeners);
         let servers = Arc::clone(&self.context);
+
         admin
             .document(move |query: ExplainClient| {
                 let clients = Arc::clone(&clients);
@@ -370,6 +382,7 @@ pub(super) async fn run(
     let waiting = readiness.block("waiting for a certificate or configuration from the agent");
     let reachability = Readiness::new();
     let unreached = reachability.block("waiting for the clusters that reach the other gateways");
+
     let credential = Credential::load(&config.credential)?;
     let trust_domain = credential.trust_domain.clone();
     let client_config = ClientConfig {
@@ -380,9 +393,11 @@ pub(super) async fn run(
     };
     let client = Client::start(client_config, shutdown.ended(), &registry)?;
     client.report_expiry(&readiness);
+
     let admin_listener = bind(config.admin).await?;
     let _own_listeners = super::own_listeners::protect(config.admin, &[listen_config.hbone, listen_config.quic]);
     let accepts_tcp = listen_config.tunnel.fallback && !listen_config.tunnel.outbound_only;
+
     let running = start(GatewayComponents {
         name: config.name,
         process: rand::random_range(1..=u64::MAX),
@@ -405,6 +420,7 @@ pub(super) async fn run(
         client_pods: client.client_pods(),
         limiter: client.rate_limiter(),
     })?;
+
     let control = Control::start(config.admin, Some(running.live.tap_opener()), &shutdown);
     let admin = running.admin(control.announce_on(Admin::new(registry, readiness).with_reachability(reachability)));
     let reporter = running.report_traffic(&client);
@@ -412,6 +428,7 @@ pub(super) async fn run(
     let own = &running.context.shutdown;
     telemetry::spawn(admin.clone().serve_status_beside(config.admin, own.clone()));
     let serving = telemetry::spawn(admin.serve(admin_listener, own.clone()));
+
     let context = Arc::clone(&running.context);
     telemetry::spawn(async move {
         client.ready().await;
@@ -419,6 +436,7 @@ pub(super) async fn run(
         super::takeover::until_reached(&context, mesh::transport::TAKEOVER_WAIT_MAX).await;
         drop(unreached);
     });
+
     let drained = running.leave_on(&shutdown).await;
     reporter.finish().await;
     if !drained {

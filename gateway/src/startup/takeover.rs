@@ -14,14 +14,15 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::flows::context::Context;
 use crate::flows::source::CALLERS;
 
-/// The pause between two rounds of questions.
+/// The delay between two rounds of asking the other gateways for their callers.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long another gateway may take to answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
-/// After this time the wait is worth a warning. Other clusters dial within three seconds once the way is open.
+/// How long the gateway waits before it logs a warning. Other clusters dial within three seconds once they can reach
+/// it.
 const SLOW: Duration = Duration::from_secs(10);
 
-/// Returns when no cluster is awaited, or after `wait_max`.
+/// Waits until every cluster that reaches another local gateway also reaches this one, for at most `wait_max`.
 pub(crate) async fn until_reached(context: &Context, wait_max: Duration) {
     if context.paths.context().tunnel.outbound_only {
         return;

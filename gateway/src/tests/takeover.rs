@@ -13,7 +13,7 @@ use super::world::*;
 use crate::flows::source::CALLERS;
 use crate::startup::takeover::{awaited, until_reached};
 
-/// `gateway-2` of `west`, which knows of `gateway-1` at this address.
+/// Starts `gateway-2` of `west`, which knows `gateway-1` at the address `other`.
 async fn newcomer(trust: &Trust, other: SocketAddr) -> Gateway {
     let identity = id("spiffe://west.demo/ns/isthmus-system/sa/gateway");
     let other = LocalGateway { name: "gateway-1".into(), hbone_address: other, identity };

@@ -24,7 +24,7 @@ pub(crate) async fn read_hello(io: &mut TunnelIo) -> io::Result<ReverseHello> {
     tunnel::read_frame(io).await.map_err(io::Error::other)
 }
 
-/// The counterpart of [`read_hello`].
+/// Sends the dialler's hello, after the other gateway has asked for it with [`read_hello`].
 pub(crate) async fn send_hello(io: &mut TunnelIo, hello: &ReverseHello) -> io::Result<()> {
     io.read_u8().await?;
     io.write_all(&tunnel::to_frame(hello).map_err(io::Error::other)?).await

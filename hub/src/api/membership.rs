@@ -33,7 +33,8 @@ impl HubService {
         self.change(&caller, action).await
     }
 
-    /// A fenced instance may ask too, because the range belongs to the member.
+    /// Gives a member a range for the global addresses of its pods. A fenced instance may ask too, because the range
+    /// belongs to the member.
     pub(super) async fn assign_pod_range(&self, request: Request<pb::ClaimPodRangeRequest>) -> MembershipResult {
         let caller = self.node.authorize(&request, Permission::WriteResources).await?;
         let cluster = ClusterName::new(request.into_inner().cluster).map_err(invalid)?;

@@ -38,6 +38,7 @@ impl HubService {
             ttl if ttl <= TTL_MAX_SECONDS => ttl,
             _ => return Err(invalid("ttl_seconds must be at most 86400 (24 hours)")),
         };
+
         let (id, secret) = (hex(&random::<8>()?), URL_SAFE_NO_PAD.encode(random::<32>()?));
         let expires_at_ms = now_ms().saturating_add(ttl * 1000);
         let token = NewToken {
@@ -47,6 +48,7 @@ impl HubService {
             trust_domain: trust_domain.clone(),
             expires_at_ms,
         };
+
         let reuses_name = request.reuse_name && self.reserves_names().await?;
         let actor = caller.id.to_string();
         match members::scope(request.scope.as_ref())? {
@@ -56,6 +58,7 @@ impl HubService {
             None if reuses_name => self.node.propose(actor, Action::CreateTokenReusingName(token)).await?,
             None => self.node.propose(actor, Action::CreateToken(token)).await?,
         };
+
         // Only the state knows what a ceiling has made of the scope.
         self.node.barrier().await?;
         let replica = self.node.replica();

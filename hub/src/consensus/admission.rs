@@ -58,7 +58,8 @@ pub(super) fn decide(inquiry: &Inquiry<'_>) -> Admission {
     if silent.is_empty() || is_outside || is_new_hub { Admission::Admitted } else { Admission::WaitFor(silent) }
 }
 
-/// What an operator can do about a node that was refused. A replacement needs a quorum.
+/// Returns the hint for a node that was refused admission. Replacing the node needs a quorum, so without one the hint
+/// is to restore the hub.
 pub(super) fn remedy(id: NodeId, answers: &BTreeMap<NodeId, Probe>) -> String {
     let with_data = || answers.iter().filter(|(_, answer)| answer.status().is_none_or(|it| had_leader(it.last_log_id)));
     let voters = with_data().filter_map(|(_, answer)| answer.status()).max_by_key(|status| status.last_log_id);

@@ -45,8 +45,10 @@ async fn announce(node: &Consensus) -> Result<(), Status> {
     Ok(())
 }
 
-/// The node as its file has it, if the membership differs. Other nodes rely on its own addresses, so these change only while
-/// it is alone. Advertised addresses that the file does not mention were set through the API, and stay.
+/// Returns this node's entry corrected from its configuration file, or `None` if the membership needs no correction.
+///
+/// Other nodes rely on the node's `api` and `join` addresses, so these change only while it is the only node.
+/// Advertised addresses that the file does not mention were set through the API, and are kept.
 fn correction(id: NodeId, file: &BTreeMap<NodeId, HubNode>, members: &BTreeMap<NodeId, HubNode>) -> Option<HubNode> {
     let own = file.get(&id)?;
     let known = members.get(&id)?;

@@ -20,12 +20,14 @@ impl Consensus {
         let (id, began) = (self.id(), Instant::now());
         let mut addresses = self.other_configured_members();
         let mut reported = None;
+
         while !self.peers.participation().admitted {
             let mut answers = self.survey(addresses.clone()).await;
             // What the hub before a restore has seen does not count.
             if let Some(restored) = self.replica.read(State::history_id) {
                 answers.retain(|_, answer| answer.status().and_then(|status| status.history_id) == Some(restored));
             }
+
             let configured = self.settings.members.keys().copied().collect_tree();
             let admission = decide(&Inquiry { id, configured, answers: &answers, waited: began.elapsed() });
             match &admission {
@@ -55,18 +57,21 @@ impl Consensus {
                      new; hint: upgrade them or, if this node is new, omit it from its own `members`"
                 ),
             }
+
             reported = Some(admission);
             for status in answers.values().filter_map(Probe::status) {
                 if status.location.as_deref() == self.settings.location() {
                     addresses.extend(status.members.clone());
                 } else {
-                    // A neighbour's own address is better than its advertised one.
+                    // Addresses that are already known take precedence, because a node in this location is better
+                    // reached at its own address than at its advertised one.
                     addresses = status.advertised.clone().into_iter().chain(addresses).collect_tree();
                 }
             }
             addresses.remove(&id);
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
+
         Ok(())
     }
 

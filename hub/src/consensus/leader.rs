@@ -52,6 +52,8 @@ impl Consensus {
         self.propose_own(Action::ReviveLease { cluster }).await
     }
 
+    /// Answers an agent's claim to its member's name, and commits the changes that follow from it. `None` if this node
+    /// is not the leader of a quorum.
     async fn handle_claim(&self, claim: NameClaim) -> Option<NodeResponse> {
         self.leases.note_reach(self.confirmed_leadership(), &claim.cluster, claim.reach.clone(), &self.replica);
 
@@ -73,9 +75,11 @@ impl Consensus {
                 }
                 ClaimDecision::Held { holder_epoch, new_checkpoint } => {
                     if let Some(action) = new_checkpoint {
-                        // A slow or full disk must cost no lease. The next renewal brings the checkpoint again.
+                        // A slow or full disk must not cost the member its lease. If the checkpoint is not recorded,
+                        // the next renewal brings it again.
                         let _unrecorded = timeout(self.leases.check_interval(), self.propose_own(action)).await;
                     }
+
                     return Some(NodeResponse::claimed(Standing::Serving, holder_epoch));
                 }
             }

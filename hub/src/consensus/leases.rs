@@ -47,7 +47,7 @@ impl Leases {
         self.with_clock(leadership, expired).unwrap_or_default()
     }
 
-    /// Decides on a claim; `None` without a leadership.
+    /// Decides how to answer a claim. `None` if this node is not the confirmed leader.
     pub(super) fn decide_claim(
         &self,
         leadership: Option<Vote>,

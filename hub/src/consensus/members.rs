@@ -96,7 +96,7 @@ impl Consensus {
             Some(known) if known.location != node.location => {
                 refuse("is already a member in another location; hint: remove it first, and use a new id")
             }
-            // The only node can move, because no other has to find it.
+            // The addresses may change if this is the only node, because no other node has to find it.
             Some(known) if (&known.api, &known.join) != (&node.api, &node.join) && self.addresses().len() > 1 => {
                 refuse("is already a member with different addresses; hint: remove it first, and use a new id")
             }

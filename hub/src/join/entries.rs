@@ -37,9 +37,9 @@ pub(super) struct Entry {
 /// What is known about an issuer's keys.
 #[derive(Default)]
 struct Keys {
-    /// The last valid ones. A failed fetch does not remove them.
+    /// The last valid key set. A failed fetch does not remove it.
     set: Option<Arc<KeySet>>,
-    /// Why the last attempt to get them failed.
+    /// Why the last attempt to get the keys failed.
     error: Option<String>,
 }
 
@@ -60,7 +60,8 @@ impl JoinEntries {
         self.0.get(cluster).map(Arc::as_ref)
     }
 
-    /// Keeps the keys current until it is dropped. Each issuer has its own task, so that one that stalls delays no other.
+    /// Keeps the issuers' keys current until the future is dropped. Each issuer has its own task, so that a stalled
+    /// issuer delays no other.
     pub(crate) async fn refresh_keys(self: Arc<Self>, node: Node) {
         let mut system_tls = None;
         let mut tasks = JoinSet::new();
@@ -86,7 +87,7 @@ impl JoinEntries {
         tasks.join_all().await;
     }
 
-    /// The entries as operators see them.
+    /// Describes the entries for `hubctl hub joins`.
     pub(crate) fn describe(&self, state: &State) -> Vec<pb::JoinEntry> {
         let describe = |entry: &Arc<Entry>| pb::JoinEntry {
             cluster: entry.listed.cluster.to_string(),
@@ -115,7 +116,7 @@ impl Entry {
         loop {
             let is_wanted = match node.replica().read(|state| state.name_state(&self.listed.cluster)) {
                 NameState::Free => true,
-                // It may have missed the answer to its join.
+                // The member may have missed the answer to its join, and needs the keys to be known when it retries.
                 NameState::Member => self.keys().is_none(),
                 NameState::Removed => false,
             };

@@ -9,11 +9,11 @@ const SUBJECT: &str = "system:serviceaccount:isthmus-system:agent";
 /// What the hub requires of a token.
 pub(super) struct Expected<'a> {
     pub(super) issuer: &'a str,
-    /// Names the mesh, the cluster and the CA.
+    /// The audience, which names the mesh, the cluster and the CA.
     pub(super) audience: &'a str,
-    /// `None` if they could not be fetched.
+    /// The issuer's keys; `None` if they could not be fetched.
     pub(super) keys: Option<&'a KeySet>,
-    /// Unix seconds.
+    /// The current time, in Unix seconds.
     pub(super) now: u64,
 }
 
@@ -43,7 +43,7 @@ pub(super) enum Rejection {
 }
 
 impl Rejection {
-    /// A stable word, for logs.
+    /// Returns a stable identifier of the reason, for logs.
     pub(super) fn code(&self) -> &'static str {
         match self {
             Self::Malformed(_) => "malformed",
@@ -57,7 +57,7 @@ impl Rejection {
     }
 }
 
-/// The signature comes last, because it costs most.
+/// Verifies a service account token against `expected`. The signature is checked last, because that check costs most.
 pub(super) fn verify(text: &str, expected: &Expected<'_>) -> Result<(), Rejection> {
     let token = Token::parse(text).map_err(Rejection::Malformed)?;
 

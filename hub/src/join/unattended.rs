@@ -30,7 +30,7 @@ impl JoinService {
             return Err(deny("not-listed", format!("the hub does not list {}\nhint: {hint}", claim.cluster)));
         };
 
-        // The proof of possession shows later that the caller has this root's key.
+        // The signer is not verified yet. The proof of possession shows later that the caller has this root's key.
         let signer = request.bundle.as_ref().map_or(&[][..], |bundle| &bundle.signer);
         let keys = entry.keys();
         let expected = Expected {
@@ -52,7 +52,8 @@ impl JoinService {
         caller: &Caller,
         request: JoinRequest,
     ) -> Result<JoinResponse, Status> {
-        // An administrator's file in the wrong place would give a site all rights.
+        // Reject other credentials: an administrator's credential that was copied to a site by mistake would give the
+        // site all rights.
         if !self.node.is_site_credential(caller) {
             return Err(invalid(
                 "this is not a credential for sites\nhint: use one from `hubctl credential create --names`",
@@ -65,7 +66,8 @@ impl JoinService {
         self.admit(caller.id.to_string(), claim, request, None).await
     }
 
-    /// A cluster that could choose its trust domain could take that of a future member.
+    /// Checks that a cluster joins with its listed trust domain, or else with the default one. A cluster that could
+    /// choose its trust domain could take the trust domain of a future member.
     fn check_trust_domain(&self, claim: &Claim, listed: Option<&TrustDomain>) -> Result<(), Status> {
         let allowed = listed.cloned().unwrap_or_else(|| TrustDomain::of_cluster(&claim.cluster, &self.node.inner.mesh));
         if claim.trust_domain == allowed {
@@ -111,5 +113,6 @@ impl JoinService {
     }
 }
 
-/// Stands for the hash of a token's secret. No text is known to have it, so nobody can present the token.
+/// The placeholder for the hash of a token's secret in a join without a token. No text is known to have this hash, so
+/// nobody can present the token.
 const NO_SECRET: [u8; 32] = [0; 32];

@@ -52,15 +52,15 @@ pub(crate) enum NodeRequest {
     Claim(Box<NameClaim>),
 }
 
-/// An agent's renewal of its lease.
+/// An agent's claim to its member's name, with which it renews the lease.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct NameClaim {
     pub(crate) cluster: ClusterName,
     pub(crate) claim: Claim,
-    /// What its gateways reach.
+    /// The members that the instance's gateways reach.
     pub(crate) reach: Reach,
     pub(crate) retired_number: Retired<u64>,
-    /// The checkpoint in its stored state.
+    /// The checkpoint in the instance's stored state.
     pub(crate) checkpoint: Checkpoint,
     pub(crate) retired_process: Retired<AgentProcess>,
 }
@@ -87,7 +87,7 @@ pub(crate) enum NodeResponse {
     DiskFull(String),
     /// The response to `Claim`.
     Claimed { standing: Standing, holder_epoch: u64, retired: Retired<(bool, bool)> },
-    /// The response to a claim whose checkpoint is behind.
+    /// The response to a claim whose checkpoint is older than the one that the hub has recorded.
     Outdated,
 }
 
@@ -124,9 +124,9 @@ pub(crate) struct NodeStatus {
     pub(crate) applied_index: u64,
     pub(crate) revision: u64,
     pub(crate) location: Option<String>,
-    /// The API addresses of voters and learners, from its location.
+    /// The API addresses of voters and learners, as seen from this node's location.
     pub(crate) members: BTreeMap<NodeId, String>,
-    /// The same from any other location.
+    /// The API addresses of voters and learners, as seen from any other location.
     pub(crate) advertised: BTreeMap<NodeId, String>,
     pub(crate) voters: BTreeSet<NodeId>,
 }

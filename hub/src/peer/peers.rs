@@ -150,9 +150,11 @@ impl Peers {
     pub(crate) async fn probe(&self, node: NodeId, address: &str) -> Result<Probe, Status> {
         let envelope = Envelope { level: FeatureLevel::INITIAL, ..self.envelope(node) };
         let message = |request| PeerMessage::Forward(envelope.wrap(&request));
+
         let sent = Instant::now();
         let answer = self.exchange(address, message(NodeRequest::Probe)).await;
         let rtt = sent.elapsed();
+
         let probe = match answer {
             Ok(json) => {
                 let status: NodeStatus =
@@ -172,6 +174,7 @@ impl Peers {
             }
             Err(status) => return Err(status),
         };
+
         self.contacts().record_probe(node, rtt, probe.status().is_some_and(|status| status.disk_full));
         Ok(probe)
     }

@@ -1,7 +1,9 @@
-//! The agents and the gateway of one member, the hub's leader and a caller's gateway together, under random events (ADR 42).
+//! Simulates the agents and the gateway of one member, the hub's leader and a caller's gateway together, under random
+//! events (ADR 42).
 //!
-//! Real: the decisions of all three, the hub's state, and the conversions between their messages. Not real: Raft, which the
-//! other simulations have, and all I/O. `world` checks the guarantee at every step, and `events` has what can happen.
+//! The decisions of all three, the hub's state and the conversions between their messages are the production code.
+//! Raft, which the other simulations cover, and all I/O are left out. `world` checks the guarantee at every step, and
+//! `events` defines what can happen.
 
 mod caller;
 mod events;
@@ -17,12 +19,13 @@ use events::Event;
 use installation::Ground;
 use world::World;
 
-/// After the last fault, a member's only instance publishes and gets flows within this time.
+/// The time after the last fault within which a member's only instance must publish and get flows.
 const RECOVERY: Duration = Duration::from_secs(25);
 
 const SEEDS: u64 = 400;
 
-/// Runs this many worlds, or `ISTHMUS_ROUNDS`, from `ISTHMUS_SEED` on.
+/// Runs `rounds` worlds with consecutive seeds. `ISTHMUS_ROUNDS` overrides the number, and `ISTHMUS_SEED` sets the
+/// first seed.
 fn for_each_seed(rounds: u64, run: impl Fn(&mut World)) {
     let number = |name, default: u64| std::env::var(name).map_or(default, |it| it.parse().unwrap());
     let first = number("ISTHMUS_SEED", 1);

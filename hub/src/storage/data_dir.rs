@@ -47,7 +47,8 @@ impl Volume for DataDir {
 
     fn set_rows_aside(&self) -> io::Result<()> {
         let path = self.0.join(ROWS);
-        // The first copy may be the last of the data, if rebuilding fails. More than two could fill the disk.
+        // Keep the first copy and the latest one. The first may be the only remaining data if rebuilding fails, and
+        // more than two copies could fill the disk.
         let [first, latest] = [1, 2].map(|number| path.with_extension(format!("set-aside-{number}")));
         if !first.exists() {
             return fs::rename(&path, first);

@@ -78,6 +78,7 @@ fn requests(level: FeatureLevel) -> Samples {
         ("Vote", envelope.wrap(&VoteRequest::new(vote(), last))),
         ("InstallSnapshot", envelope.wrap(&SnapshotHeader { vote: vote(), meta: snapshot(level).meta })),
     ];
+
     let forwarded = [
         NodeRequest::Propose { actor: "actor".to_owned(), action: Box::new(action()) },
         NodeRequest::ReadIndex,
@@ -89,6 +90,7 @@ fn requests(level: FeatureLevel) -> Samples {
         NodeRequest::AddLearner { id: 4, node: node() },
     ];
     samples.extend(forwarded.map(|request| ("Forward", envelope.wrap(&request))));
+
     if level >= FeatureLevel::MEMBER_CONTROLS {
         let claim = NodeRequest::Claim(Box::new(crate::peer::NameClaim {
             cluster: "east".parse().unwrap(),
@@ -100,6 +102,7 @@ fn requests(level: FeatureLevel) -> Samples {
         }));
         samples.push(("Forward", envelope.wrap(&claim)));
     }
+
     samples
 }
 

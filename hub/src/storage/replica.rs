@@ -29,11 +29,11 @@ pub(crate) struct Position {
 pub(crate) struct Replica {
     inner: Arc<RwLock<Inner>>,
     position: watch::Sender<Position>,
-    /// Locked while a digest is computed.
+    /// The most recent digest. It is locked while a new digest is computed.
     last_digest: Arc<tokio::sync::Mutex<Option<Digest>>>,
 }
 
-/// SHA-256 over all rows, and the position of that moment.
+/// A SHA-256 hash over all rows, with the log position at which it was computed.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Digest {
     /// The index of the last applied log entry.
@@ -79,7 +79,8 @@ impl Replica {
         f(&inner.state, &inner.history)
     }
 
-    /// The digest of the present state. Computing it takes a copy of all rows, so callers take turns and share the result.
+    /// Returns the digest of the current state. Computing it needs a copy of all rows, so callers take turns and share
+    /// the result.
     pub(crate) async fn digest(&self) -> Result<Digest, tokio::task::JoinError> {
         let mut last = Arc::clone(&self.last_digest).lock_owned().await;
         let (state, applied, _) = self.snapshot();
@@ -89,7 +90,7 @@ impl Replica {
             return Ok(digest);
         }
 
-        // The task keeps the turn if its caller goes away.
+        // The blocking task owns the lock, so that it stays held if the caller is cancelled.
         let compute = move || *last.insert(Digest { index, revision, sha256: digest_of(state.rows().iter()) });
         tokio::task::spawn_blocking(compute).await
     }

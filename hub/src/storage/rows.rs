@@ -67,8 +67,8 @@ impl RowStore {
         Ok(Some((rows, checkpoint)))
     }
 
-    /// Writes what entries changed, and then the checkpoint. If that takes several batches, a crash in between leaves a wrong
-    /// checksum, and so a rebuild.
+    /// Writes the rows that log entries have changed, and then the checkpoint. If that takes several batches, a crash
+    /// in between leaves a wrong checksum, which causes a rebuild.
     pub(super) fn commit(&mut self, entry: EntryRows) -> Result<(), StoreError> {
         let mut batch = WriteBatch::default();
         let mut fingerprint = self.fingerprint;
@@ -76,6 +76,7 @@ impl RowStore {
         for row in entry.rows {
             latest.insert(row.key, row.value);
         }
+
         for (key, value) in latest {
             let stored = stored_key(&key);
             match self.store.get(&stored)? {
@@ -89,6 +90,7 @@ impl RowStore {
             batch.write.push((stored, value));
             self.commit_if_full(&mut batch)?;
         }
+
         let checkpoint = RowsCheckpoint { applied: entry.applied, membership: entry.membership, fingerprint };
         batch.put(CHECKPOINT_KEY, format::encode(entry.level, &checkpoint));
         self.store.commit(batch, Durability::Eventual)?;

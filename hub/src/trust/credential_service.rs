@@ -45,6 +45,7 @@ impl HubCredentials for CredentialService {
         request: Request<pb::CreateCredentialRequest>,
     ) -> Result<Response<pb::CreateCredentialResponse>, Status> {
         let caller = self.node.authorize(&request, Permission::Administer).await?;
+
         let request = request.into_inner();
         let name = CredentialName::new(request.name).map_err(invalid)?;
         let role: OperatorRole = request.role.parse().map_err(|error| invalid(format!("role: {error}")))?;
@@ -52,10 +53,12 @@ impl HubCredentials for CredentialService {
         if ttl.is_zero() || ttl > NODE_TTL {
             return Err(invalid("ttl_seconds: out of range\nhint: use a lifetime between 1s and 365d"));
         }
+
         let id = Operator::Named(name.clone()).id(&self.node.inner.mesh).map_err(invalid)?;
         let roots = self.trust.identity().roots;
         let Certified { chain, key_sha256, expires_at_ms } = certify(&roots, &caller, &request.csr, &id, ttl)?;
         let credential = IssuedCredential { name, role, key_sha256, root: root_hash(&roots.issuer), expires_at_ms };
+
         let roots = roots.hashes();
         let action = match (members::scope(request.ceiling.as_ref())?, request.sites.map(site_limits).transpose()?) {
             (Some(ceiling), Some(limits)) => Action::CreateSiteCredential { credential, roots, ceiling, limits },

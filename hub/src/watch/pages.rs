@@ -9,7 +9,8 @@ use prost::Message;
 
 use crate::wire::{to_key, to_resource};
 
-/// A page ends with the resource that reaches this size. Each watch keeps a buffer as large as its largest page.
+/// The target size of a page: a page ends with the resource that reaches this size. Each watch keeps a buffer as large
+/// as its largest page.
 pub(crate) const PAGE_BYTES: usize = 16 * 1024;
 
 /// The pages of one response: at least one message, with `more` set in all but the last.

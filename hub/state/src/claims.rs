@@ -11,39 +11,41 @@ use crate::state::State;
 /// The leader's two clocks, in milliseconds.
 #[derive(Debug, Clone, Copy)]
 pub struct ClaimTime {
-    /// The clock of [`LeaseClock`]. It decides who is silent.
+    /// The monotonic time of [`LeaseClock`], which decides whether an instance is silent.
     pub monotonic_ms: u64,
-    /// It only numbers holder epochs, so it may jump.
+    /// The wall-clock time. It is used only to number holder epochs, so it may jump.
     pub unix_ms: u64,
 }
 
-/// What follows from a claim.
+/// The leader's decision about a claim.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ClaimDecision {
     /// The claim is ignored, because it comes from a snapshot of an instance.
     Outdated,
-    /// The claimant may get the name. The leader commits this, and decides again.
+    /// The claimant may get the name. The leader commits this action, and then decides again.
     Pending(Action),
     /// The claimant does not have the name.
     Refused {
-        /// Whether it waits or is fenced.
+        /// Whether the claimant waits or is fenced.
         standing: Standing,
-        /// The holder epoch of the holder.
+        /// The holder epoch of the current holder.
         holder_epoch: u64,
-        /// What the leader commits before it answers.
+        /// The action that the leader commits before it answers, if any.
         change: Option<Action>,
     },
     /// The claimant has the name, and its lease is renewed.
     Held {
-        /// Its holder epoch.
+        /// The claimant's holder epoch.
         holder_epoch: u64,
-        /// Records its new checkpoint. The answer does not depend on that.
+        /// The action that records the claimant's new checkpoint, if it has one. The answer does not depend on its
+        /// success.
         new_checkpoint: Option<Action>,
     },
 }
 
 impl LeaseClock {
-    /// Tries a claim on a copy of the member's instances, so that only a change goes through the log.
+    /// Decides how the leader answers a claim. The claim is tried on a copy of the member's instances, so that only a
+    /// claim that changes them goes through the log.
     pub fn decide_claim(
         &mut self,
         state: &State,
@@ -67,7 +69,8 @@ impl LeaseClock {
         let change =
             (after != before).then(|| Action::ClaimName { cluster: cluster.clone(), claim: claim.clone(), sign });
 
-        // Two agents of a copy may report different shortfalls. If each decided again, they would never finish.
+        // A refusal is final, not pending. Two agents of a copy may report different shortfalls, and would never finish
+        // if each claim were decided again after its change.
         if standing != Standing::Serving {
             return ClaimDecision::Refused { standing, holder_epoch: after.holder_epoch, change };
         }

@@ -201,7 +201,7 @@ pub enum Action {
         cluster: ClusterName,
         /// The instance's id.
         instance: String,
-        /// The uptime of the agent.
+        /// Unused. Version 0.5.0 stores the uptime of the agent here.
         retired: Retired<Option<(u64, u64)>>,
         /// What the agent asks for.
         action: Box<Self>,
@@ -214,7 +214,7 @@ pub enum Action {
         instance: String,
         /// Ignored unless it is later than the known one.
         checkpoint: Checkpoint,
-        /// The start of the agent.
+        /// Unused. Version 0.5.0 stores the start of the agent here.
         retired: Retired<(u64, u64)>,
     },
     /// A member knows of more restrictions than the backup from which the hub was restored.
@@ -237,14 +237,14 @@ pub enum Action {
         roots: Vec<String>,
         /// The scope that all of its sites have.
         ceiling: Scope,
-        /// Which sites it admits.
+        /// The limits on the sites that the credential admits.
         limits: SiteLimits,
     },
-    /// Creates a token and redeems it, for a cluster whose right to join the shell has verified.
+    /// Creates a token and redeems it, for a cluster whose right to join the proposing node has verified.
     JoinUnattended {
-        /// The join. The shell has made up its token.
+        /// The join, with a token ID that the proposing node has generated.
         join: Join,
-        /// The scope of a listed cluster. A site gets that of the actor's credential.
+        /// The scope of a listed cluster. A site gets the scope of the actor's credential instead.
         scope: Option<Scope>,
     },
 }

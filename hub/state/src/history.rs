@@ -22,7 +22,7 @@ impl History {
     /// Adds what a command changed.
     pub fn push(&mut self, changes: impl IntoIterator<Item = Change>) {
         for change in changes {
-            // Before the push, which would otherwise double the ring's memory.
+            // Remove the oldest change before the push, which would otherwise double the ring buffer's memory.
             if self.changes.len() >= self.capacity
                 && let Some(oldest) = self.changes.pop_front()
             {

@@ -89,11 +89,11 @@ pub enum HolderSign {
     Unheard,
     /// Its agents are silent, but this member reaches its gateways.
     ReachedBy(ClusterName),
-    /// Its agents call, but store nothing. Only a leader of 0.5.0 says so.
+    /// The holder's agents call the hub, but store nothing. Only a leader of version 0.5.0 reports this.
     Stalled,
 }
 
-/// What decides a claim, besides the instances of its member.
+/// The inputs that decide a claim, other than the member's instances.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Circumstances {
     /// Whether the member's lease has not run out.
@@ -102,7 +102,7 @@ pub struct Circumstances {
     pub sign: HolderSign,
     /// The leader's time, in Unix milliseconds.
     pub now_ms: u64,
-    /// The level whose rules apply.
+    /// The feature level whose rules apply.
     pub level: FeatureLevel,
 }
 
@@ -130,9 +130,11 @@ impl Instances {
     /// Answers a claim, and records what follows from it. ADR 42 has these rules as a table.
     pub fn claim(&mut self, claim: &Claim, circumstances: Circumstances) -> Standing {
         let Circumstances { is_lease_live, sign, now_ms, level } = circumstances;
+
         if claim.holder_epoch > self.holder_epoch {
             self.catch_up(claim, level);
         }
+
         if self.is_held_by(&claim.instance.id) {
             return Standing::Serving;
         }
@@ -148,7 +150,8 @@ impl Instances {
             witness: None,
         };
 
-        // Level 4 fences an earlier holder even if its successor is gone, and so also its restored snapshot.
+        // Feature level 4 fences an earlier holder even if its successor is gone, and therefore also fences a restored
+        // snapshot of that holder.
         let is_superseded = level < FeatureLevel::RECOVERY
             && claim.previous_id == claim.instance.id
             && claim.holder_epoch < self.holder_epoch;
@@ -162,7 +165,7 @@ impl Instances {
             HolderSign::Stalled => return self.list_as_waiting(entry, None),
             HolderSign::Awaited => return Standing::Waiting,
             _ if is_lease_live => return Standing::Waiting,
-            // The report may be older than a crash of the holder, so it is no reason for a lasting fence.
+            // The witness's report may be older than a crash of the holder, so it does not justify a lasting fence.
             HolderSign::ReachedBy(witness) => return self.list_as_waiting(entry, Some(witness)),
             HolderSign::Heard | HolderSign::Unheard => {}
         }
@@ -171,7 +174,8 @@ impl Instances {
         Standing::Serving
     }
 
-    /// Learns from a claim with a later holder epoch what has happened since the backup from which the hub was restored.
+    /// Updates a restored hub from a claim that has a later holder epoch than the hub knows. Such a claim shows what
+    /// has happened since the backup.
     fn catch_up(&mut self, claim: &Claim, level: FeatureLevel) {
         let is_listed_as_holder = self.is_held_by(&claim.instance.id);
         let has_served_since = !claim.was_fenced && claim.previous_id == claim.instance.id;
@@ -181,14 +185,16 @@ impl Instances {
         } else if is_listed_as_holder {
             self.holder_epoch = claim.holder_epoch;
         } else if has_served_since && level >= FeatureLevel::RECOVERY {
-            // It may merely have rebooted. A holder that was replaced is fenced by its own claim.
+            // Do not fence the listed holder, because the claimant may be the same machine after a reboot. A holder
+            // that was really replaced is fenced by its own claim.
             self.succeed(claim.instance.clone(), claim.holder_epoch);
         } else if has_served_since {
             self.hand_over(claim.instance.clone(), claim.holder_epoch);
         }
     }
 
-    /// The fence of the claimant, or of the instance whose stored state it has.
+    /// Returns the entry that fences the claimant, or the instance whose stored state the claimant has. Entries of
+    /// waiting instances do not count.
     fn lasting_fence(&self, claim: &Claim, level: FeatureLevel) -> Option<&FencedInstance> {
         let is_lifted_since_backup = claim.holder_epoch > self.holder_epoch && !claim.was_fenced;
         if is_lifted_since_backup && level >= FeatureLevel::RECOVERY {
@@ -204,7 +210,8 @@ impl Instances {
         Standing::Waiting
     }
 
-    /// Gives the name to an instance without fencing its holder, whose backups can thus replace a successor that is lost.
+    /// Gives the name to an instance without fencing the previous holder, so that a backup of the previous holder can
+    /// replace the successor if that is lost.
     fn succeed(&mut self, successor: Instance, now_ms: u64) {
         self.holder = None;
         self.hand_over(successor, now_ms);

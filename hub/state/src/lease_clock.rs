@@ -38,9 +38,9 @@ pub struct Reach {
 /// The gateways of one instance that answer another member.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reached {
-    /// [`Instances::holder_epoch`], as they present it.
+    /// The [`Instances::holder_epoch`] that the gateways present.
     pub holder_epoch: u64,
-    /// The numbers of their processes.
+    /// Unused. Version 0.5.0 sends the process numbers of the gateways here.
     pub retired: Retired<BTreeSet<u32>>,
 }
 
@@ -111,7 +111,8 @@ impl LeaseClock {
         }
     }
 
-    /// A member that reaches the gateways of the holder, which has this holder epoch.
+    /// Returns a member that still reaches the gateways of the holder of `cluster`, whose holder epoch is
+    /// `holder_epoch`.
     fn witness(&self, cluster: &ClusterName, holder_epoch: u64, now_ms: u64) -> Option<&ClusterName> {
         self.reaches.iter().find_map(|((witness, _), (reach, at_ms))| {
             // The holder epoch is newer than the hub knows if the hub was restored from a backup.

@@ -95,7 +95,7 @@ pub(crate) enum Record {
     Departures(Vec<Departure>),
     /// The limits of a credential that sites share.
     SiteLimits { name: CredentialName, limits: SiteLimits },
-    /// A name that such a credential has given.
+    /// A cluster name that a credential for sites has admitted.
     Site { credential: CredentialName, site: ClusterName },
 }
 

@@ -55,7 +55,7 @@ pub struct MemberDetails {
 }
 
 impl Value {
-    /// A member with details, in the earliest variant that can hold it.
+    /// Builds the value of a member with details, using the oldest variant that can hold it.
     pub(crate) fn member(record: ClusterRecord, details: MemberDetails, pod_range: Option<PodRange>) -> Self {
         match pod_range {
             Some(range) => Self::ClusterWithPodRange(record, Arc::new(details), range),

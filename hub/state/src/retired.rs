@@ -4,6 +4,6 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The place of a field that has lost its meaning, with the encoding of `T`.
+/// A placeholder for a field that is no longer used. It keeps the field's position and the encoding of `T`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Retired<T>(pub T);

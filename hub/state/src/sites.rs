@@ -8,22 +8,22 @@ use serde::{Deserialize, Serialize};
 /// The limits of a site credential, beyond its ceiling. The hub stores this type, so its fields never change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SiteLimits {
-    /// The names that it may give.
+    /// The pattern that the names of sites must match.
     pub names: NamePrefix,
-    /// How many different names it may give.
+    /// How many different site names the credential may admit.
     pub max_joins: u32,
     /// The lists of a site's scope that also get the namespace with the site's name.
     pub own_namespace: OwnNamespace,
 }
 
-/// The lists of a scope that have the entry `{cluster}`.
+/// Which lists of a scope have the entry `{cluster}`, which stands for the namespace with the site's name.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OwnNamespace {
     /// The site may export the services of its namespace.
     pub may_export: bool,
-    /// It may call them.
+    /// The site may call the services of its namespace.
     pub may_import: bool,
-    /// Its callers may have that namespace.
+    /// The site's callers may have the site's namespace in their identity.
     pub may_call_as: bool,
 }
 
@@ -33,7 +33,7 @@ impl SiteLimits {
     /// The entry of a scope that stands for the site's name.
     pub const PLACEHOLDER: &str = "{cluster}";
 
-    /// The widest scope of one site.
+    /// Returns the widest scope of one site: the ceiling, plus the site's own namespace where it is allowed.
     pub fn scope_of(&self, ceiling: &Scope, site: &ClusterName) -> Result<Scope, String> {
         let list =
             |list: &ScopeList, has_own: bool| ScopeList::new(list.entries().chain(has_own.then(|| site.as_str())));
@@ -52,7 +52,7 @@ impl SiteLimits {
 pub struct NamePrefix(String);
 
 impl NamePrefix {
-    /// Whether a name continues the prefix.
+    /// Whether a name starts with the prefix and is longer than it.
     pub fn matches(&self, name: &ClusterName) -> bool {
         name.as_str().strip_prefix(&self.0).is_some_and(|rest| !rest.is_empty())
     }

@@ -41,7 +41,8 @@ pub struct Dependence {
     pub restrictions: BTreeMap<String, Vec<Restriction>>,
     /// The clusters for which the agent's own cluster relays. Agents before 0.6.0 omit it, and ignore relays and caps.
     pub relay_for: Option<Vec<String>>,
-    /// The ingress gateways whose visitors are not known to have another cluster. Only for the agent's own cluster.
+    /// The ingress gateways whose visitors are not known to be served by another cluster. Reported only for the agent's
+    /// own cluster.
     pub ingress: Vec<IngressDependence>,
     /// The cluster's callers and compiled policies, as a [`mesh::request::ClusterAccess`]. Agents before 0.6.0 have none. It
     /// stays JSON, so that a rule of a newer agent cannot make the whole answer unreadable.
@@ -55,8 +56,8 @@ pub struct Dependence {
 pub struct Restriction {
     /// `<namespace>/<name>`.
     pub policy: String,
-    /// Equal for policies that have the same action, provider and rules, and for all ALLOW policies, which
-    /// [`Dependence::access`] tells apart.
+    /// A digest for comparing policies. It is equal for policies that have the same action, provider and rules, and for
+    /// all ALLOW policies, which [`Dependence::access`] tells apart.
     pub digest: String,
     /// Whether every pod of the service is known to have such a policy.
     pub is_on_all_pods: bool,
@@ -82,7 +83,7 @@ pub struct ServiceDependence {
 pub struct IngressDependence {
     /// `<namespace>/<pod>`.
     pub gateway: String,
-    /// Why it would keep passing the check. Without a reason it would fail the check, although no export shows that another
-    /// cluster serves its routes.
+    /// The reason why the gateway would keep passing the check. `None` if it would fail the check, although no export
+    /// shows that another cluster serves its routes.
     pub obstacle: Option<String>,
 }

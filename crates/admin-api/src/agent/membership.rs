@@ -18,9 +18,9 @@ pub struct Membership {
     /// While this instance waits, a member that still reaches the holder's gateways.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub witness: Option<String>,
-    /// Always false since 0.6.0.
+    /// Whether the holder's agents call the hub but store nothing. Always false since 0.6.0.
     pub is_holder_stalled: bool,
-    /// Always false since 0.6.0.
+    /// Whether this agent has yet to show that it belongs to the instance whose ID it has. Always false since 0.6.0.
     pub is_contested: bool,
     /// The fenced or waiting instances that are running.
     pub copies: Vec<String>,

@@ -35,17 +35,17 @@ impl Route for ExplainClient {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClientExplanation {
-    /// Whether the destination leads to no gateway, so that the other fields do not apply.
+    /// Whether connections to the destination bypass the gateways. If so, the other fields do not apply.
     pub bypasses_gateways: bool,
-    /// The SPIFFE ID of the pod that has the address.
+    /// The SPIFFE ID of the pod that has the client's address.
     pub identity: Option<String>,
-    /// The value of `x-isthmus-client-pod`, in which the gateway names that pod to a server.
+    /// The value of the header `x-isthmus-client-pod`, in which the gateway names the client's pod to a server.
     pub claim: Option<String>,
-    /// Why no pod is named.
+    /// Why the gateway could not identify the client's pod.
     pub unidentified: Option<String>,
     /// Why the gateway would deny the connection.
     pub denied: Option<String>,
-    /// Where the connection would go otherwise.
+    /// Where the connection would go if it is not denied.
     pub route: Explanation,
 }
 
@@ -77,7 +77,7 @@ impl Route for AuthorizeUnmeshed {
 pub struct UnidentifiedRow {
     /// The address that the connection came from.
     pub address: String,
-    /// Why no pod was named, such as `node-address`.
+    /// Why the gateway could not identify the pod, such as `node-address`.
     pub reason: String,
     /// The age of the connection.
     pub seconds_ago: u64,

@@ -48,7 +48,8 @@ pub struct Rates {
     pub mtls: u64,
     /// Requests and connections that reached a server without mutual TLS.
     pub plaintext: u64,
-    /// Those among `plaintext` whose client has no sidecar, and was identified by its address.
+    /// The number of plain-text requests and connections whose client has no sidecar and was identified by its address.
+    /// `plaintext` includes them.
     pub claimed: u64,
     /// The share of `mtls` among `mtls` and `plaintext`, from 0 to 1.
     pub mtls_share: Option<f64>,

@@ -18,12 +18,14 @@ impl From<&ClientLookup> for Answer {
     }
 }
 
-/// An invalid answer names no pod, and neither does a reason of a later version.
+/// Decodes the agent's answer. An invalid identity, or a reason that only a later version knows, becomes an unknown
+/// address.
 impl From<Answer> for ClientLookup {
     fn from(answer: Answer) -> Self {
         if !answer.unidentified.is_empty() {
             return Err(Unidentified::from_name(&answer.unidentified).unwrap_or(Unidentified::UnknownAddress));
         }
+
         let identity = answer.identity.parse().map_err(|_| Unidentified::UnknownAddress)?;
         Ok(ClientPod { name: answer.pod, identity, labels: answer.labels })
     }

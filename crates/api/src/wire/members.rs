@@ -60,7 +60,7 @@ impl hub::Cluster {
 }
 
 impl crate::traffic::Reached {
-    /// Adds a gateway that answers. Only the newest holder epoch counts.
+    /// Records that a gateway with this holder epoch answers. Only the newest holder epoch is kept.
     pub fn add(&mut self, holder_epoch: u64) {
         self.tenure = self.tenure.max(holder_epoch);
     }

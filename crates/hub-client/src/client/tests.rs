@@ -81,7 +81,7 @@ async fn the_hint_for_an_unreachable_hub_depends_on_the_cause() {
         (UNREACHABLE_ADDRESS.to_owned(), false, "check that the hub is running and reachable"),
     ] {
         let client = client(&files, &[&address]);
-        // A channel reports its first failure and the later ones in different ways.
+        // Ask twice, because a channel reports its first failure and later failures in different ways.
         for _ in 0..2 {
             let error = client.status_of(&address).await.unwrap_err();
             assert_eq!(error.has_unknown_root(), has_unknown_root, "{error:?}");

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Lineage;
 
-/// A reboot or a rejoin gets the name within this time. A longer wait is reported.
+/// How long an instance normally waits for the name after a reboot or a rejoin, at most. A longer wait is reported.
 const WAIT_EXPECTED: Duration = Duration::from_secs(20);
 
 const FENCED: &str =
@@ -19,22 +19,25 @@ const WAITING: &str = "another instance of this cluster may still be serving; hi
 const OUTDATED: &str = "the hub has seen newer state of this member than this agent has\n\
     hint: if this is a copy from a snapshot, stop it; otherwise, check that the agent can read and store its state";
 
-/// The hub's last decision, in `state/instance.json`. A copy inherits it, but has another ID.
+/// The hub's last decision about this instance, stored in `state/instance.json`. A copy of the installation inherits
+/// the file, but has another instance ID.
 ///
-/// The default replaces a damaged file. It is about no instance, so the agent waits for the hub as after a reboot.
+/// The default value replaces a damaged file. It matches no instance, so the agent waits for the hub as it does after a
+/// reboot.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     instance: String,
     is_fenced: bool,
     #[serde(rename = "held_since_ms")]
     holder_epoch: u64,
-    /// It was fenced with the state of another instance, unlike a replacement that has joined with a token.
+    /// Whether the instance was fenced while it had the stored state of another instance. False for a replacement that
+    /// has joined with a token.
     #[serde(default)]
     is_copy: bool,
 }
 
 impl Verdict {
-    /// Where the agent stores it.
+    /// Returns the path of the file in an agent's data directory.
     pub fn path(data_dir: &Path) -> PathBuf {
         data_dir.join("state/instance.json")
     }
@@ -43,27 +46,28 @@ impl Verdict {
 /// What the hub has said about this instance.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Standing {
-    /// Nothing yet.
+    /// The hub has not answered yet.
     #[default]
     Unknown,
-    /// The hub is below feature level 4, and knows no instances.
+    /// The hub is below feature level 4, and does not track instances.
     Untracked,
-    /// It has the name.
+    /// This instance holds the name.
     Serving,
-    /// It gets the name if the holder has stopped.
+    /// This instance gets the name if the holder has stopped.
     Waiting,
-    /// Only a handover gives it the name.
+    /// This instance gets the name only by a handover.
     Fenced,
 }
 
-/// What the cluster's proxies are told.
+/// Which flows the cluster's proxies may serve, as the agent tells them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fence {
-    /// They serve, and their gateways present this holder epoch.
+    /// The proxies serve all flows, and the gateways present this holder epoch.
     Open(HolderEpoch),
-    /// They accept no flows from other clusters.
+    /// The proxies accept no flows from other clusters.
     Closed,
-    /// They open no flows to other clusters either, because the jobs of a copy would repeat those of its original.
+    /// The proxies neither accept flows from other clusters nor open flows to them, because the jobs of a copy would
+    /// repeat the jobs of its original.
     Isolated,
 }
 
@@ -74,7 +78,7 @@ impl Default for Fence {
 }
 
 impl Fence {
-    /// What the gateways present.
+    /// Returns the holder epoch that the cluster's gateways present to other gateways.
     pub fn holder_epoch(self) -> HolderEpoch {
         match self {
             Self::Open(holder_epoch) => holder_epoch,
@@ -94,7 +98,7 @@ enum CheckpointStatus {
     #[default]
     Unseen,
     Current,
-    /// The hub has seen a later one, so the stored state may come from a snapshot.
+    /// The hub has seen a later checkpoint, so the stored state may come from a snapshot.
     Outdated,
 }
 
@@ -105,7 +109,7 @@ enum Wait {
     Overdue,
 }
 
-/// The time for which a replaced instance still serves, while its callers connect to its successor.
+/// The grace period in which a replaced instance still serves, while its callers connect to its successor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Grace {
     holder_epoch: HolderEpoch,
@@ -115,13 +119,14 @@ struct Grace {
 /// This installation, and what the hub has said about it.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct OwnInstance {
-    /// Its ID and description.
+    /// The ID and description of this instance.
     pub instance: Instance,
-    /// Only ever what was stored, so that a restart is not behind the hub.
+    /// The lineage as it was last stored. It never runs ahead of the store, so that a restarted agent is not behind the
+    /// hub.
     pub lineage: Lineage,
-    /// Whether it has the name.
+    /// Whether this instance holds the name, waits for it or is fenced.
     pub standing: Standing,
-    /// What the leading agent stores.
+    /// The hub's last decision, which the leading agent stores.
     pub verdict: Option<Verdict>,
     /// Why the last renewal of the lease failed.
     pub hub_error: Option<String>,
@@ -132,7 +137,7 @@ pub struct OwnInstance {
 }
 
 impl OwnInstance {
-    /// The instance that an agent finds when it starts.
+    /// Builds the state of a starting agent from its surroundings and from what it has stored.
     pub fn new(surroundings: Instance, lineage: Lineage, verdict: Option<Verdict>) -> Self {
         let instance = lineage.instance(&surroundings);
         let standing = match &verdict {
@@ -141,14 +146,17 @@ impl OwnInstance {
             Some(it) if it.instance == instance.id => Standing::Serving,
             Some(_) => Standing::Waiting,
         };
+
         Self { instance, surroundings, lineage, standing, verdict, ..Self::default() }
     }
 
-    /// What the leading agent stores next. `is_checkpoint_old` tells whether the interval between checkpoints has passed.
+    /// Returns the lineage that the leading agent should store next, or `None` if no change is due. `is_checkpoint_old`
+    /// tells whether the interval between checkpoints has passed.
     pub fn next_lineage(&self, is_checkpoint_old: bool, now_ns: u64) -> Option<Lineage> {
         let Lineage { checkpoint_count, branched_at_ns, .. } = self.lineage;
         match self.checkpoint_status {
-            // Each checkpoint waits until the hub has seen the last, so a copy without a network cannot overtake its original.
+            // A new checkpoint waits until the hub has seen the previous one, so that a copy without a network cannot
+            // overtake its original.
             CheckpointStatus::Unseen => None,
             CheckpointStatus::Outdated => {
                 let branch = now_ns.max(branched_at_ns.unwrap_or(0).saturating_add(1));
@@ -165,7 +173,8 @@ impl OwnInstance {
         }
     }
 
-    /// Adopts a stored lineage, unless the store has gone back beneath a running agent. Returns whether it did.
+    /// Adopts a stored lineage if it is newer than the current one, and returns whether it did. An older lineage is
+    /// ignored, because the store may have been restored while the agent was running.
     pub fn follow(&mut self, stored: Lineage) -> bool {
         let order = |it: Lineage| (it.branched_at_ns, it.checkpoint_count);
         if order(stored) <= order(self.lineage) {
@@ -180,7 +189,7 @@ impl OwnInstance {
         true
     }
 
-    /// What the agent says when it renews the lease.
+    /// Builds the claim that the agent sends when it renews the lease.
     pub fn claim(&self, shortfall: String, is_late: bool) -> InstanceClaim {
         let verdict = self.verdict.clone().unwrap_or_default();
         InstanceClaim {
@@ -200,7 +209,8 @@ impl OwnInstance {
     pub fn handle_answer(&mut self, answer: &RenewLeaseResponse, now: Instant) {
         self.hub_error = answer.is_outdated.then(|| OUTDATED.to_owned());
         if answer.is_outdated {
-            // This may be a replica of the holder that has yet to read the last checkpoint, so its proxies keep serving.
+            // This agent may be a replica of the holder that has not read the last checkpoint yet, so its proxies keep
+            // serving.
             self.checkpoint_status = CheckpointStatus::Outdated;
             return;
         }
@@ -210,7 +220,7 @@ impl OwnInstance {
             hub::Standing::Serving => Standing::Serving,
             hub::Standing::Waiting => Standing::Waiting,
             hub::Standing::Fenced => Standing::Fenced,
-            // An older backup of the hub lifts no fence.
+            // A hub that was restored from an older backup must not lift a fence.
             hub::Standing::Unspecified if self.standing == Standing::Fenced => return,
             hub::Standing::Unspecified => Standing::Untracked,
         };
@@ -219,12 +229,15 @@ impl OwnInstance {
             Wait::Since(since) if now < since + WAIT_EXPECTED => Wait::Since(since),
             _ => Wait::Overdue,
         });
+
         if self.standing == Standing::Serving && standing != Standing::Serving {
             self.grace = Some(Grace { holder_epoch: self.holder_epoch(), until: now + HANDOVER_GRACE });
         }
+
         if matches!(standing, Standing::Serving | Standing::Fenced) {
             self.verdict = Some(self.next_verdict(standing == Standing::Fenced, answer.held_since_ms));
         }
+
         self.standing = standing;
     }
 
@@ -249,7 +262,7 @@ impl OwnInstance {
             && self.checkpoint_status != CheckpointStatus::Outdated
     }
 
-    /// Why it publishes nothing, if that lasts until an operator acts.
+    /// Returns why the agent publishes nothing, if that lasts until an operator acts.
     pub fn why_unpublished(&self) -> Option<&'static str> {
         match self.standing {
             Standing::Fenced => Some(FENCED),
@@ -257,7 +270,8 @@ impl OwnInstance {
         }
     }
 
-    /// What the proxies are told. A waiting instance stays open, because it may be the original after a reboot.
+    /// Returns which flows the proxies may serve now. A waiting instance stays open, because it may be the original
+    /// after a reboot.
     pub fn fence(&self, now: Instant) -> Fence {
         let is_copy = self.verdict.as_ref().is_some_and(|it| it.is_copy);
         match (self.standing, self.grace.filter(|it| now < it.until)) {

@@ -61,7 +61,7 @@ pub(super) async fn join(
     }
 }
 
-/// Sends the request to the hub's API.
+/// Sends a join request to the hub's API, authenticated by a credential for sites.
 pub(super) async fn join_with_credential(
     credential: &OperatorCredential,
     request: JoinRequest,
@@ -73,7 +73,7 @@ pub(super) async fn join_with_credential(
             code: tonic::Code::FailedPrecondition,
             message: "it does not know joins with a credential\nhint: upgrade the hub, or join with a token".to_owned(),
         },
-        // The hub's hint is for operators.
+        // Replace the hub's hint, which is meant for operators of the mesh.
         HubError::Refused { code: code @ tonic::Code::PermissionDenied, message } => {
             let cause = hint::split(&message).message;
             let message = hint::join(cause, "ask the mesh's operator for a credential for sites");

@@ -80,7 +80,7 @@ pub enum JoinError {
     /// The credential that replaces a token cannot be used, or its hub cannot be reached.
     #[error(transparent)]
     Credential(#[from] crate::operator::OperatorClientError),
-    /// The hub's TLS does not accept that credential.
+    /// The hub rejected the credential's certificate in the TLS handshake.
     #[error(
         "the hub does not accept the credential's certificate\nhint: check this clock; if the credential has expired, or the \
          hub's root was rotated, ask for a new one"
@@ -129,7 +129,8 @@ fn default_hint(message: &str) -> &'static str {
     }
 }
 
-/// Adds a hint to a failure to connect. An HTTP proxy's refusal keeps its own, which is closer to the cause.
+/// Adds a default hint to a connection failure. A rejection by an HTTP proxy keeps its own hint, which is closer to the
+/// cause.
 fn with_hint(why: &str) -> String {
     hint::with_default(why, "check the addresses after --hub")
 }

@@ -57,7 +57,7 @@ impl ProvidedCa {
             for name in [layout.certificate, layout.key].iter().chain(layout.chain) {
                 let path = directory.join(name);
                 match std::fs::read(&path) {
-                    // The text around the blocks can be in any encoding.
+                    // Decode lossily, because the text around the PEM blocks can be in any encoding.
                     Ok(bytes) => drop(found.insert((*name).to_owned(), String::from_utf8_lossy(&bytes).into_owned())),
                     Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
                     Err(source) => return Err(FileError { action: "read", path, source }),

@@ -3,14 +3,17 @@
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-/// An estimate holds for a connection whose round trip differs by less than this factor. Otherwise it is of another route.
+/// The factor by which two round-trip times must differ to count as different routes. An estimate applies only to
+/// connections on the same route.
 const SAME_ROUTE_FACTOR: u32 = 2;
-/// A connection that was busy counts as busy for this many round trips. It reports once in each.
+/// The number of round trips for which a connection counts as busy after it has reported so. A busy connection reports
+/// once in each round trip.
 const BUSY_ROUNDS: u32 = 2;
 
 /// The newest estimate of the connections that send to one site; clones share it.
 ///
-/// A connection that begins a transfer starts with that estimate, whether it is higher or lower than its own.
+/// A connection that begins a transfer starts with this estimate, whether it is higher or lower than the connection's
+/// own.
 #[derive(Debug, Clone, Default)]
 pub struct PathMemory(Arc<Mutex<Option<PathEstimate>>>);
 
@@ -24,18 +27,18 @@ pub(super) struct PathEstimate {
     pub(super) capacity: Capacity,
     pub(super) round_trip: Duration,
     pub(super) measured_at: Instant,
-    /// The connection was still using its window.
+    /// Whether the measuring connection was still using its window.
     pub(super) is_busy: bool,
-    /// The seed of that connection.
+    /// The seed of the measuring connection, which identifies it.
     pub(super) author: u64,
 }
 
 /// How much a link carries.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Capacity {
-    /// No transfer has filled it. This window, in bytes, is the next to try.
+    /// No transfer has filled the link yet. `window` is the next window to try, in bytes.
     Unknown { window: u64 },
-    /// A transfer has filled it at this many bytes per second.
+    /// A transfer has filled the link at this many bytes per second.
     Known { rate: f64 },
 }
 
@@ -44,7 +47,7 @@ pub(super) enum Capacity {
 pub(super) struct PathSlot(Arc<OnceLock<PathMemory>>);
 
 impl PathMemory {
-    /// A reference that does not keep the memory.
+    /// Returns a weak reference, which does not keep the memory alive.
     pub fn downgrade(&self) -> WeakPathMemory {
         WeakPathMemory(Arc::downgrade(&self.0))
     }
@@ -55,14 +58,14 @@ impl PathMemory {
 }
 
 impl WeakPathMemory {
-    /// The memory, if a connection still has it.
+    /// Returns the memory, if a connection still uses it.
     pub fn upgrade(&self) -> Option<PathMemory> {
         self.0.upgrade().map(PathMemory)
     }
 }
 
 impl PathSlot {
-    /// Only the first memory counts.
+    /// Links the connection to the memory of its path. Later calls are ignored.
     pub(super) fn set(&self, memory: PathMemory) {
         self.0.get_or_init(|| memory);
     }
@@ -79,7 +82,8 @@ impl PathSlot {
 }
 
 impl PathEstimate {
-    /// What another connection may assume. It leaves half of the link to one that is sending.
+    /// Returns the capacity that another connection may assume: half of the link while the measuring connection is
+    /// still sending. `None` for the measuring connection itself, and for a connection on another route.
     pub(super) fn capacity_for(&self, connection: u64, round_trip: Duration, now: Instant) -> Option<Capacity> {
         let is_same_route = round_trip.max(self.round_trip) < round_trip.min(self.round_trip) * SAME_ROUTE_FACTOR;
         if self.author == connection || !is_same_route {

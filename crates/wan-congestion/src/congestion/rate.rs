@@ -108,7 +108,7 @@ impl Round {
         (now.bytes - self.before.bytes) as f64 / interval.as_secs_f64()
     }
 
-    /// When the first packet that it measures was sent.
+    /// Returns the send time from which this round measures the rate.
     pub(super) fn measures_from(&self) -> Instant {
         self.before.newest_sent
     }

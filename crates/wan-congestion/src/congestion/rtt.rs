@@ -94,7 +94,8 @@ impl RttEstimator {
         self.clamp();
     }
 
-    /// Whether to probe the minimum RTT; true once in a while. A pause of the application has emptied the queue as a probe would.
+    /// Whether it is time to probe the minimum RTT; true once in a while. `paused_at` is the application's last pause,
+    /// which postpones the probe, because a pause empties the queue as a probe would.
     pub(super) fn is_stale(&mut self, now: Instant, paused_at: Instant) -> bool {
         let seen_at = self.min_rtt.map_or(now, |(_, at)| at);
         let stale = now.saturating_duration_since(seen_at.max(self.searched_at).max(paused_at)) >= MIN_RTT_MAX_AGE;

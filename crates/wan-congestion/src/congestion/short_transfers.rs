@@ -10,9 +10,11 @@ use super::phase::Phase;
 use super::train::{Train, Verdict};
 use super::{CRUISE_GAIN, DRAIN_GAIN, PACING_GAIN, SLOWER_FACTOR, UNREPORTED_PACKETS, WanCongestion};
 
-/// The window after a train that has passed, over what its pace delivers in a round trip. The next train is twice as fast.
+/// The window after a train has passed, as a multiple of what the train's pace delivers in a round trip. It makes the
+/// next train twice as fast.
 const PASSED_GAIN: f64 = 2.0 / PACING_GAIN;
-/// A train shows that a known rate is too low only if it lasts this part of the round trip, and is this much faster.
+/// The thresholds at which a train shows that a known rate is too low: it must last the round trip divided by
+/// `CONCLUSIVE_DIVISOR`, and be `CONCLUSIVE_GROWTH` times as fast as that rate.
 const CONCLUSIVE_DIVISOR: u32 = 4;
 const CONCLUSIVE_GROWTH: f64 = 1.2;
 
@@ -33,13 +35,13 @@ impl WanCongestion {
             self.begin_train(now, bytes);
         }
 
-        // Less than one burst needs no estimate.
+        // A transfer smaller than half a burst does not need the path's estimate.
         let least = UNREPORTED_PACKETS * self.packet / 2;
         let was_smaller = has_replaced || before < least;
         if was_smaller && self.train.as_ref().is_some_and(|train| train.bytes() >= least) {
             let window = self.window;
             self.adopt_estimate(now);
-            // Another window has another pace.
+            // The pace follows from the window, so a changed window begins a new train.
             if self.window != window {
                 self.begin_train(now, bytes);
             }
@@ -51,7 +53,8 @@ impl WanCongestion {
         self.train = Some(Train::begin(now, bytes, pace, self.packet));
     }
 
-    /// Applies what the acknowledgements of the current train show. `app_limited`: there is nothing more to send.
+    /// Updates the rate and the window from the acknowledgements of the current train. `app_limited` is true if there
+    /// is nothing more to send.
     pub(super) fn judge_train(&mut self, now: Instant, app_limited: bool) {
         let round_trip = self.rtt.min_rtt();
         let Some(train) = &self.train else { return };
@@ -64,6 +67,7 @@ impl WanCongestion {
         let known = self.rate.get();
         tracing::trace!(?verdict, known, window = self.window, "a packet train");
         let is_startup = matches!(self.phase, Phase::Startup { .. });
+
         match verdict {
             Verdict::Passed { rate, pace, span } => {
                 self.rate.take(rate);
@@ -91,6 +95,7 @@ impl WanCongestion {
             }
             Verdict::Congested { .. } => {}
         }
+
         self.publish_estimate(now);
     }
 
@@ -121,10 +126,11 @@ impl WanCongestion {
                 self.enter_cruise(true);
             }
         }
+
         self.set_window();
     }
 
-    /// The link is not known to be full, so the window doubles again.
+    /// Returns to startup with this window, which then doubles again, because the link is not known to be full.
     fn resume_startup(&mut self, now: Instant, window: u64) {
         self.losses.leave_drained(now);
         self.losses.forget_ceiling();

@@ -89,9 +89,10 @@ pub(super) struct Path {
     pub(super) receive_pause: Duration,
     /// Nothing is processed for so long in each tenth of a second: a process waits for a CPU.
     pub(super) stalls: Duration,
-    /// On a busy machine the sender waits for a CPU at random: for up to this long, and half of the time at worst.
+    /// The longest time for which the sender waits for a CPU on a busy machine. The waits are random, and take half of
+    /// the time at worst.
     pub(super) scheduling_delay: Duration,
-    /// The pacer's timer fires this late. Tokio rounds up to whole milliseconds.
+    /// How late the pacer's timer fires. Tokio rounds up to whole milliseconds.
     pub(super) late_timers: Duration,
 }
 
@@ -488,7 +489,7 @@ impl Simulation {
         }
     }
 
-    /// When the sender next has a CPU.
+    /// Returns the first moment, from `at` on, at which the sender has a CPU.
     fn scheduled(&self, at: Instant) -> Instant {
         let slice = (self.path.scheduling_delay * 2).as_nanos();
         let elapsed = (at - self.start).as_nanos();

@@ -8,53 +8,60 @@ use std::time::{Duration, Instant};
 
 use super::rtt::QUEUE_TOLERANCE;
 
-/// A train ends when it has fallen this far behind half of its pace: a time, and in addition two bursts of the pacer in packets.
+/// How far a train may fall behind half of its pace before it ends: `LAG_TIME`, plus `LAG_PACKETS` for two bursts of
+/// the pacer.
 const LAG_TIME: Duration = Duration::from_millis(4);
 const LAG_PACKETS: f64 = 20.0;
-/// A train makes up for timers that were late by this much at most.
+/// The longest delay of late timers that a train makes up for.
 const CATCH_UP_TIME: Duration = Duration::from_millis(4);
-/// A train is measured only if sending it takes this part of the round trip. Sending it faster would gain less than that.
+/// The shortest train that is measured, as a divisor of the round trip. Sending a shorter train faster would gain less
+/// than that part of the round trip.
 const MEASURED_DIVISOR: u32 = 16;
-/// The acknowledgements of a train that has passed may take this much longer than sending it.
+/// The factor by which the acknowledgements of a train may take longer than sending it, for the train to count as
+/// passed.
 const PASSED_STRETCH: f64 = 1.15;
-/// A train has built a queue if they take longer by this part of the round trip.
+/// The delay that indicates a queue, as a divisor of the round trip. A train has built a queue if its acknowledgements
+/// take that much longer than sending it.
 const QUEUE_DIVISOR: u32 = 8;
-/// Fewer batches of acknowledgements may be late because a process has waited for a CPU.
+/// The minimum number of batches of acknowledgements that can indicate a queue. Fewer batches may be late only because
+/// a process has waited for a CPU.
 const QUEUE_BATCHES: u32 = 8;
-/// A train has overflowed a queue if it loses this share, and at least this many packets.
+/// The losses that indicate an overflowed queue: more than `OVERFLOW_SHARE` of a train, and at least `OVERFLOW_PACKETS`
+/// packets.
 const OVERFLOW_SHARE: f64 = 0.2;
 const OVERFLOW_PACKETS: u64 = 16;
 
 /// What a train has shown. Rates are in bytes per second.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) enum Verdict {
-    /// It has arrived as fast as it was sent, so the link may be faster.
-    /// Late timers can keep its `rate` below the `pace` that its window allowed.
+    /// The train has arrived as fast as it was sent, so the link may be faster. Late timers can keep its `rate` below
+    /// the `pace` that its window allowed.
     Passed { rate: f64, pace: f64, span: Duration },
-    /// It has arrived more slowly, but has hardly waited. The link's rate is between these two.
+    /// The train has arrived more slowly than it was sent, but has hardly waited in a queue. The link's rate is between
+    /// `least` and `most`.
     Slowed { least: f64, most: f64 },
-    /// It has filled a queue, which the link empties at this rate.
+    /// The train has filled a queue, which the link empties at this rate.
     Congested { rate: f64 },
 }
 
 /// One train, from its first packet until its last burst is acknowledged.
 ///
-/// The first and the last burst only mark its ends. The first leaves without pacing, and the acknowledgement of the last can be
-/// delayed.
+/// The first and the last burst only mark the train's ends and are not measured, because the first leaves without
+/// pacing, and the acknowledgement of the last can be delayed.
 #[derive(Debug, Clone)]
 pub(super) struct Train {
     began: Instant,
-    /// When its last burst was sent.
+    /// When the train's last burst was sent.
     last_sent: Instant,
-    /// All its bytes, and those between the first and the last burst.
+    /// The bytes of the whole train. `sent_between` counts only the bytes between the first and the last burst.
     sent: u64,
     sent_between: u64,
     last_burst: u64,
     /// Bytes per second that the pacer should allow.
     pace: f64,
-    /// The bytes by which the train is behind that pace; negative if it is ahead.
+    /// The bytes by which the train is behind `pace`; negative if it is ahead.
     behind: f64,
-    /// The bytes by which it may still fall behind half of that pace, and their maximum.
+    /// The bytes by which the train may still fall behind half of `pace`, up to `credit_max`.
     credit: f64,
     credit_max: f64,
     is_sending: bool,
@@ -66,14 +73,14 @@ pub(super) struct Train {
 /// The acknowledgements of a train so far.
 #[derive(Debug, Clone)]
 struct Arrivals {
-    /// The packet at which the measurement starts, and the newest one.
+    /// The packet at which the measurement starts. It ends at `newest`.
     first: Sample,
     newest: Sample,
-    /// The bytes after the first.
+    /// The bytes that were acknowledged after `first`.
     bytes: u64,
     batches: u32,
     longest_gap: Duration,
-    /// Set when the last burst is acknowledged.
+    /// The round-trip time of the last burst, once that burst is acknowledged.
     last_round_trip: Option<Duration>,
 }
 
@@ -84,7 +91,7 @@ struct Sample {
 }
 
 impl Train {
-    /// A train that the pacer lets leave at `pace` bytes per second, in packets of `packet` bytes.
+    /// Begins a train that the pacer sends at `pace` bytes per second, in packets of `packet` bytes.
     pub(super) fn begin(now: Instant, bytes: u64, pace: f64, packet: u64) -> Self {
         let credit = pace / 2.0 * LAG_TIME.as_secs_f64() + LAG_PACKETS * packet as f64;
         Self {
@@ -103,7 +110,7 @@ impl Train {
         }
     }
 
-    /// Adds bytes, unless the sender has paused before them or the first acknowledgement has arrived.
+    /// Adds sent bytes to the train, unless the sender has paused before them or the first acknowledgement has arrived.
     pub(super) fn handle_sent(&mut self, now: Instant, bytes: u64) {
         let due = now.saturating_duration_since(self.last_sent).as_secs_f64() * self.pace;
         self.credit -= due / 2.0;
@@ -124,12 +131,12 @@ impl Train {
         }
     }
 
-    /// Whether it should be sent faster for a moment.
+    /// Whether the train is behind its pace, and should be sent faster for a moment.
     pub(super) fn is_behind(&self) -> bool {
         self.is_sending && self.behind > 0.0
     }
 
-    /// The bytes so far.
+    /// Returns the bytes that the train has sent so far.
     pub(super) fn bytes(&self) -> u64 {
         self.sent
     }
@@ -137,21 +144,22 @@ impl Train {
     /// Whether the train has ended before it was long enough to show anything on a path with this round trip.
     pub(super) fn is_too_short(&self, round_trip: Duration) -> bool {
         let is_brief = self.last_sent - self.began < (round_trip / MEASURED_DIVISOR).max(QUEUE_TOLERANCE);
-        // A trickle never uses up its credit.
+        // A trickle of small packets never uses up its credit, so it is recognised by its size.
         let is_thin = (self.sent as f64) < self.credit_max;
         !self.is_sending && (is_brief || is_thin)
     }
 
-    /// Whether all acknowledgements that count have arrived.
+    /// Whether the train's last burst has been acknowledged, which ends the measurement.
     pub(super) fn is_complete(&self) -> bool {
         self.arrivals.as_ref().is_some_and(|it| it.last_round_trip.is_some())
     }
 
-    /// Takes the acknowledgement of any packet of the connection.
+    /// Records the acknowledgement of a packet of the connection. Packets that were sent before the train are ignored.
     pub(super) fn handle_ack(&mut self, now: Instant, sent: Instant, bytes: u64) {
         if sent < self.began {
             return;
         }
+
         self.is_sending = false;
         if sent > self.began && sent < self.last_sent {
             self.acked_between += bytes;
@@ -168,7 +176,8 @@ impl Train {
         }
     }
 
-    /// What the acknowledgements show so far. A queue shows before the train is complete.
+    /// Returns what the acknowledgements show so far, if anything. A queue can be detected before the train is
+    /// complete.
     pub(super) fn verdict(&self, round_trip: Duration, packet: u64) -> Option<Verdict> {
         let arrivals = self.arrivals.as_ref().filter(|_| !self.is_too_short(round_trip))?;
         let sent_in = arrivals.newest.sent.saturating_duration_since(arrivals.first.sent);
@@ -176,7 +185,8 @@ impl Train {
         let rate_over = |span: Duration| arrivals.bytes as f64 / span.max(sent_in).max(QUEUE_TOLERANCE).as_secs_f64();
         let queue = round_trip / QUEUE_DIVISOR + QUEUE_TOLERANCE;
 
-        // A link delays a train packet by packet. A process that waits for a CPU delays it all at once.
+        // Leave out the longest gap: a link delays a train packet by packet, but a process that waits for a CPU delays
+        // it all at once.
         let steadily_in = acked_in.saturating_sub(arrivals.longest_gap);
         if steadily_in > sent_in + queue && arrivals.batches >= QUEUE_BATCHES {
             return Some(Verdict::Congested { rate: rate_over(steadily_in) });
@@ -187,7 +197,8 @@ impl Train {
         let has_overflowed =
             lost >= OVERFLOW_PACKETS * packet && lost as f64 > OVERFLOW_SHARE * self.sent_between as f64;
 
-        // If most of it was acknowledged at once, it has no rate. Its end still shows whether it has waited.
+        // If most of the train was acknowledged at once, its rate cannot be measured. The round trip of its last burst
+        // still shows whether it has waited in a queue.
         if sent_in * 2 < self.last_sent - self.began {
             let has_passed = !has_overflowed && last_round_trip <= round_trip + queue;
             return has_passed.then_some(Verdict::Passed { rate: 0.0, pace: self.pace, span: sent_in });

@@ -34,11 +34,13 @@ impl ReverseConnections {
         let draining = context.shutdown.draining();
         views.mark_changed();
         let mut holder_epoch = HolderEpoch::Untracked;
+
         while let Some(Ok(())) = draining.run_until_cancelled(views.changed()).await {
             let view = Arc::clone(&views.borrow_and_update());
             let targets = Target::all(&view, |cluster| needs_reverse_connections(&view, cluster));
+
             let mut diallers = self.diallers();
-            // A connection states the holder epoch only when it begins.
+            // Dial again when the holder epoch changes, because a connection states it only when it begins.
             if std::mem::replace(&mut holder_epoch, view.holder_epoch()) != holder_epoch {
                 diallers.clear();
             }
@@ -58,6 +60,7 @@ impl ReverseConnections {
                 });
             }
         }
+
         self.diallers().clear();
     }
 

@@ -28,7 +28,7 @@ pub(super) struct UnmeshedFlow {
 /// Selects a pod of the ordered candidates, and its engine. For HTTP ports the pod must accept a connection first, so that another one can be
 /// tried; with other protocols an empty connection may count against its peer, so only the engine connects.
 /// After a failure, TCP ports are tried first too: only a denial lets the source gateway take another gateway.
-/// So is a host with several addresses, because no readiness probe removes an address that is dead.
+/// A host with several addresses is also tried first, because no readiness probe removes an address that is dead.
 pub(super) async fn select_pod(
     context: &Context,
     view: &View,

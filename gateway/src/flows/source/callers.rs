@@ -8,10 +8,11 @@ use tokio::io::AsyncWriteExt;
 
 use crate::flows::context::Context;
 
-/// The URL path.
+/// The URL path at which a gateway lists its callers.
 pub(crate) const CALLERS: &str = "/isthmus/callers";
 
-/// Answers only other gateways, because workloads need not know who calls their cluster.
+/// Responds with the clusters that have a connection to this gateway. Only the other gateways of this cluster may ask,
+/// because workloads need not know who calls their cluster.
 pub(super) async fn answer(context: &Context, peer: &PeerIdentity, incoming: Incoming) {
     if context.credentials.svid().is_none_or(|own| *own.id() != peer.id) {
         return incoming.refuse(StatusCode::FORBIDDEN, Vec::new());

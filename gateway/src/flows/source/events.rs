@@ -1,6 +1,6 @@
-//! `GET /isthmus/paths`: the health of the connections to other gateways as a stream, all at the start, then changes.
-//! It also names the pods that are no longer ready, of those to which the client has flows, the gateways that leave,
-//! and the lost clusters.
+//! `GET /isthmus/paths`: a stream of the health of the connections to other gateways, which begins with all connections
+//! and continues with changes. It also reports pods that are no longer ready and to which the client has flows,
+//! gateways that are leaving, and lost clusters.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -81,7 +81,7 @@ fn departure_event(departure: Departure) -> PathEvent {
     PathEvent { departure: Some(departure), usable: true, ..PathEvent::default() }
 }
 
-/// For an older sidecar this is a usable path that it does not know.
+/// Builds the event that reports the lost clusters. An older sidecar reads it as a usable path that it does not know.
 fn lost_event(lost: LostClusters) -> PathEvent {
     PathEvent { lost: Some(lost), usable: true, ..PathEvent::default() }
 }

@@ -166,14 +166,15 @@ impl UnmeshedClientListeners {
             drop(stream);
             return context.outbound.record_denied_call(&call, reason);
         }
-        // The connection may stay open for days.
+        // Release the view now, because the connection may stay open for days.
         drop(view);
 
         let denied = self.until_denied(call.clone());
         context.outbound.unmeshed_stream(Box::new(stream), call, denied).await;
     }
 
-    /// Finds the pod of a new connection, and keeps a failure that affects its access for `hubctl check`.
+    /// Finds the pod of a new connection. A failure is kept for `hubctl check` if access to the service depends on the
+    /// pod.
     async fn identify(&self, key: &Key, address: IpAddr) -> ClientLookup {
         let ListenerContext { identifier, metrics, .. } = &self.context;
         let needs_pod = self.needs_pod(key);
@@ -193,8 +194,8 @@ impl UnmeshedClientListeners {
         self.context.views.borrow().services.get(&key.service).is_some_and(|service| needs_client_pod(service))
     }
 
-    /// Resolves when a new connection of the same pod would be denied. A listener that only moves to another port ends no
-    /// connection.
+    /// Resolves when a new connection of the same pod would be denied. Moving the listener to another port does not end
+    /// open connections.
     fn until_denied(&self, call: UnmeshedCall) -> UntilDenied {
         let UnmeshedCall { service, port, client, .. } = call;
         let denial =

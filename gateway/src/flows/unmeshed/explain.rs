@@ -14,7 +14,8 @@ const CLIENT_HINT: &str =
     "pass source, host and port, as in ?source=10.1.0.7&host=db.shop.svc.clusterset.local&port=5432";
 const SERVER_HINT: &str = "pass pod and port, as in ?pod=shop/db-0&port=5432";
 
-/// The pod that has an address, whether its connection would be forwarded, and where to.
+/// Explains a connection of an unmeshed client: which pod has its address, whether the gateway would forward it, and
+/// where to.
 pub(crate) async fn client(context: &ListenerContext, query: ExplainClient) -> Result<ClientExplanation, Failure> {
     let ExplainClient { source, request } = query;
     let source = source.ok_or_else(|| Failure::new("source is required and must be an IP address", CLIENT_HINT))?;

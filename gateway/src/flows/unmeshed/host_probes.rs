@@ -12,9 +12,9 @@ use futures_util::future::join_all;
 use mesh::model::{Service, View, may_dial_as_pod};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-/// Maximum number of connections for one service, so that a service with many ports hides no other service.
+/// Maximum number of probe connections for one service, so that a service with many ports cannot crowd out the others.
 const PROBES_PER_SERVICE: usize = 16;
-/// Maximum number of connections in all.
+/// Maximum number of probe connections for all services together.
 const PROBES_MAX: usize = 512;
 
 /// Opens a connection to each address and port of the exported hosts, and closes it without sending anything.

@@ -11,11 +11,12 @@ use crate::flows::quota::Quota;
 
 /// How long a connection is held if its access depends on its pod. A new pod can call before the API server lists its address.
 const HOLD_MAX: Duration = Duration::from_secs(5);
-/// The time between two questions about a held connection.
+/// The delay between two lookups for a held connection.
 const RETRY: Duration = Duration::from_millis(100);
-/// How long the agent may be silent before other connections continue without a pod.
+/// How long the agent may be silent before a connection whose access does not depend on its pod continues unidentified.
 const SILENCE_TIMEOUT: Duration = Duration::from_millis(100);
-/// The most connections that are held for one address, and for all together. Further ones get only one answer.
+/// The maximum number of held connections for one address, and for all addresses together. A connection above these
+/// limits gets one lookup and is not held.
 const HELD_PER_ADDRESS: usize = 256;
 const HELD_MAX: usize = 8192;
 
@@ -31,12 +32,14 @@ impl Identifier {
         Self { pods, held_by_address: Quota::new(HELD_PER_ADDRESS), held: Quota::new(HELD_MAX) }
     }
 
-    /// The pod of a connection whose access does not depend on it. The agent cannot hold up such a connection.
+    /// Looks up the pod of a connection whose access does not depend on the pod. The wait is short, so that a silent
+    /// agent cannot hold up the connection.
     pub(crate) async fn if_known(&self, address: IpAddr) -> ClientLookup {
         self.pods.look_up_briefly(address, SILENCE_TIMEOUT).await
     }
 
-    /// The pod of a connection whose access depends on it. It asks until the answer is final, for up to [`HOLD_MAX`].
+    /// Looks up the pod of a connection whose access depends on the pod. Retries until the answer is final, for up to
+    /// [`HOLD_MAX`].
     pub(crate) async fn wait_for(&self, address: IpAddr) -> ClientLookup {
         let deadline = Instant::now() + HOLD_MAX;
         let may_change = |lookup: &ClientLookup| lookup.as_ref().is_err_and(|why| why.is_temporary());
@@ -49,7 +52,7 @@ impl Identifier {
         let Some(_held) = self.held_by_address.try_acquire(&address).zip(self.held.try_acquire(&())) else {
             return lookup;
         };
-        // The last question needs time for its answer too, or the agent would be blamed.
+        // Leave time for the answer to the last lookup, or its timeout would be reported as a failure of the agent.
         while may_change(&lookup) && Instant::now() + 2 * RETRY <= deadline {
             sleep(RETRY).await;
             lookup = self.pods.look_up(address, deadline).await;
@@ -70,7 +73,7 @@ mod tests {
 
     const ADDRESS: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 1, 0, 7));
 
-    /// An agent that gives the reason `why` until it learns the pod after `delay`.
+    /// Builds an identifier whose agent gives the reason `why` until it learns the pod after `delay`.
     fn identifier(why: Unidentified, delay: Duration) -> Identifier {
         let known_at = Instant::now() + delay;
         let identity = "spiffe://east.demo/ns/shop/sa/job".parse().unwrap();

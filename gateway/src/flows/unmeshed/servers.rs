@@ -65,10 +65,10 @@ pub(crate) struct UnmeshedServers {
     engines: Mutex<BTreeMap<Key, Engine>>,
 }
 
-/// What an engine serves.
+/// Identifies an engine by the pod, identity and address that it serves.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
-    /// `<namespace>/<name>`.
+    /// The pod, as `<namespace>/<name>`.
     pod: String,
     /// The identity that the pod is served under.
     identity: SpiffeId,
@@ -79,7 +79,8 @@ struct Engine {
     /// Port of the pod → its address. When one changes, a new engine takes over.
     ports: BTreeMap<u16, SocketAddr>,
     inbound: Inbound,
-    /// Drains the inner connections when the engine is forgotten. Clients would otherwise keep reaching its address.
+    /// Drains the engine's inner connections when the engine is dropped. Clients would otherwise keep reaching its old
+    /// address.
     _draining: DropGuard,
 }
 
@@ -133,7 +134,8 @@ impl UnmeshedServers {
         let credentials = self.context.identities.credentials(&identity).ok_or_else(missing)?;
         tokio::time::timeout(CERTIFICATE_TIMEOUT, credentials.ready()).await.map_err(|_| missing())?;
 
-        // The view is read under the lock, so that no engine starts for an address that `retain_engines` has seen go.
+        // The view is read under the lock, so that no engine starts for an address that `retain_engines` has already
+        // removed.
         let mut engines = self.engines.lock().unwrap_or_else(PoisonError::into_inner);
         let view = self.context.views.borrow().clone();
         let no_endpoint = || (Denial::NoEndpoint, pod.clone());
@@ -169,6 +171,7 @@ impl UnmeshedServers {
         let gateway = view.cluster().map_or_else(|| context.name.clone(), |own| format!("{own}/{}", context.name));
         let port =
             |(number, app): (&u16, &SocketAddr)| AppPort { number: *number, app: Some(*app), protocol: Protocol::Auto };
+
         Inbound::start(InboundConfig {
             directory: Arc::new(PodDirectory {
                 views: context.views.clone(),

@@ -27,7 +27,7 @@ impl ControllerFactory for LossProbing {
     }
 }
 
-/// A copy of the controller that a connection has below its loss probes.
+/// Returns a copy of the congestion controller that a connection's loss-probing controller wraps.
 pub(super) fn inner_controller(connection: &quinn::Connection) -> Option<Box<dyn Controller>> {
     Some(connection.congestion_state().into_any().downcast::<LossProbingController>().ok()?.inner)
 }

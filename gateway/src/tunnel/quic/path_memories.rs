@@ -8,13 +8,14 @@ use wan_congestion::{PathMemory, WeakPathMemory};
 
 use super::loss_probing::inner_controller;
 
-/// The memories by the peer's authenticated trust domain. Its address would not do, because a load balancer can give several
-/// clusters the same one.
+/// The path memory of each peer cluster, by its authenticated trust domain. The peer's address cannot be the key,
+/// because a load balancer can give several clusters the same address.
 #[derive(Debug, Default)]
 pub(crate) struct PathMemories(Mutex<BTreeMap<TrustDomain, WeakPathMemory>>);
 
 impl PathMemories {
-    /// Lets a connection share its estimates with the others to that cluster, whichever end has dialled them.
+    /// Lets a connection share its estimates with the other connections to the cluster `peer`, whichever end has
+    /// dialled them.
     pub(crate) fn join(&self, connection: &quinn::Connection, peer: &TrustDomain) {
         if let Some(controller) = inner_controller(connection) {
             wan_congestion::join_path(controller, self.memory_of(peer));

@@ -25,11 +25,12 @@ use super::min_rtt::SharedMinRtt;
 /// What all sockets of the process have received during fast transfers.
 pub(crate) static FAST_ARRIVALS: LazyLock<FastArrivals> = LazyLock::new(FastArrivals::default);
 
-/// Shows whether the node merges packets before it forwards them. At lower rates they arrive too far apart for that.
+/// Counts the packets and buffers that arrive during fast transfers, to show whether the node merges packets before it
+/// forwards them. At lower rates, packets arrive too far apart to be merged.
 #[derive(Debug, Default)]
 pub(crate) struct FastArrivals {
     packets: Counter,
-    /// The buffers in which the kernel has handed them over.
+    /// The number of buffers in which the kernel has delivered those packets.
     buffers: Counter,
 }
 
@@ -145,7 +146,8 @@ impl ReceiveHalf {
         }
     }
 
-    /// Packets were received. `is_drained`: no more are available.
+    /// Records received packets, and pauses receiving if batching calls for it. `is_drained` is true if no more packets
+    /// are available.
     fn received(&mut self, meta: &[RecvMeta], is_drained: bool) {
         let packets = meta.iter().map(|it| it.len.div_ceil(it.stride.max(1))).sum();
         let bytes = meta.iter().map(|it| it.len).sum();

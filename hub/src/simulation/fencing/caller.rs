@@ -6,7 +6,7 @@ use mesh::model::HolderEpoch;
 use mesh::timers::{HEARTBEAT_INTERVAL, HOLDER_WAIT};
 use mesh::transport::{Greeting, Rivals};
 
-/// A silent connection is closed after this time.
+/// How long a connection may be silent before it is closed.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 
 pub(super) struct Connection {
@@ -28,7 +28,7 @@ impl Caller {
         Self { started_at: now, rivals: Rivals::default(), newest: HolderEpoch::Untracked, connections: Vec::new() }
     }
 
-    /// Notes a heartbeat of a gateway. One that has no connection with its current holder epoch dials again.
+    /// Records a heartbeat of a gateway. A gateway that has no connection with its current holder epoch dials again.
     pub(super) fn hear(&mut self, greeting: Greeting, now: Instant) {
         let Greeting { process, holder_epoch, .. } = greeting;
         let is_current = |it: &Connection| {
@@ -60,7 +60,8 @@ impl Caller {
         }
     }
 
-    /// Lets each waiting connection ask for the flows. Returns the greeting of one that has got them.
+    /// Lets each waiting connection ask for the flows. Returns the greeting of the gateway that has newly got them, if
+    /// any.
     pub(super) fn choose(&mut self, now: Instant) -> Option<Greeting> {
         self.close(|it| now > it.heard_at + IDLE_TIMEOUT);
 

@@ -14,7 +14,7 @@ use super::installation::{Disk, Ground, Installation};
 use super::leader::member;
 use super::world::World;
 
-/// The clocks of a mesh may differ by ten minutes.
+/// The largest error of one clock, in either direction. The clocks of a mesh may differ by ten minutes.
 const CLOCK_ERROR_MAX_MS: u64 = 300_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,7 +28,8 @@ pub(super) enum Event {
     StepHubClock,
     /// `instance.json` is empty when the agents start again.
     DamageVerdict,
-    /// The same for `lineage.json`. Secrets are not damaged in that way.
+    /// `lineage.json` is empty when the agents start again. This happens only on machines, because Secrets are not
+    /// damaged in that way.
     DamageLineage,
     CutFromHub,
     CutFromCaller,
@@ -81,7 +82,7 @@ pub(super) struct Backup {
 }
 
 impl World {
-    /// Lets an event begin. `index` names the installation that it concerns, if any.
+    /// Starts an event that lasts for `duration`. `index` is the installation that the event concerns, if any.
     pub(super) fn meet(&mut self, event: Event, index: usize, duration: Duration) {
         let until = self.now + duration;
         let clock_error_ms = self.dice.number(0..2 * CLOCK_ERROR_MAX_MS) as i64 - CLOCK_ERROR_MAX_MS as i64;
@@ -112,7 +113,8 @@ impl World {
             Event::BackUpHub => self.hub_backup = Some(self.leader.state.clone()),
             Event::RestoreHub => self.restore_hub(until),
             Event::BackUp => {
-                let (surroundings, disk) = (installation.surroundings.clone(), installation.disk.clone());
+                let surroundings = installation.surroundings.clone();
+                let disk = installation.disk.clone();
                 self.backup = Some(Backup { surroundings, disk });
             }
             Event::Restore | Event::Reinstall | Event::StartCopy | Event::StartReplacement => {

@@ -19,14 +19,14 @@ pub(super) enum Ground {
     Kubernetes,
 }
 
-/// What a backup has.
+/// The stored state of an installation, which is also what a backup contains.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Disk {
     pub(super) lineage: Lineage,
     pub(super) verdict: Option<Verdict>,
 }
 
-/// Times are those of the installation's clock.
+/// One agent process. Its times are on the installation's clock.
 pub(super) struct Agent {
     pub(super) own: OwnInstance,
     pub(super) starts_at: Duration,
@@ -37,19 +37,20 @@ pub(super) struct Agent {
     lineage_changed_at: Duration,
 }
 
-/// Times are those of the world, unless they are an agent's.
+/// One machine or cluster that has the member's keys. Its times are on the world's clock, except for the times of its
+/// agents.
 pub(super) struct Installation {
-    /// Tells it from all others, whatever ID it has.
+    /// A random number that distinguishes this installation from all others, whatever instance ID it has.
     pub(super) number: u64,
     pub(super) ground: Ground,
     pub(super) surroundings: Instance,
     pub(super) disk: Disk,
-    /// The first that runs leads.
+    /// The agents. The first one that is running is the leader.
     pub(super) agents: Vec<Agent>,
     pub(super) gateway: Greeting,
     /// What the gateway has last heard from an agent.
     pub(super) fence: Fence,
-    /// It stands still during a pause.
+    /// The installation's own clock, which stands still during a pause.
     pub(super) clock: Duration,
     pub(super) clock_error_ms: i64,
     /// The end of a pause or a reboot.
@@ -60,7 +61,8 @@ pub(super) struct Installation {
 }
 
 impl Installation {
-    /// A cluster that is restored from a snapshot of etcd has the `surroundings` of its original.
+    /// Starts an installation. `surroundings` is set for a cluster that is restored from a snapshot of etcd, which has
+    /// the surroundings of its original.
     pub(super) fn new(ground: Ground, surroundings: Option<Instance>, disk: Disk, dice: &Dice) -> Self {
         let number = dice.number(0..u64::MAX);
         let mut installation = Self {
@@ -78,6 +80,7 @@ impl Installation {
             reaches_caller_from: Duration::ZERO,
             dice: dice.fork(),
         };
+
         installation.restart_agents();
         installation.restart_gateway();
         installation
@@ -104,7 +107,7 @@ impl Installation {
         self.agents.push(self.agent(self.clock + after));
     }
 
-    /// The new process has only its cache until an agent answers.
+    /// Restarts the gateway. The new process has only its cache until an agent answers.
     pub(super) fn restart_gateway(&mut self) {
         self.gateway.process = self.dice.number(0..u64::MAX);
         if self.fence.is_open() {

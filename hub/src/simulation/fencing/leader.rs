@@ -23,16 +23,16 @@ pub(super) fn member() -> ClusterName {
     "site".parse().unwrap()
 }
 
-/// The member that calls it.
+/// The member that calls the simulated member.
 pub(super) fn caller() -> ClusterName {
     "central".parse().unwrap()
 }
 
 pub(super) struct Leader {
     pub(super) state: State,
-    /// What its clock is ahead.
+    /// How far the leader's wall clock is ahead; negative if it is behind.
     pub(super) clock_error_ms: i64,
-    /// When it begins to lead.
+    /// When this node begins to lead.
     pub(super) elected_at: Duration,
     clock: LeaseClock,
     /// The greatest holder epoch before the last restore.
@@ -68,9 +68,11 @@ impl Leader {
                 key_fingerprint: [2; 32],
                 bundle: SignedFact { bytes: vec![3], content },
             };
+
             leader.commit(Action::CreateToken(token), Duration::ZERO);
             leader.commit(Action::Join(join), Duration::ZERO);
         }
+
         leader
     }
 
@@ -87,7 +89,7 @@ impl Leader {
         self.state.apply(&command).outcome.unwrap();
     }
 
-    /// Another node leads from this time on, and has heard from nobody.
+    /// Changes the leader. The new leader starts at `elected_at`, and has heard from nobody.
     pub(super) fn change(&mut self, elected_at: Duration) {
         self.elected_at = elected_at;
         self.clock = LeaseClock::new(millis(LEASE), millis(elected_at));

@@ -11,14 +11,14 @@ use super::world::World;
 use super::{RECOVERY, for_each_seed};
 
 const SEEDS: u64 = 20;
-/// The installations are numbered in the order of their start.
+/// The index of the first installation. Installations are numbered in the order of their start.
 const ORIGINAL: usize = 0;
 const SECOND: usize = 1;
-/// Long enough for a checkpoint, and for any decision of the hub.
+/// A time that is long enough for a checkpoint, and for any decision of the hub.
 const A_WHILE: Duration = Duration::from_secs(70);
 
 impl World {
-    /// Lets short events happen to an installation, with a while after each.
+    /// Applies short events to an installation one after the other, and runs for `A_WHILE` after each.
     fn meet_in_turn(&mut self, index: usize, events: &[Event]) {
         for event in events {
             self.meet(*event, index, Duration::from_secs(3));

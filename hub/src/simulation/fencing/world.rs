@@ -18,17 +18,17 @@ use super::leader::{LEASE, Leader, caller, member};
 use crate::simulation::dice::Dice;
 
 const STEP: Duration = Duration::from_millis(250);
-/// The most that a claim is delayed on its way. Its agent may have stopped by then.
+/// The longest delay of a claim on its way to the hub. Its agent may have stopped by the time it arrives.
 const DELAY_MAX_MS: u64 = 2000;
 
 /// The installation whose write the hub has accepted last.
 struct Writer {
     number: u64,
-    /// When it last had the chance to show that it runs, and used it.
+    /// When the hub last heard from this installation: its first accepted write, or its latest claim as the holder.
     heard_at: Duration,
 }
 
-/// Times are those since `start`.
+/// The whole simulation. Its times are durations since `start`.
 pub(super) struct World {
     pub(super) dice: Dice,
     pub(super) start: Instant,
@@ -42,7 +42,7 @@ pub(super) struct World {
     pub(super) has_had_copies: bool,
     delayed_claims: Vec<(Duration, InstanceClaim)>,
     writer: Option<Writer>,
-    /// For how long each waiting gateway has been connected beside the one that gets the flows.
+    /// How long each waiting gateway has been connected while another gateway got the flows, by process number.
     run_beside: BTreeMap<u64, Duration>,
 }
 
@@ -79,7 +79,7 @@ impl World {
         self.writer = None;
     }
 
-    /// Ends all faults.
+    /// Runs until all faults have ended.
     pub(super) fn heal(&mut self) {
         let faults = self.installations.iter().flat_map(|it| {
             let agents = it.agents.iter().map(|agent| agent.starts_at.saturating_sub(it.clock));
@@ -149,7 +149,8 @@ impl World {
         self.check_flows();
     }
 
-    /// The manual's remedy for a holder epoch that neither the restored hub nor any gateway still has.
+    /// Restarts the caller if it knows a holder epoch that neither the restored hub nor any gateway still has. This is
+    /// the remedy that the manual gives.
     fn restart_caller_if_its_epoch_is_lost(&mut self) {
         let newest = self.caller.newest;
         let is_lost = newest <= HolderEpoch::Since(self.leader.lost_epoch)
@@ -221,7 +222,8 @@ impl World {
         assert!(self.has_had_copies || !is_fenced, "{} has no copy, but is fenced", installation.id());
     }
 
-    /// The hub accepts writes from one installation, and from another only after that has fallen silent, or by a handover.
+    /// Lets an installation try to write, and checks the guarantee: the hub accepts writes from one installation, and
+    /// from another only after the first has fallen silent, or after a handover.
     fn write(&mut self, index: usize) {
         let installation = &self.installations[index];
         // An agent gets the client for its writes with the first answer.
@@ -229,6 +231,7 @@ impl World {
         let is_accepted = self.is_hub_up()
             && self.now >= installation.reaches_hub_from
             && writers.any(|it| self.leader.state.check_publisher(&member(), &it.own.instance.id).is_ok());
+
         if !is_accepted || self.writer.as_ref().is_some_and(|it| it.number == installation.number) {
             return;
         }
@@ -247,6 +250,7 @@ impl World {
                 && self.now > self.hub_is_reached_from + LEASE;
             assert!(!is_witnessed, "{ids}, whose gateway serves");
         }
+
         self.writer = Some(Writer { number: installation.number, heard_at: self.now });
     }
 
@@ -274,7 +278,7 @@ impl World {
         connection.map_or(Duration::ZERO, |it| self.now - since(it.opened_at))
     }
 
-    /// The installation that has the name, if it knows that.
+    /// Returns the installation that holds the name, if it knows that it does.
     fn holder(&self) -> Option<&Installation> {
         let instances = self.leader.instances();
         let number = self.writer.as_ref()?.number;
@@ -282,7 +286,8 @@ impl World {
         (holder.gateway.holder_epoch == HolderEpoch::Since(instances.holder_epoch)).then_some(holder)
     }
 
-    /// No other gateway takes the flows from the holder's, and a known copy does not get them when that pauses.
+    /// Checks the caller's choice of a gateway: no other gateway takes the flows from the holder's gateway, and a known
+    /// copy does not get them when the holder's gateway pauses.
     fn check_choice(&self, winner: Greeting) {
         let is_known_copy = self.run_beside.get(&winner.process).is_some_and(|it| *it > 3 * HEARTBEAT_INTERVAL);
         assert!(!(is_known_copy && winner.holder_epoch == HolderEpoch::Unconfirmed), "a copy gets the flows");
@@ -293,13 +298,14 @@ impl World {
         }
     }
 
-    /// The holder's gateway gets the flows soon after it has dialled.
+    /// Checks that the holder's gateway gets the flows soon after it has dialled, and updates `run_beside`.
     fn check_flows(&mut self) {
         let reached = self.caller.reached(self.start + self.now);
         let is_serving = |it: &Installation| {
             reached.is_some_and(|reached| reached.process == it.gateway.process) && self.reaches_caller(it)
         };
         let has_server = self.installations.iter().any(is_serving);
+
         let waiting = self
             .installations
             .iter()

@@ -63,7 +63,8 @@ impl Ledger {
 pub(super) struct Audiences {
     /// Names that are no members have none, however many of them exports list.
     pub(super) ledgers: BTreeMap<Audience, Ledger>,
-    /// Ledgers and events share these keys, because a grant of an address has as many holders as the service has importers.
+    /// The audiences that hold each grant. Ledgers and events share these keys to save memory, because the grant of an
+    /// address has as many holders as the service has importers.
     holders: BTreeMap<Arc<Grant>, BTreeSet<Audience>>,
     /// The revision that events get.
     pub(super) revision: u64,

@@ -64,7 +64,7 @@ impl Timeline {
         };
         let superseded = Superseded { until: revision, entry, events };
         self.past_bytes += superseded.bytes();
-        // Most keys have changed only once.
+        // Reserve room for one entry, because most keys change only once.
         self.past.entry(Arc::clone(key)).or_insert_with(|| VecDeque::with_capacity(1)).push_back(superseded);
         self.order.push_back((revision, Arc::clone(key)));
     }

@@ -58,6 +58,7 @@ pub(super) fn create(
     if [SHARED_CREDENTIAL, ROOT_HOLDER].contains(&new.name.as_str()) {
         return Err(Refusal::Invalid { why: format!("the name {} is reserved\nhint: choose another name", new.name) });
     }
+
     let is_active = |credential: &Credential| credential.state(command.now_ms, roots) == CredentialState::Active;
     match context.state().credential(&new.name) {
         Some(existing) if existing.issued.key_sha256 == new.key_sha256 => {
@@ -71,6 +72,7 @@ pub(super) fn create(
         Some(_) => {}
         None => make_room(context, is_active)?,
     }
+
     let credential = Credential { issued: new.clone(), created_by: command.actor.clone(), revoked: false };
     context.put_record(Record::Credential(credential));
     sites::forget(context, &new.name);
@@ -78,6 +80,7 @@ pub(super) fn create(
         Some(scope) => context.put_record(Record::Ceiling { name: new.name.clone(), scope: scope.clone() }),
         None => context.delete_record(RecordKey::Ceiling(new.name.clone())),
     }
+
     let ceiling = ceiling.map(|scope| format!(", ceiling: {scope}")).unwrap_or_default();
     Ok(CommandEffect::Changed(format!("create credential {} with role {}{ceiling}", new.name, new.role.as_str())))
 }

@@ -85,7 +85,8 @@ pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
     }
 }
 
-/// Lists the members that left before the hub kept their order, by the time at which they had joined.
+/// Builds the list of departures from the members that left before the hub recorded departures. They are ordered by the
+/// time at which they had joined.
 pub(super) fn list_earlier_departures(context: &mut ApplyContext<'_>) {
     let mut former = Vec::from_iter(context.state().records.values().filter_map(|record| match record {
         Record::FormerMember { cluster, record, .. } => Some((cluster, record)),
@@ -104,7 +105,7 @@ pub(super) fn list_earlier_departures(context: &mut ApplyContext<'_>) {
     note_departures(context, departures);
 }
 
-/// Adds to the list of departures, and forgets the members for which it has no room.
+/// Appends to the list of departures, and forgets the oldest former members if the list is full.
 fn note_departures(context: &mut ApplyContext<'_>, new: Vec<Departure>) {
     if context.state().feature_level() < FeatureLevel::RECOVERY {
         return;

@@ -11,7 +11,8 @@ use crate::refusal::Refusal;
 use crate::retired::Retired;
 use crate::state::State;
 
-/// The most instances of a member whose checkpoints are kept. A snapshot of an earlier one needs a handover.
+/// The maximum number of instances per member whose checkpoints are kept. A snapshot of an earlier instance needs a
+/// handover.
 const CHECKPOINTS_MAX: usize = 16;
 
 pub(super) fn claim(
@@ -27,10 +28,12 @@ pub(super) fn claim(
     if context.state().instances(cluster) == before {
         return Ok(CommandEffect::Replayed(context.revision() - 1));
     }
+
     if standing == Standing::Serving {
         // A second claimant must not find the lease ended too.
         leases::revive(context, cluster, now_ms)?;
     }
+
     let result = match standing {
         Standing::Serving => "has the name",
         Standing::Waiting => "waits for the name",
@@ -109,7 +112,7 @@ impl State {
             .unwrap_or_default()
     }
 
-    /// What a claim of a member's name meets.
+    /// Collects the inputs that decide a claim to a member's name.
     pub(crate) fn circumstances(&self, cluster: &ClusterName, sign: HolderSign, now_ms: u64) -> Circumstances {
         Circumstances { is_lease_live: self.is_live(cluster), sign, now_ms, level: self.feature_level() }
     }
@@ -121,7 +124,8 @@ impl State {
         }
     }
 
-    /// Whether an instance may publish the facts of a member. A lease that has run out gives no other instance that right.
+    /// Checks that an instance may publish the facts of a member. An expired lease does not give that right to an
+    /// instance other than the holder.
     pub fn check_publisher(&self, cluster: &ClusterName, id: &str) -> Result<(), Refusal> {
         let holder = self.details(cluster).and_then(|details| details.instances.holder.as_ref());
         if holder.is_some_and(|it| it.id != id) && self.feature_level() >= FeatureLevel::RECOVERY {

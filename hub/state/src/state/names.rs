@@ -10,11 +10,11 @@ use crate::state::State;
 /// What the hub knows about a name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NameState {
-    /// No member has or had it.
+    /// No member has or had the name.
     Free,
-    /// A member has it.
+    /// A member has the name.
     Member,
-    /// Its member has left or was removed, or is leaving.
+    /// The member with this name has left, was removed, or is leaving.
     Removed,
 }
 

@@ -146,9 +146,11 @@ impl State {
         }
     }
 
-    /// Rejects a join that would give a cluster more rights than it says that it had, unless the hub lists it as a member.
+    /// Rejects a join that would give a cluster more rights than `last`, the scope that it reports from its earlier
+    /// membership. The check does not apply to a cluster that the hub lists as a member.
     ///
-    /// The cluster's word only ever rejects its own join. The operator decides about the scope, with a new token.
+    /// The reported scope can only cause the cluster's own join to be rejected. The operator decides about the scope,
+    /// with a new token.
     pub fn check_last_scope(
         &self,
         cluster: &ClusterName,
@@ -173,7 +175,8 @@ impl State {
         })
     }
 
-    /// The scopes that are narrower than this backup's, given those that agents have in effect. A name that it lacks has none.
+    /// Returns the scopes that are narrower than in this backup, given the scopes that agents have in effect. A name
+    /// that the backup lacks counts as unrestricted in it.
     pub fn scopes_narrowed_by(&self, in_effect: &[(ClusterName, ScopeRecord)]) -> BTreeMap<ClusterName, Scope> {
         let mut narrowed = BTreeMap::new();
         for (cluster, record) in in_effect {
@@ -193,7 +196,7 @@ impl State {
         narrowed
     }
 
-    /// Whether a name is that of a member or a former member without a restriction.
+    /// Whether a name belongs to a member or a former member that has no restriction.
     fn has_all_rights(&self, cluster: &ClusterName) -> bool {
         let is_former = self.records.contains_key(&RecordKey::FormerMember(cluster.clone()));
         (self.cluster(cluster).is_some() || is_former) && !self.is_restricted(cluster)

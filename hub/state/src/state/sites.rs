@@ -10,7 +10,8 @@ use crate::refusal::Refusal;
 use crate::sites::SiteLimits;
 use crate::state::State;
 
-/// Forgets the limits and the count of a credential whose name is used again, or is forgotten itself.
+/// Deletes the site limits and the admitted names of a credential. Called when the credential's name is reused, or when
+/// the credential is forgotten.
 pub(super) fn forget(context: &mut ApplyContext<'_>, credential: &CredentialName) {
     for site in Vec::from_iter(context.state().sites_of(credential).cloned()) {
         context.delete_record(RecordKey::Site(credential.clone(), site));
@@ -18,8 +19,8 @@ pub(super) fn forget(context: &mut ApplyContext<'_>, credential: &CredentialName
     context.delete_record(RecordKey::SiteLimits(credential.clone()));
 }
 
-/// Counts the name of a site credential's new token. A site has at most one unused token, so that none is left to bring it
-/// back after its removal.
+/// Counts the site of a new token against the limit of the site credential that created it. Earlier unused tokens of
+/// the site are deleted, so that none is left to bring the site back after its removal.
 pub(super) fn count(context: &mut ApplyContext<'_>, credential: &CredentialName, new: &NewToken) {
     if context.state().site_limits(credential).is_none() {
         return;
@@ -31,7 +32,7 @@ pub(super) fn count(context: &mut ApplyContext<'_>, credential: &CredentialName,
     context.put_record(Record::Site { credential: credential.clone(), site: new.cluster.clone() });
 }
 
-/// Ends the joins that a revoked credential has prepared.
+/// Deletes the unused tokens of a revoked credential's sites that have not joined.
 pub(super) fn delete_tokens(context: &mut ApplyContext<'_>, credential: &CredentialName) {
     let state = context.state();
     let sites = state.sites_of(credential).filter(|site| state.cluster(site).is_none());
@@ -58,7 +59,8 @@ impl State {
         }
     }
 
-    /// The names that a site credential has given, in order. Those of removed sites and of unused tokens count too.
+    /// Returns the names that a site credential has admitted, in order. They include the names of removed sites and of
+    /// unused tokens.
     pub fn sites_of<'a>(&'a self, credential: &'a CredentialName) -> impl Iterator<Item = &'a ClusterName> {
         // No valid name sorts before this one.
         let first = ClusterName::new("0").map(|least| RecordKey::Site(credential.clone(), least));

@@ -15,9 +15,9 @@ use crate::state::State;
 /// What an unattended join would do.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum UnattendedJoin {
-    /// It adds a member, with this scope if there is one.
+    /// The join adds a member, with this scope if there is one.
     New(Option<Scope>),
-    /// It changes nothing: the cluster is a member with this CA, and has missed the answer.
+    /// The join changes nothing: the cluster is already a member with this CA, and has missed the answer.
     Repeated,
 }
 
@@ -44,8 +44,8 @@ pub(super) fn apply(
 }
 
 impl State {
-    /// Decides about a join without a token. A node asks before it proposes one, so that a cluster that retries for ever
-    /// causes no writes.
+    /// Returns what a join without a token would do, or why it is rejected. A node calls this before it proposes the
+    /// join, so that a cluster that retries for ever causes no writes.
     pub fn judge_unattended_join(
         &self,
         actor: &str,

@@ -24,13 +24,13 @@ pub(in super::super) enum Application {
 pub(super) struct Responses {
     /// When the next response begins, if none is under way.
     pub(super) due: Option<Instant>,
-    /// When the current one began.
+    /// When the current response began.
     began: Option<Instant>,
     /// Packets that wait to be sent, or to be sent again.
     pub(super) unsent: u64,
     /// Packets that have not arrived.
     missing: u64,
-    /// How long each has taken from its request, in round trips.
+    /// How long each response has taken from its request, in round trips.
     pub(super) round_trips: Vec<f64>,
 }
 
@@ -130,7 +130,7 @@ impl Flow {
         self.credit >= PACKET as f64
     }
 
-    /// A packet has arrived. Returns when the next response begins, if it was the last packet of one.
+    /// Records the arrival of a packet. If it completes a response, returns when the next response begins.
     pub(super) fn arrive(&mut self, now: Instant, round_trip: Duration) -> Option<Instant> {
         let Application::Responses { pause_ms, .. } = self.application else { return None };
         let responses = &mut self.responses;

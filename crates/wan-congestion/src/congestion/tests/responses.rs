@@ -3,10 +3,10 @@
 use super::*;
 
 const MEGABYTE: u64 = 1_000_000;
-/// The responses of a new connection that may still be slow.
+/// The number of responses at the start of a connection that may still be slow.
 const WARM_UP: usize = 3;
 
-/// Runs responses of one size for about 40 of them.
+/// Simulates about 40 responses of one size. Returns how many round trips each took, and the flow's tally.
 fn repeat(path: &Path, bytes: u64, pause_ms: u64) -> (Vec<f64>, Tally) {
     let end = (least_round_trips(path, bytes) * path.round_trip.as_millis() as f64) as u64 * 40 + pause_ms * 40;
     let mut simulation = alone(path.clone(), Application::Responses { bytes, pause_ms }, end);
@@ -24,7 +24,7 @@ fn repeat(path: &Path, bytes: u64, pause_ms: u64) -> (Vec<f64>, Tally) {
     (taken, tally)
 }
 
-/// The time of a response that is sent at the rate of the link.
+/// Returns how many round trips a response takes if it is sent at the rate of the link.
 fn least_round_trips(path: &Path, bytes: u64) -> f64 {
     1.0 + bytes as f64 * 8.0 / path.rate / path.round_trip.as_secs_f64()
 }
@@ -163,7 +163,7 @@ fn a_small_packet_in_flight_does_not_keep_a_connection_cold() {
     let at = |milliseconds| began + Duration::from_millis(milliseconds);
     let mut cold = cold_on_a_warm_path(at);
 
-    // An acknowledgement is such a packet, and is never acknowledged itself.
+    // The small packet stands for an acknowledgement, which is never acknowledged itself.
     cold.handle_sent(at(1_000), 40);
     cold.handle_sent(at(1_500), 14_000);
     assert_eq!(cold.window(), MEGABYTE);

@@ -7,7 +7,7 @@ use hub_state::{
 
 use super::support::*;
 
-/// Unlike `apply`, it does not validate the whole state each time.
+/// Applies an action that must succeed. Unlike `apply`, it does not validate the whole state each time.
 fn commit(state: &mut State, action: Action) {
     revision(state.apply(&hub_state::Command { actor: "spiffe://test".to_owned(), now_ms: 1000, action }));
 }
@@ -18,7 +18,8 @@ fn stored_bytes(state: &State) -> usize {
     state.rows().into_iter().map(|(key, value)| key.len() + value.len()).sum()
 }
 
-/// Runs two rounds. The first fills every limit, and the second must add nothing but longer numbers.
+/// Checks that the stored state stays bounded over two rounds. The first round fills every limit, and the second must
+/// add nothing but longer numbers.
 fn assert_bounded(what: &str, bytes_max: usize, round: impl Fn(&mut State, usize)) {
     let mut state = latest();
     let [first, second] = [0, 1].map(|number| {

@@ -55,7 +55,7 @@ fn a_log_entry_of_0_5_0_about_a_stalled_holder_applies_as_it_did() {
 
 #[test]
 fn only_a_current_report_of_an_unrestricted_member_speaks_for_the_holder() {
-    // Each report has an agent and the holder epoch that it reaches. The holder's holder epoch is 10.
+    // Each report is an agent's number and the holder epoch that its gateways reach. The holder's epoch is 10.
     let sign = |state: &State, witness, reports: &[(u64, Option<u64>)], now_ms| {
         let mut clock = LeaseClock::new(100, 0);
         for &(agent, holder_epoch) in reports {
@@ -66,6 +66,7 @@ fn only_a_current_report_of_an_unrestricted_member_speaks_for_the_holder() {
         }
         clock.handle_claim(&cluster("east"), &claim("green"), &held_by_blue(), now_ms)
     };
+
     let mut state = latest();
     let reached = (1, Some(10));
     assert_eq!(sign(&state, "west2", &[reached, (2, None)], 200), ReachedBy(cluster("west2")));
@@ -74,6 +75,7 @@ fn only_a_current_report_of_an_unrestricted_member_speaks_for_the_holder() {
     assert_eq!(sign(&state, "west2", &[(1, Some(9))], 200), Unheard, "an earlier holder");
     assert_eq!(sign(&state, "east", &[reached], 200), Unheard, "the member itself");
     assert_eq!(sign(&state, "west2", &[], 99), Awaited, "a new leader");
+
     revision(apply(
         &mut state,
         Action::SetScope { cluster: cluster("west2"), scope: scope(["a", "*", "*", "*"]), replaces_set_at_ms: 0 },
@@ -144,16 +146,20 @@ fn only_the_holder_writes_before_and_after_a_handover() {
             },
         )
     }
+
     let mut state = latest();
     for id in ["blue", "green"] {
         revision(apply(&mut state, Action::ClaimName { cluster: cluster("east"), claim: claim(id), sign: Heard }));
     }
+
     revision(write_as(&mut state, "blue"));
     assert_eq!(refusal(write_as(&mut state, "green")), "fenced");
+
     let hand_over = |id: &str| Action::HandOver { cluster: cluster("east"), instance: id.to_owned() };
     assert_eq!(refusal(apply(&mut state, hand_over("typo"))), "invalid");
     revision(apply(&mut state, hand_over("green")));
     revision(write_as(&mut state, "green"));
+
     revision(apply(&mut state, Action::ExpireLease { cluster: cluster("east"), epoch: 1 }));
     assert_eq!(refusal(write_as(&mut state, "blue")), "fenced");
     assert_eq!(refusal(write_as(&mut state, "unknown")), "fenced");

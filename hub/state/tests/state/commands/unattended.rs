@@ -20,7 +20,7 @@ fn site(token_id: &str, name: &str) -> Action {
     Action::JoinUnattended { join: join(token_id, name), scope: None }
 }
 
-/// Checks the reason, and that not one row has changed.
+/// Checks that an action is rejected with the reason `why`, and that no row has changed.
 #[track_caller]
 fn assert_refused(state: &mut State, action: Action, why: &str) {
     let before = state.rows();

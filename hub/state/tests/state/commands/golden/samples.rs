@@ -14,15 +14,18 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
     }
     actions.extend(initial_actions());
     actions.extend(departure("east"));
+
     if level >= FeatureLevel::VERSIONED {
         actions.extend(versioned_actions());
     }
+
     if level >= FeatureLevel::CREDENTIALS {
         actions.push(raise_for_credentials());
         actions.extend(OperatorRole::ALL.map(|role| create_credential(role.as_str(), role, 1)));
         actions.extend(["read-only", "operator"].map(revoke_credential));
         actions.push(Action::RecordRootRotation { root: "second".to_owned() });
     }
+
     if level >= FeatureLevel::MEMBER_CONTROLS {
         actions
             .push(Action::RaiseFeatureLevel { level: FeatureLevel::MEMBER_CONTROLS, history_id: HistoryId([7; 16]) });
@@ -32,6 +35,7 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
         actions.push(Action::EndDrill { cluster: cluster("east") });
         actions.extend(member_actions());
     }
+
     if level >= FeatureLevel::RECOVERY {
         actions.push(Action::RaiseFeatureLevel { level: FeatureLevel::RECOVERY, history_id: HistoryId([7; 16]) });
         let rebooted = hub_state::Claim { previous_id: "green".to_owned(), holder_epoch: 5000, ..claim("green") };
@@ -45,6 +49,7 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
         actions.push(site_credential("stores", 3, 500));
         actions.push(Action::JoinUnattended { join: join("f", "listed"), scope: Some(scope(["a", "", "", "*"])) });
     }
+
     actions
 }
 
