@@ -211,9 +211,10 @@ async fn arrival(client: &Client, options: &JoinCluster, is_new: bool) -> Result
     // A failed first join never leaves a CA without a membership, so such a CA was restored by the operator.
     let has_restored_ca = is_new && secrets.contains(agent_secrets::CA) && !secrets.contains(agent_secrets::MEMBERSHIP);
     Ok(match options.from_backup.is_some() || has_restored_ca {
-        true if !options.allow_unaccepted => Arrival::Restored,
-        _ if is_new => Arrival::First,
-        _ => Arrival::Repeated,
+        true if options.allow_unaccepted => Arrival::RestoredWithGaps,
+        true => Arrival::Restored,
+        false if is_new => Arrival::First,
+        false => Arrival::Repeated,
     })
 }
 

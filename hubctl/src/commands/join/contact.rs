@@ -21,7 +21,7 @@ use crate::kubernetes::client::{connect_without_login, explain};
 use crate::kubernetes::pod_admin;
 use crate::output::note;
 pub(super) use judge::Arrival;
-use judge::{Gap, Observed, Peer};
+use judge::{Gap, Observed, Peer, Verdict};
 
 /// How long a new agent may take to hear from the hub.
 const HUB_TIMEOUT: Duration = Duration::from_secs(30);
@@ -46,18 +46,11 @@ impl Joined<'_> {
     /// calls with a member.
     pub(super) async fn check(&self) -> Result<()> {
         let start = Instant::now();
-        let (lost, pending) = loop {
+        let Verdict { lost, pending } = loop {
             let Some(imports) = self.imports().await? else { return Ok(()) };
-            let observed = self.observe(imports).await?;
-            let mut gaps = observed.gaps();
-            if self.arrival == Arrival::Restored {
-                gaps.extend(observed.missing_revocations());
-            }
-
-            let (lost, pending): (Vec<_>, Vec<_>) =
-                gaps.into_iter().partition(|gap| gap.is_loss && self.arrival == Arrival::Restored);
-            if lost.is_empty() || start.elapsed() >= APPLY_TIMEOUT {
-                break (lost, pending);
+            let verdict = self.observe(imports).await?.verdict(self.arrival);
+            if verdict.lost.is_empty() || start.elapsed() >= APPLY_TIMEOUT {
+                break verdict;
             }
             sleep(POLL_INTERVAL).await;
         };

@@ -13,6 +13,8 @@ pub(in crate::commands::join) enum Arrival {
     First,
     /// The cluster has the CA of an earlier installation, and should work as that installation did.
     Restored,
+    /// The cluster has the CA of an earlier installation, and the operator has passed `--allow-unaccepted`.
+    RestoredWithGaps,
     /// The cluster was already installed.
     Repeated,
 }
@@ -50,8 +52,28 @@ pub(super) struct Gap {
     pub(super) is_loss: bool,
 }
 
+/// The gaps of a cluster that has joined, divided by their effect on the command.
+#[derive(Debug)]
+pub(super) struct Verdict {
+    /// The gaps that make the command fail.
+    pub(super) lost: Vec<Gap>,
+    /// The gaps that only cause a warning.
+    pub(super) pending: Vec<Gap>,
+}
+
 impl Observed<'_> {
-    pub(super) fn gaps(&self) -> Vec<Gap> {
+    /// Decides which gaps are errors and which are warnings.
+    pub(super) fn verdict(&self, arrival: Arrival) -> Verdict {
+        let mut gaps = self.gaps();
+        if matches!(arrival, Arrival::Restored | Arrival::RestoredWithGaps) {
+            gaps.extend(self.missing_revocations());
+        }
+
+        let (lost, pending) = gaps.into_iter().partition(|gap| gap.is_loss && arrival == Arrival::Restored);
+        Verdict { lost, pending }
+    }
+
+    fn gaps(&self) -> Vec<Gap> {
         let rejecting = self.peers.iter().filter(|peer| peer.imports.unaccepted().any(|it| it == self.cluster));
         let of_peers = rejecting.map(|Peer { cluster, context, imports, .. }| Gap {
             what: format!("{cluster} has not accepted {}", self.cluster),
@@ -63,7 +85,7 @@ impl Observed<'_> {
 
     /// Returns the revocations that other members have and this cluster lacks, for example because its backup is older.
     /// They never count as losses, because members may differ on purpose.
-    pub(super) fn missing_revocations(&self) -> Vec<Gap> {
+    fn missing_revocations(&self) -> Vec<Gap> {
         let mut missing = BTreeMap::new();
         for peer in &self.peers {
             let subjects = peer.revoked.difference(&self.revoked).filter(|subject| *subject != self.cluster);

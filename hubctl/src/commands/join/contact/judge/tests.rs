@@ -110,6 +110,9 @@ fn a_revocation_that_only_another_member_has_is_named() {
     observed.peers[0].revoked = ["north", "south", "west"].map(str::to_owned).into();
     observed.revoked = ["south".to_owned()].into();
 
-    let named = Vec::from_iter(observed.missing_revocations().into_iter().map(|gap| gap.what));
-    assert_eq!(named, ["east has revoked north, but the restored west has not"]);
+    let warnings = |arrival| Vec::from_iter(observed.verdict(arrival).pending.into_iter().map(|gap| gap.what));
+    for arrival in [Arrival::Restored, Arrival::RestoredWithGaps] {
+        assert_eq!(warnings(arrival), ["east has revoked north, but the restored west has not"], "{arrival:?}");
+    }
+    assert_eq!(warnings(Arrival::First), [""; 0]);
 }
