@@ -2,7 +2,8 @@
 //!
 //! **Guarantee:** no export is accepted with a serial below the one that was last accepted under its name. An exporter
 //! can sign a *floor*: a serial below which it has no export. A withdrawn export below the floor takes no space. Of the
-//! other withdrawn exports, the importer keeps at most [`WITHDRAWN_MAX`] serials.
+//! other withdrawn exports, the importer keeps at most [`WITHDRAWN_MAX`] serials, and the guarantee ends for those that
+//! it forgets.
 
 use std::cmp::Reverse;
 use std::sync::Arc;

@@ -258,7 +258,7 @@ pub struct InstanceClaim {
     pub previous_id: ::prost::alloc::string::String,
     #[prost(bool, tag = "3")]
     pub was_fenced: bool,
-    /// The tenure in that answer.
+    /// The holder epoch in that answer.
     #[prost(uint64, tag = "4")]
     pub held_since_ms: u64,
     /// As in FencedInstance.
@@ -276,7 +276,7 @@ pub struct InstanceClaim {
     /// A random number, which tells the reports of the agents of one instance apart.
     #[prost(fixed64, tag = "8")]
     pub agent: u64,
-    /// How often the instance has marked its stored state, and when it last did. A snapshot of it falls behind.
+    /// How many checkpoints the instance has stored, and when it stored the last. A snapshot of it falls behind.
     #[prost(uint64, tag = "9")]
     pub mark_count: u64,
     #[prost(fixed64, tag = "10")]
@@ -309,10 +309,10 @@ pub struct RenewLeaseResponse {
     /// The lease was renewed unless the instance is waiting or fenced.
     #[prost(enumeration = "Standing", tag = "5")]
     pub standing: i32,
-    /// The tenure: when the name last changed hands, in Unix milliseconds.
+    /// The holder epoch: when the name last changed hands, in Unix milliseconds.
     #[prost(uint64, tag = "6")]
     pub held_since_ms: u64,
-    /// The claim was ignored, because the instance has shown a later mark.
+    /// The claim was ignored, because the instance has shown a later checkpoint.
     #[prost(bool, tag = "7")]
     pub is_outdated: bool,
     /// Only 0.5.0 sends and reads these two fields.

@@ -25,7 +25,7 @@ pub struct Reach {
     #[prost(uint64, tag = "4")]
     pub passed_over_tenure: u64,
 }
-/// The instance of a cluster with the newest tenure.
+/// The instance of a cluster with the newest holder epoch.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Reached {
     #[prost(uint64, tag = "1")]

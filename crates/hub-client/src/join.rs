@@ -290,7 +290,7 @@ fn validate_response(
         return wrong("its mesh ID does not match the hub's certificate");
     }
     if !response.hub_roots.iter().any(|root| known_roots.iter().any(|known| root.as_slice() == known.as_ref())) {
-        return wrong("its roots do not include the root whose hash was given with the token");
+        return wrong("its roots do not include the root that identified it");
     }
     if response.hub_addresses.is_empty() || !response.hub_addresses.iter().all(|a| crate::init::is_host_port(a)) {
         return wrong("it contains no usable API addresses");

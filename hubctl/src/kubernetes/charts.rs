@@ -168,11 +168,11 @@ struct OtherNodeValues {
     /// Raft ID of the node.
     #[schemars(range(min = 1))]
     id: u64,
-    /// Its addresses within its own location.
+    /// Addresses of the node within its own location.
     own: AddressValues,
-    /// Its addresses for everybody else, if they differ.
+    /// Addresses of the node for everybody else, if they differ.
     advertised: Option<AddressValues>,
-    /// Its cluster or machine. The place where the hub was installed has no name.
+    /// Cluster or machine of the node. The place where the hub was installed has no name.
     location: Option<String>,
 }
 

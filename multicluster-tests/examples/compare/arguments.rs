@@ -87,7 +87,7 @@ pub(crate) enum Part {
     Pair,
     /// Two clusters with 80 ms between them: gateways, beside Envoy's SNI passthrough.
     Wan,
-    /// The same two, 2 to 240 ms apart: responses and uploads of all sizes, beside Envoy over CUBIC and over BBR.
+    /// Two clusters, 2 to 240 ms apart: responses and uploads of all sizes, beside Envoy over CUBIC and over BBR.
     Distance,
     /// The same two without delay or limit, beside quinn alone too.
     Fast,

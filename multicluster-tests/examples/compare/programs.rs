@@ -21,7 +21,7 @@ pub(crate) fn build_for(arguments: &Arguments) -> PathBuf {
     if arguments.parts == [Part::Unmeshed] && !arguments.published {
         return build_only(&["isthmus-gateway", "isthmus-agent"], "release");
     }
-    // The counts do not depend on the speed of the other programs.
+    // These parts measure only the proxies, so the other programs need no optimisation.
     if matches!(arguments.parts[..], [Part::Instructions | Part::Incidents | Part::Distance]) && !arguments.published {
         return build_only(&PROXIES, "release");
     }
