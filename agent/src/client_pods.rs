@@ -3,6 +3,7 @@
 //! Answers come from the cluster's objects and not from a snapshot, so a slow compilation cannot make them out of date.
 
 use std::sync::Arc;
+use std::time::UNIX_EPOCH;
 
 use api::client_pods::client_pods_server::{ClientPods, ClientPodsServer};
 use api::client_pods::{Answer, LookUpRequest, LookUpResponse};
@@ -50,11 +51,13 @@ fn answer(content: &Content, peer: &SpiffeId, addresses: &[String]) -> Result<Ve
         return Err(Status::invalid_argument(format!("a request may have at most {ADDRESSES_PER_LOOKUP} addresses")));
     }
 
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs().cast_signed();
     let look_up = |address: &String| {
         if content.are_pods_stale {
             return Err(Unidentified::StalePods);
         }
-        client_pod(&content.local, peer.trust_domain(), address.parse().map_err(|_| Unidentified::UnknownAddress)?)
+        let address = address.parse().map_err(|_| Unidentified::UnknownAddress)?;
+        client_pod(&content.local, peer.trust_domain(), address, now)
     };
     Ok(addresses.iter().map(look_up).collect())
 }

@@ -25,6 +25,8 @@ pub struct PodAddresses {
     of_nodes: OrdMap<IpAddr, usize>,
     /// The number of pods on each node that report no address yet. Such a pod may already have an address.
     starting: OrdMap<String, usize>,
+    /// The number of those pods that have no sidecar, by the Unix second of their creation.
+    starting_unmeshed: OrdMap<i64, usize>,
 }
 
 /// A pod that reports an address. A pod that is being removed may still report an address that a new pod has, so the
@@ -91,6 +93,11 @@ impl PodAddresses {
         self.starting.contains_key(node)
     }
 
+    /// Returns when the newest unmeshed pod that reports no address yet was created, in Unix seconds.
+    pub(crate) fn newest_starting_unmeshed_pod(&self) -> Option<i64> {
+        self.starting_unmeshed.get_max().map(|(created_at, _)| *created_at)
+    }
+
     /// The addresses whose pods differ between two indexes.
     pub fn changed_since(&self, before: &Self) -> BTreeSet<IpAddr> {
         changed_shared_keys(&before.claims, &self.claims).into_iter().copied().collect_tree()
@@ -137,6 +144,9 @@ impl PodAddresses {
             pod.addresses.iter().for_each(|address| add_to_count(&mut self.of_nodes, *address, change));
         } else if let Some(node) = pod.node.as_ref().filter(|_| pod.addresses.is_empty()) {
             add_to_count(&mut self.starting, node.clone(), change);
+            if !pod.meshed {
+                add_to_count(&mut self.starting_unmeshed, pod.created_at, change);
+            }
         }
     }
 

@@ -11,9 +11,13 @@ use mesh::model::{ClientLookup, ClientPod, SYSTEM_NAMESPACE, SpiffeId, TrustDoma
 use super::local::LocalCluster;
 use crate::inventory::Pod;
 
-/// Returns the unmeshed pod that has an address, or the reason why no pod can be identified.
-pub fn client_pod(local: &LocalCluster, trust_domain: &TrustDomain, address: IpAddr) -> ClientLookup {
-    let (key, pod) = owner(local, address)?;
+/// How long after its creation a pod without an address counts as starting, in seconds. This leaves time to pull an
+/// image. An older pod is probably stuck, and must not make every unknown client wait longer.
+const START_SECONDS_MAX: i64 = 300;
+
+/// Returns the unmeshed pod that has an address, or the reason why no pod can be identified. `now` is in Unix seconds.
+pub fn client_pod(local: &LocalCluster, trust_domain: &TrustDomain, address: IpAddr, now: i64) -> ClientLookup {
+    let (key, pod) = owner(local, address, now)?;
     let (namespace, name) = key.split_once('/').ok_or(Unidentified::UnknownAddress)?;
 
     if pod.meshed {
@@ -32,14 +36,18 @@ pub fn client_pod(local: &LocalCluster, trust_domain: &TrustDomain, address: IpA
 }
 
 /// Returns the pod that has an address, with its key. Fails if another pod or a node may have the address.
-fn owner(local: &LocalCluster, address: IpAddr) -> Result<(&str, &Pod), Unidentified> {
+fn owner(local: &LocalCluster, address: IpAddr, now: i64) -> Result<(&str, &Pod), Unidentified> {
     let addresses = &local.pod_addresses;
     if addresses.is_of_node(address) {
         return Err(Unidentified::NodeAddress);
     }
 
     let mut reporting = addresses.pods_at(address).filter_map(|key| Some((key, local.pods.get(key)?)));
-    let (key, newest) = reporting.next().ok_or(Unidentified::UnknownAddress)?;
+    let Some((key, newest)) = reporting.next() else {
+        let is_recent = |created_at: i64| now.saturating_sub(created_at) <= START_SECONDS_MAX;
+        let may_be_listed_soon = addresses.newest_starting_unmeshed_pod().is_some_and(is_recent);
+        return Err(if may_be_listed_soon { Unidentified::StartingPods } else { Unidentified::UnknownAddress });
+    };
 
     // A terminating pod may continue to report an address that a newer pod has received.
     if !reporting.all(|(_, older)| older.is_terminating && !newest.is_terminating) {
@@ -81,9 +89,13 @@ mod tests {
     }
 
     fn look_up(descriptions: &[&str]) -> ClientLookup {
+        look_up_at(descriptions, 10)
+    }
+
+    fn look_up_at(descriptions: &[&str], now: i64) -> ClientLookup {
         let pods = pods(descriptions);
         let local = LocalCluster { pod_addresses: PodAddresses::of(&pods), pods, ..LocalCluster::default() };
-        client_pod(&local, &TrustDomain::new("east.demo").unwrap(), ADDRESS)
+        client_pod(&local, &TrustDomain::new("east.demo").unwrap(), ADDRESS, now)
     }
 
     #[test]
@@ -96,7 +108,7 @@ mod tests {
     fn no_pod_is_named_while_another_may_have_the_address() {
         let cases: [(&[&str], _); 12] = [
             (&[], Err(Unidentified::UnknownAddress)),
-            (&["shop/a starting"], Err(Unidentified::UnknownAddress)),
+            (&["shop/a starting"], Err(Unidentified::StartingPods)),
             (&["shop/a", "evil/b starting"], Ok("a")),
             (&["shop/a", "evil/b"], Err(Unidentified::SharedAddress)),
             (&["shop/a terminating"], Ok("a")),
@@ -110,6 +122,21 @@ mod tests {
         ];
         for (pods, expected) in cases {
             assert_eq!(look_up(pods).map(|pod| pod.name), expected.map(str::to_owned), "{pods:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_recent_unmeshed_pod_can_explain_an_unknown_address() {
+        // The first pod is created at second 1, and the second at second 2.
+        let cases: [(&[&str], _, _); 5] = [
+            (&["shop/a starting"], 1 + START_SECONDS_MAX, Unidentified::StartingPods),
+            (&["shop/a starting"], 2 + START_SECONDS_MAX, Unidentified::UnknownAddress),
+            (&["shop/a starting", "shop/b starting"], 2 + START_SECONDS_MAX, Unidentified::StartingPods),
+            (&["shop/a starting meshed"], 1, Unidentified::UnknownAddress),
+            (&["shop/a starting host"], 1, Unidentified::UnknownAddress),
+        ];
+        for (pods, now, expected) in cases {
+            assert_eq!(look_up_at(pods, now), Err(expected), "{pods:?} at {now}");
         }
     }
 

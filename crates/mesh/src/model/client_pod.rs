@@ -21,8 +21,10 @@ pub struct ClientPod {
 /// Why no pod could be identified from a client's address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unidentified {
-    /// No pod has the address. A pod can connect before the API server lists its address.
+    /// No pod has the address.
     UnknownAddress,
+    /// No pod reports the address, but a new pod has yet to report its own. A pod can connect before it does.
+    StartingPods,
     /// The address belongs to a node.
     NodeAddress,
     /// Several pods report the address.
@@ -42,8 +44,9 @@ pub enum Unidentified {
 
 impl Unidentified {
     /// Every reason.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::UnknownAddress,
+        Self::StartingPods,
         Self::NodeAddress,
         Self::SharedAddress,
         Self::TerminatingPod,
@@ -57,6 +60,7 @@ impl Unidentified {
     pub fn as_str(self) -> &'static str {
         match self {
             Self::UnknownAddress => "unknown-address",
+            Self::StartingPods => "starting-pods",
             Self::NodeAddress => "node-address",
             Self::SharedAddress => "shared-address",
             Self::TerminatingPod => "terminating-pod",
@@ -82,6 +86,7 @@ impl fmt::Display for Unidentified {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::UnknownAddress => "no pod has the client's address",
+            Self::StartingPods => "no pod has the client's address, but new pods have yet to report theirs",
             Self::NodeAddress => "the client's address is a node's",
             Self::SharedAddress => "several pods report the client's address",
             Self::TerminatingPod => "the client's address is a terminating pod's, and a new pod may have got it",

@@ -4,13 +4,16 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use discovery::ClientPods;
-use mesh::model::ClientLookup;
+use mesh::model::{ClientLookup, Unidentified};
 use tokio::time::{Instant, sleep};
 
 use crate::flows::quota::Quota;
 
 /// How long a connection is held if its access depends on its pod. A new pod can call before the API server lists its address.
 const HOLD_MAX: Duration = Duration::from_secs(5);
+/// How long the hold can be extended to while the agent knows of new pods without an address. A busy kubelet reports
+/// addresses late.
+const EXTENDED_HOLD_MAX: Duration = Duration::from_secs(30);
 /// The delay between two lookups for a held connection.
 const RETRY: Duration = Duration::from_millis(100);
 /// How long the agent may be silent before a connection whose access does not depend on its pod continues unidentified.
@@ -39,9 +42,10 @@ impl Identifier {
     }
 
     /// Looks up the pod of a connection whose access depends on the pod. Retries until the answer is final, for up to
-    /// [`HOLD_MAX`].
+    /// [`HOLD_MAX`]. That time begins again with each answer that pods are starting, up to [`EXTENDED_HOLD_MAX`] in all.
     pub(crate) async fn wait_for(&self, address: IpAddr) -> ClientLookup {
-        let deadline = Instant::now() + HOLD_MAX;
+        let start = Instant::now();
+        let mut deadline = start + HOLD_MAX;
         let may_change = |lookup: &ClientLookup| lookup.as_ref().is_err_and(|why| why.is_temporary());
 
         let mut lookup = self.pods.look_up(address, deadline).await;
@@ -52,8 +56,16 @@ impl Identifier {
         let Some(_held) = self.held_by_address.try_acquire(&address).zip(self.held.try_acquire(&())) else {
             return lookup;
         };
-        // Leave time for the answer to the last lookup, or its timeout would be reported as a failure of the agent.
-        while may_change(&lookup) && Instant::now() + 2 * RETRY <= deadline {
+
+        while may_change(&lookup) {
+            if lookup == Err(Unidentified::StartingPods) {
+                deadline = (Instant::now() + HOLD_MAX).min(start + EXTENDED_HOLD_MAX);
+            }
+            // Leave time for the answer to the last lookup, or its timeout would be reported as a failure of the agent.
+            if Instant::now() + 2 * RETRY > deadline {
+                break;
+            }
+
             sleep(RETRY).await;
             lookup = self.pods.look_up(address, deadline).await;
         }
@@ -66,7 +78,7 @@ mod tests {
     use std::future::ready;
     use std::sync::Arc;
 
-    use mesh::model::{ClientPod, Labels, Unidentified};
+    use mesh::model::{ClientPod, Labels};
     use tokio::task::JoinSet;
 
     use super::*;
@@ -92,6 +104,8 @@ mod tests {
             (Unidentified::UnknownAddress, second, Ok(()), second),
             (Unidentified::NoAgent, second, Ok(()), second),
             (Unidentified::UnknownAddress, never, Err(Unidentified::UnknownAddress), HOLD_MAX - RETRY),
+            (Unidentified::StartingPods, 11 * second, Ok(()), 11 * second),
+            (Unidentified::StartingPods, never, Err(Unidentified::StartingPods), EXTENDED_HOLD_MAX - RETRY),
             (Unidentified::NodeAddress, second, Err(Unidentified::NodeAddress), Duration::ZERO),
         ] {
             let identifier = identifier(why, delay);

@@ -110,6 +110,10 @@ fn describe_failure(UnidentifiedRow { address, reason, seconds_ago }: &Unidentif
             "gateways must see the pod's own address; turn off masquerading of calls to Services (kube-proxy's \
              masqueradeAll), and do not call from a pod with hostNetwork"
         }
+        Unidentified::StartingPods => {
+            "look for a node that is slow to report its pods; if the address is not a pod's, turn off masquerading of \
+             calls to Services"
+        }
         Unidentified::SharedAddress => "find them with `kubectl get pods -A -o wide`, and delete the outdated one",
         Unidentified::TerminatingPod => "look for a pod on the same node that cannot start",
         Unidentified::MeshedPod => "remove the port or address from the pod's exclusions from traffic capture",
