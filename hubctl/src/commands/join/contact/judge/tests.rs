@@ -111,8 +111,9 @@ fn a_revocation_that_only_another_member_has_is_named() {
     observed.revoked = ["south".to_owned()].into();
 
     let warnings = |arrival| Vec::from_iter(observed.verdict(arrival).pending.into_iter().map(|gap| gap.what));
-    for arrival in [Arrival::Restored, Arrival::RestoredWithGaps] {
-        assert_eq!(warnings(arrival), ["east has revoked north, but the restored west has not"], "{arrival:?}");
-    }
-    assert_eq!(warnings(Arrival::First), [""; 0]);
+    let unaccepted = "west has not accepted east";
+    let unrevoked = "east has revoked north, but the restored west has not";
+    assert_eq!(warnings(Arrival::Restored), [unrevoked], "the missing acceptance is an error");
+    assert_eq!(warnings(Arrival::RestoredWithGaps), [unaccepted, unrevoked]);
+    assert_eq!(warnings(Arrival::First), [unaccepted]);
 }
