@@ -194,7 +194,7 @@ pub(crate) fn last_words(log: &str) -> Option<String> {
 fn sentence(entry: &Value) -> String {
     let words = ["message", "error", "why", "hint"].into_iter().filter_map(|field| entry[field].as_str());
     // An error with a hint has several lines.
-    words.collect::<Vec<_>>().join(": ").replace('\n', "; ")
+    hint::one_line(&words.collect::<Vec<_>>().join(": "))
 }
 
 #[cfg(test)]

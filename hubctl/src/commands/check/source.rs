@@ -55,14 +55,14 @@ async fn storage(agents: Vec<Listener>) -> (Verdict, String) {
 /// Why an agent has changes only in its memory.
 pub(crate) fn storage_problem(source: &Source) -> Option<String> {
     let hint = "check the disk or the API server, and that the agent may write its Secrets; a restart before that forgets recent removals";
-    source.unstored.first().map(|why| format!("{}; hint: {hint}", why.replace('\n', "; ")))
+    source.unstored.first().map(|why| hint::one_line(&hint::join(why, hint)))
 }
 
 async fn exports(agent: Listener) -> Result<String, String> {
     let exports = agent.get_document(&GetExports, PROBE_TIMEOUT).await.map_err(|error| unanswered(&error).1)?;
     let refused = exports.exports.iter().find_map(|export| {
         let ready = export.conditions.iter().find(|it| EXPORT_PROBLEMS.contains(&it.reason.as_str()))?;
-        Some(format!("{}: {}", export.service, ready.message.replace('\n', "; ")))
+        Some(format!("{}: {}", export.service, hint::one_line(&ready.message)))
     });
     refused.map_or_else(|| Ok("none rejected".to_owned()), Err)
 }

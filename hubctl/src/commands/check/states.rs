@@ -33,7 +33,7 @@ pub(super) fn checks(context: &Context, installation: &Installation, standing: &
             if let Some(problem) = standing.problem(&name) {
                 return Err(problem);
             }
-            let lease = lease_is_live(client, &name).await.map_err(|why| why.replace('\n', "; "))?;
+            let lease = lease_is_live(client, &name).await.map_err(|why| hint::one_line(&why))?;
             judge(&name, &reachability::evaluate(&name, lease, &standing.observations))
         })
     };

@@ -114,5 +114,5 @@ impl Members {
 /// The result of a step in one cluster, or one line on why there is none.
 pub(super) async fn in_time<T>(step: impl Future<Output = Result<T>>) -> Result<T, String> {
     let result = tokio::time::timeout(TIMEOUT, step).await.map_err(|_| format!("no answer in {TIMEOUT:?}"))?;
-    result.map_err(|error| format!("{error:#}").replace('\n', "; "))
+    result.map_err(|error| hint::one_line(&format!("{error:#}")))
 }
