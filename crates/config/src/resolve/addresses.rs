@@ -25,7 +25,7 @@ pub struct PodAddresses {
     of_nodes: OrdMap<IpAddr, usize>,
     /// The number of pods on each node that report no address yet. Such a pod may already have an address.
     starting: OrdMap<String, usize>,
-    /// The number of those pods that have no sidecar, by the Unix second of their creation.
+    /// The number of unmeshed pods that report no address yet, by the Unix second of their creation.
     starting_unmeshed: OrdMap<i64, usize>,
 }
 
@@ -138,7 +138,7 @@ impl PodAddresses {
     }
 
     /// Adds `change` to the count that includes a pod without an address of its own: `of_nodes` if the pod uses its
-    /// node's network, or `starting` if it reports no address yet.
+    /// node's network, or `starting` and, without a sidecar, `starting_unmeshed` if it reports no address yet.
     fn count(&mut self, pod: &Pod, change: isize) {
         if pod.host_network {
             pod.addresses.iter().for_each(|address| add_to_count(&mut self.of_nodes, *address, change));

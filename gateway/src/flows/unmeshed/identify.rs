@@ -11,8 +11,7 @@ use crate::flows::quota::Quota;
 
 /// How long a connection is held if its access depends on its pod. A new pod can call before the API server lists its address.
 const HOLD_MAX: Duration = Duration::from_secs(5);
-/// How long the hold can be extended to while the agent knows of new pods without an address. A busy kubelet reports
-/// addresses late.
+/// The longest hold while the agent knows of new pods without an address. A busy kubelet reports addresses late.
 const EXTENDED_HOLD_MAX: Duration = Duration::from_secs(30);
 /// The delay between two lookups for a held connection.
 const RETRY: Duration = Duration::from_millis(100);
