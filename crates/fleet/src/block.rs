@@ -10,13 +10,14 @@ mod machine_lock;
 
 use std::fs::{File, OpenOptions};
 use std::io::Write;
-use std::net::{Ipv4Addr, TcpListener};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use hint::Hint;
 use serde::{Deserialize, Serialize};
+use tokio::net::TcpSocket;
 
 use crate::layout::Layout;
 use crate::plan::port;
@@ -139,7 +140,19 @@ fn is_stale(claim: &Claim) -> bool {
 fn is_free(block: u8) -> bool {
     let hub = (Ipv4Addr::new(127, block, 0, 1), port::HUB_API);
     let agent = (Ipv4Addr::new(127, block, 1, 1), port::DISCOVERY);
-    !machine_lock::is_held(block) && TcpListener::bind(hub).is_ok() && TcpListener::bind(agent).is_ok()
+    !machine_lock::is_held(block) && can_listen_at(hub.into()) && can_listen_at(agent.into())
+}
+
+/// Whether a process could listen at an address.
+///
+/// The socket is bound with `SO_REUSEADDR` and never listens, so it conflicts only with a real listener. A trial listener
+/// would make the address look taken to anyone who checks it at the same time.
+fn can_listen_at(address: SocketAddr) -> bool {
+    let bound = TcpSocket::new_v4().and_then(|socket| {
+        socket.set_reuseaddr(true)?;
+        socket.bind(address)
+    });
+    bound.is_ok()
 }
 
 /// Opens the registry, which must be ours (its parent may be writable by everyone), and locks it.
