@@ -1,11 +1,12 @@
 //! The effect on clients when components of the mesh die under load: no avoidable failure.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use fleet::call::parse_url;
 use fleet::load::summarize;
 use multicluster_tests::every_ground::kill_under_load;
-use multicluster_tests::{LOCAL_WORKLOAD, REVIEWS, Scenario, assert_only_in_flight_failed};
+use multicluster_tests::{LOCAL_WORKLOAD, REVIEWS, Scenario, assert_only_in_flight_failed, check_latency};
 use playground::load::{Load, RunningLoad, Via};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom;
@@ -103,6 +104,68 @@ async fn local_endpoints_come_first_and_requests_go_away_and_back_without_loss()
         "all requests were served by the other cluster"
     );
     assert_eq!(clusters(back, back + Duration::from_secs(2)), ["east"], "and returned");
+}
+
+/// Two clusters export the service, and the client's cluster does not have it.
+const TWO_EXPORTERS: &str = "
+name: failover
+mesh: demo
+hub: {nodes: 1}
+clusters:
+  - name: east
+    gateways: 2
+    workloads:
+      - {name: web, serviceAccount: web}
+  - name: west
+    gateways: 2
+    workloads:
+      - {name: reviews, serviceAccount: reviews, export: true, ports: [{name: http, port: 9080, protocol: http}]}
+  - name: north
+    workloads:
+      - {name: reviews, serviceAccount: reviews, export: true, ports: [{name: http, port: 9080, protocol: http}]}
+";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn requests_do_not_wait_for_a_cluster_without_gateways_and_return_with_them() {
+    /// By this time after the kill, the gateways in `east` have ejected all their paths to `west`.
+    const DETECTION: Duration = Duration::from_secs(4);
+    const GATEWAYS: [&str; 2] = ["west/gateway-1", "west/gateway-2"];
+
+    let _alone = crate::MACHINE.lock().await;
+    let scenario = Scenario::up(TWO_EXPORTERS).await;
+    let running = load(&scenario);
+    run_for(&running, 3).await;
+
+    let killed = running.elapsed();
+    for gateway in GATEWAYS {
+        scenario.fleet.signal(gateway, Signal::KILL).await.unwrap();
+    }
+    // Long enough for several backoffs to end, and for the cluster to count as lost.
+    run_for(&running, 14).await;
+
+    let restarted = running.elapsed();
+    for gateway in GATEWAYS {
+        scenario.fleet.start(gateway, UP).await.unwrap();
+    }
+    run_for(&running, 12).await;
+    let records = running.stop().await;
+
+    let summary = summarize(&records);
+    assert_eq!(summary.failed, 0, "{:?}", summary.errors);
+
+    let served_by_west = |period: Range<Duration>| {
+        records.iter().filter(|record| period.contains(&record.due) && record.cluster == "west").count()
+    };
+    assert!(served_by_west(Duration::ZERO..killed) > 0, "west was not in use before the kill");
+    assert!(served_by_west(restarted..Duration::MAX) > 0, "no request returned to west");
+
+    let longest_wait = |period: Range<Duration>| {
+        records.iter().filter(|record| period.contains(&record.due)).map(|record| record.latency).max().unwrap()
+    };
+    let detected = killed + DETECTION;
+    check_latency("until the failure is detected", longest_wait(killed..detected), Duration::from_secs(5));
+    // A request that goes to `west` waits a second at each gateway.
+    check_latency("afterwards", longest_wait(detected..restarted), Duration::from_secs(1));
 }
 
 /// Kills one process after the other under load, chosen by a seed. `ISTHMUS_KILL_ROUNDS=20` for the long loop,

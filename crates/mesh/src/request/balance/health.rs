@@ -196,6 +196,14 @@ impl Health {
         self.outage.is_some_and(|it| now < it.until)
     }
 
+    /// Whether an upstream in another cluster is still avoided after its backoff, because the gateways report no path to it.
+    ///
+    /// A request that tested the upstream would only wait for a path at each gateway. `has_path` returns `None` if no
+    /// gateway reports. It is called only during an outage.
+    pub fn is_cut_off(&self, now: Instant, has_path: impl FnOnce() -> Option<bool>) -> bool {
+        self.has_outage(now) && has_path() == Some(false)
+    }
+
     /// Whether it could not be reached, and has not succeeded since.
     pub fn has_outage(&self, now: Instant) -> bool {
         self.outage.is_some_and(|it| now < it.until + FAILURE_MEMORY)
@@ -284,6 +292,22 @@ mod tests {
         assert!(!health.is_backing_off(now) && health.has_outage(now) && health.is_blank(now + FAILURE_MEMORY));
         health.record_reached();
         assert!(health.is_blank(now));
+    }
+
+    #[test]
+    fn an_upstream_that_has_failed_is_avoided_while_the_gateways_report_no_path() {
+        let mut health = Health::default();
+        let failed = Instant::now();
+        assert!(!health.is_cut_off(failed, || Some(false)), "a relayed path connects only for a flow");
+
+        health.record_unreachable(failed, 0.5);
+        let after_backoff = failed + BACKOFF_FIRST;
+        for (has_path, expected) in [(Some(false), true), (Some(true), false), (None, false)] {
+            assert_eq!(health.is_cut_off(after_backoff, || has_path), expected, "{has_path:?}");
+        }
+
+        let much_later = after_backoff + FAILURE_MEMORY;
+        assert!(!health.is_cut_off(much_later, || Some(false)), "a gateway that is not connected may have a path");
     }
 
     #[test]

@@ -21,13 +21,16 @@ impl Attempts<'_> {
         let cluster = TargetKey::of_cluster(self.decision, target);
         // A session falls back to the group when its pods fail, in case the export is out of date.
         let follows_pods = cluster.is_none();
+        let has_path = || self.engine.remote_dialer.gateways.has_path(target.cluster()?);
+        let cluster_health = cluster.map(|it| self.engine.health.get(&it));
         let returning = self.returning.iter().find(|(cluster, _)| cluster.as_ref() == target.cluster());
         Load {
             backing_off: own.backing_off
                 || returning.is_some_and(|(_, is_spared)| *is_spared)
                 || (pod.backing_off && follows_pods)
                 || (self.is_request && health.serves_nothing(now) && self.passes_over(target, now))
-                || cluster.is_some_and(|it| self.engine.health.is_backing_off(&it)),
+                || health.is_cut_off(now, has_path)
+                || cluster_health.is_some_and(|it| it.is_backing_off(now) || it.is_cut_off(now, has_path)),
             outlier_ejected: own.outlier_ejected || pod.outlier_ejected,
             tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
             capped: (self.capped || self.must_stay_local) && target.cluster().is_some(),
