@@ -1,5 +1,8 @@
 //! Formats errors for people: what failed, why, and what to do about it.
 
+use std::io;
+use std::path::Path;
+
 use admin_api::Failure;
 use hint::Hint;
 use hub_client::{Code, HubError};
@@ -58,6 +61,11 @@ fn take_hint(text: &str, first_hint: &mut Option<String>) -> String {
         Some(_) => return text.to_owned(),
     }
     message.to_owned()
+}
+
+/// The error for a file that the user has named and that cannot be read.
+pub(crate) fn unreadable_file(path: &Path, error: &io::Error) -> anyhow::Error {
+    Hint::error(format!("cannot read {}: {error}", path.display()), hint::UNREADABLE_FILE)
 }
 
 /// Explains the failure of a call that older nodes do not have.

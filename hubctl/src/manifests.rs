@@ -14,6 +14,7 @@ use mesh::CollectTree as _;
 use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain};
 use serde_json::Value;
 
+use crate::failure::unreadable_file;
 use crate::output::note;
 
 /// The text of a file, and its name in messages.
@@ -59,7 +60,7 @@ pub(crate) fn read_one(path: &Path) -> Result<SourceText> {
     let (source, input): (String, Box<dyn Read>) = if path == Path::new("-") {
         ("standard input".to_owned(), Box::new(std::io::stdin()))
     } else {
-        let file = std::fs::File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
+        let file = std::fs::File::open(path).map_err(|error| unreadable_file(path, &error))?;
         (path.display().to_string(), Box::new(file))
     };
     let mut bytes = Vec::new();

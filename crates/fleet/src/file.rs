@@ -24,7 +24,7 @@ pub(crate) use wans::HUB;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
     /// It cannot be read.
-    #[error("cannot read the fleet file {path}: {why}")]
+    #[error("{}", hint::join(&format!("cannot read the fleet file {path}: {why}"), hint::UNREADABLE_FILE))]
     Read {
         /// The path of the fleet file.
         path: String,

@@ -9,6 +9,9 @@ use std::fmt;
 
 pub use format::{Parts, has_own_line, join, one_line, split, with_default};
 
+/// The hint for a file that a user has named and that cannot be read.
+pub const UNREADABLE_FILE: &str = "check the path and the permissions; a relative path starts at the current directory";
+
 /// An error with a hint: `hubctl` prints the message after `error:` and the hint after `hint:`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hint {

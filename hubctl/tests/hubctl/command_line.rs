@@ -45,6 +45,22 @@ fn a_fleet_file_with_errors_starts_nothing_and_reports_them_all() {
 }
 
 #[test]
+fn a_missing_file_is_named_with_a_hint() {
+    let mut commands = vec![&["analyze"][..], &["hub", "verify"]];
+    if cfg!(fleets) {
+        commands.push(&["fleet", "up", "-f"]);
+    }
+
+    for command in commands {
+        let (code, stdout, stderr) = hubctl(&[command, &["missing.yaml"]].concat());
+        assert_ne!(code, Some(0), "{command:?}");
+        assert_eq!(stdout, "", "{command:?}");
+        assert!(stderr.contains("missing.yaml: "), "{stderr}");
+        assert!(stderr.contains("\nhint: check the path"), "{stderr}");
+    }
+}
+
+#[test]
 fn hub_init_writes_private_files_once() {
     use std::os::unix::fs::PermissionsExt;
     let directory = tempfile::tempdir().expect("a directory");

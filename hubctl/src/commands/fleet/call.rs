@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use fleet::Fleet;
 use fleet::kind::ExplicitProxy;
 use hint::Hint;
@@ -12,6 +12,7 @@ use probe::call::{Call, CallProtocol, Reply, parse_url};
 use serde_json::{Value, json};
 
 use crate::cli;
+use crate::failure::unreadable_file;
 use crate::output::{self, Format, note};
 
 /// Makes the call and prints the body, or with `-o json` the whole reply as one document. Exit code 1 if the service
@@ -49,7 +50,7 @@ fn prepare(proxy: std::net::SocketAddr, options: cli::Call) -> Result<Call> {
     }
     if let Some(data) = &options.data {
         call.body = match data.strip_prefix('@') {
-            Some(path) => std::fs::read(path).with_context(|| format!("cannot read {path}"))?.into(),
+            Some(path) => std::fs::read(path).map_err(|error| unreadable_file(path.as_ref(), &error))?.into(),
             None => data.clone().into(),
         };
         call.method = Method::POST;

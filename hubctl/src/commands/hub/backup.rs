@@ -15,7 +15,7 @@ use serde_json::json;
 use super::members;
 use crate::cli::TakeBackup;
 use crate::context::Context;
-use crate::failure::describe_hub_error;
+use crate::failure::{describe_hub_error, unreadable_file};
 use crate::hub_nodes::admin::Admin;
 use crate::hub_nodes::membership::{Nodes, for_clients, role};
 use crate::output::{self, note};
@@ -58,7 +58,7 @@ pub(super) fn verify(context: &Context, path: &Path) -> Result<u8> {
 
 /// Reads and checks a file.
 pub(super) fn read(path: &Path) -> Result<Backup> {
-    let file = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let file = std::fs::read(path).map_err(|error| unreadable_file(path, &error))?;
     Backup::decode(&file, identity::sha256).with_context(|| format!("{} cannot be used", path.display()))
 }
 
