@@ -209,11 +209,11 @@ fn find_kind(value: &Value, errors: &mut FieldErrors) -> Option<Kind> {
         None => {
             let unique = Kind::ALL.iter().filter(|kind| **kind != Kind::ApiGateway);
             let names: Vec<&str> = unique.map(|kind| kind.as_str()).collect();
-            let hint = match suggest::nearest(kind, names.iter().copied()) {
-                Some(nearest) => format!("did you mean {nearest}?"),
-                None => format!("supported kinds: {}", names.join(", ")),
+            let (problem, hint) = match suggest::nearest(kind, names.iter().copied()) {
+                Some(nearest) => ("is unknown", format!("did you mean {nearest}?")),
+                None => ("is not supported yet", format!("supported kinds: {}", names.join(", "))),
             };
-            errors.add("kind", format!("kind {kind} ({api_version}) is not supported yet"), hint);
+            errors.add("kind", format!("kind {kind} ({api_version}) {problem}"), hint);
             None
         }
     }

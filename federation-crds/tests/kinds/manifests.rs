@@ -233,10 +233,7 @@ fn every_error_names_its_field() {
             import("{type: Headless, ports: [], ips: [1.2.3.4]}"),
             &["spec.ips: must not be set when the type is Headless"],
         ),
-        (
-            "apiVersion: v1\nkind: Servise".to_owned(),
-            &["kind: kind Servise (v1) is not supported yet (did you mean Service?)"],
-        ),
+        ("apiVersion: v1\nkind: Servise".to_owned(), &["kind: kind Servise (v1) is unknown (did you mean Service?)"]),
         (
             "apiVersion: v2\nkind: Service".to_owned(),
             &["apiVersion: version v2 of Service is not supported (set apiVersion: v1)"],
