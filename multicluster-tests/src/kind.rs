@@ -7,6 +7,7 @@ use fleet::down::{GRACE, down};
 use fleet::kind::{ENV_NODE_IMAGE, KindCluster, KindOptions, run};
 use fleet::up::{UpRequest, up};
 use fleet::{Fleet, FleetFile, NetworkMode, block};
+use hint::Hint;
 use tokio::process::Command;
 use tokio::sync::{Mutex, MutexGuard};
 
@@ -73,10 +74,14 @@ impl KindScenario {
         shell
     }
 
-    /// Runs such a script. Returns what it printed, or why it failed.
+    /// Runs such a script. Returns what it printed, or why it failed, including the hint.
     pub async fn try_sh(&self, script: &str) -> Result<String, String> {
         let outcome = tokio::time::timeout(TIMEOUT * 4, run(&mut self.shell(script), "")).await;
-        outcome.map_err(|_| "it does not end".to_owned())?.map_err(|error| format!("{error:#}"))
+
+        outcome.map_err(|_| "it does not end".to_owned())?.map_err(|error| match error.downcast_ref::<Hint>() {
+            Some(Hint { message, hint }) => hint::join(message, hint),
+            None => format!("{error:#}"),
+        })
     }
 
     /// Runs a script that must succeed, and returns what it printed.
