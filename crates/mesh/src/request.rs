@@ -30,7 +30,7 @@ pub use balance::address_family::{in_other_family, order_addresses};
 pub use balance::backend_address::is_in_backend_scope;
 pub use balance::cluster_warmup::ClusterWarmup;
 pub use balance::hash::{HashMember, HashRing};
-pub use balance::health::{FlowEnd, Health};
+pub use balance::health::{ClusterPaths, FlowEnd, Health};
 pub use balance::multiplexing::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,
     select_connection, select_shared_connection, should_dial_ahead,

@@ -66,14 +66,19 @@ impl Outbound {
 
     /// The endpoints in use: those that are busy, ejected or in backoff, and those with an ejection history.
     pub fn endpoints(&self) -> Vec<EndpointRow> {
-        let mut busy: BTreeMap<TargetKey, u32> = self.0.health.notable().into_iter().collect();
+        let now = std::time::Instant::now();
+        let mut notable = self.0.health.notable();
+        notable.retain(|(key, health)| health.active > 0 || self.0.is_avoided(key, health, now));
+        let mut busy: BTreeMap<TargetKey, u32> =
+            notable.into_iter().map(|(key, health)| (key, health.active)).collect();
+
         let row = |service: String, key: &TargetKey, active, ejected, ejections| EndpointRow {
             service,
             endpoint: key.to_string(),
             active,
             ejected,
             ejections,
-            backing_off: self.0.health.is_backing_off(key),
+            backing_off: self.0.is_avoided(key, &self.0.health.get(key), now),
         };
         let mut rows = Vec::new();
         for destination in self.0.destinations.all() {

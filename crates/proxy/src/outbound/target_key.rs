@@ -37,6 +37,14 @@ impl TargetKey {
         if let Self::Remote(key) = self { Some(key) } else { None }
     }
 
+    /// The upstream's cluster, unless it is the local one.
+    pub(crate) fn cluster(&self) -> Option<&ClusterName> {
+        match self {
+            Self::Remote(RemoteKey { cluster, .. }) | Self::Cluster(cluster) => Some(cluster),
+            Self::Local(_) | Self::Named(..) => None,
+        }
+    }
+
     pub(crate) fn is_pod_of(&self, group: &Self) -> bool {
         let both = self.remote().zip(group.remote());
         both.is_some_and(|(own, group)| own.pod.is_some() && own.cluster == group.cluster && own.group == group.group)

@@ -78,14 +78,12 @@ impl<K: Eq + Hash + Clone> HealthTable<K> {
         self.lock().by_key.iter().filter(|(key, _)| matches(key)).for_each(|(_, it)| it.lock().retry_now(now));
     }
 
-    /// Every upstream that is busy or in backoff, with what it has in flight, for the debug pages.
-    pub(crate) fn notable(&self) -> Vec<(K, u32)> {
+    /// Every upstream that is busy or has an outage, for the debug pages.
+    pub(crate) fn notable(&self) -> Vec<(K, Health)> {
         let now = Instant::now();
         let entries = self.lock();
         let all = entries.by_key.iter().map(|(key, health)| (key, *health.lock()));
-        all.filter(|(_, it)| it.active > 0 || it.is_backing_off(now))
-            .map(|(key, it)| (key.clone(), it.active))
-            .collect()
+        all.filter(|(_, it)| it.active > 0 || it.has_outage(now)).map(|(key, it)| (key.clone(), it)).collect()
     }
 }
 
@@ -124,7 +122,8 @@ mod tests {
         let _guards = [table.entry(&0).start(), table.entry(&0).start()];
         table.record_unreachable(&1);
         (2..10_000).for_each(|key| drop(table.entry(&key).start()));
-        assert_eq!(HashMap::from_iter(table.notable()), HashMap::from([(0, 2), (1, 0)]));
+        let in_flight = table.notable().into_iter().map(|(key, health)| (key, health.active));
+        assert_eq!(HashMap::from_iter(in_flight), HashMap::from([(0, 2), (1, 0)]));
         assert!(table.is_backing_off(&1) && table.lock().by_key.len() <= SWEEP_MIN);
     }
 }

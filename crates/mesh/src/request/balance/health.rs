@@ -57,6 +57,16 @@ struct Unanswered {
     last: Instant,
 }
 
+/// What a proxy knows about the paths to another cluster.
+#[derive(Debug, Clone, Copy)]
+pub struct ClusterPaths {
+    /// Whether the paths go through a relay. Such a path connects only when a flow needs it, so it can be down while the
+    /// cluster is reachable.
+    pub is_relayed: bool,
+    /// Whether one of the gateways that the proxy is connected to has a usable path. `None` if it is connected to none.
+    pub has_path: Option<bool>,
+}
+
 /// How a TCP connection has ended.
 #[derive(Debug, Clone, Copy)]
 pub struct FlowEnd {
@@ -196,12 +206,12 @@ impl Health {
         self.outage.is_some_and(|it| now < it.until)
     }
 
-    /// Whether an upstream in another cluster is still avoided after its backoff, because the gateways report no path to it.
+    /// Whether an upstream is still avoided after its backoff, because the gateways report no path to its cluster.
     ///
-    /// A request that tested the upstream would only wait for a path at each gateway. `has_path` returns `None` if no
-    /// gateway reports. It is called only during an outage.
-    pub fn is_cut_off(&self, now: Instant, has_path: impl FnOnce() -> Option<bool>) -> bool {
-        self.has_outage(now) && has_path() == Some(false)
+    /// A request that tested the upstream would only wait for a path at each gateway. `paths` is called only during an
+    /// outage, and returns `None` for an upstream in the local cluster.
+    pub fn is_cut_off(&self, now: Instant, paths: impl FnOnce() -> Option<ClusterPaths>) -> bool {
+        self.has_outage(now) && paths().is_some_and(|it| !it.is_relayed && it.has_path == Some(false))
     }
 
     /// Whether it could not be reached, and has not succeeded since.
@@ -298,16 +308,21 @@ mod tests {
     fn an_upstream_that_has_failed_is_avoided_while_the_gateways_report_no_path() {
         let mut health = Health::default();
         let failed = Instant::now();
-        assert!(!health.is_cut_off(failed, || Some(false)), "a relayed path connects only for a flow");
+        let direct = |has_path| move || Some(ClusterPaths { is_relayed: false, has_path });
+        assert!(!health.is_cut_off(failed, direct(Some(false))), "the first flow waits for a path");
 
         health.record_unreachable(failed, 0.5);
         let after_backoff = failed + BACKOFF_FIRST;
         for (has_path, expected) in [(Some(false), true), (Some(true), false), (None, false)] {
-            assert_eq!(health.is_cut_off(after_backoff, || has_path), expected, "{has_path:?}");
+            assert_eq!(health.is_cut_off(after_backoff, direct(has_path)), expected, "{has_path:?}");
         }
 
+        let relayed = ClusterPaths { is_relayed: true, has_path: Some(false) };
+        assert!(!health.is_cut_off(after_backoff, || Some(relayed)), "only a flow would connect the path");
+        assert!(!health.is_cut_off(after_backoff, || None), "a local upstream needs no path");
+
         let much_later = after_backoff + FAILURE_MEMORY;
-        assert!(!health.is_cut_off(much_later, || Some(false)), "a gateway that is not connected may have a path");
+        assert!(!health.is_cut_off(much_later, direct(Some(false))), "a gateway that is not connected may have a path");
     }
 
     #[test]

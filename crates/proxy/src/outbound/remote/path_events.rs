@@ -29,12 +29,7 @@ pub(crate) fn on_path_event(
             paths.mark_unready(&[&pod.cluster, &pod.namespace, &pod.service, &pod.name].map(String::clone));
         } else if event.usable {
             paths.mark_up(gateway, &event.path);
-            health.retry_now(|key| match key {
-                TargetKey::Remote(RemoteKey { cluster, .. }) | TargetKey::Cluster(cluster) => {
-                    cluster.as_str() == event.cluster
-                }
-                TargetKey::Local(_) | TargetKey::Named(..) => false,
-            });
+            health.retry_now(|key| key.cluster().is_some_and(|cluster| cluster.as_str() == event.cluster));
         } else {
             paths.mark_down(gateway, &event.path);
         }

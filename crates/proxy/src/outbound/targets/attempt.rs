@@ -157,8 +157,8 @@ impl<'a> Attempts<'a> {
         attempts.is_request = true;
         attempts.account = decision.spills_on_load().then(|| AccountEntry::new(&attempts.destination, share));
 
-        // While the dialled pod is in backoff, use the newest targets instead. Only the request that finds the backoff
-        // expired tries that pod again.
+        // While the dialled pod is avoided after a failure, use the newest targets instead. The first request after that
+        // tries the pod again.
         if matches!(decision.client_choice, Some(ClientChoice::PodOrService(_))) {
             let now = std::time::Instant::now();
             if targets(decision).all(|pod| !attempts.load_of(pod, now).is_preferred()) {

@@ -2,14 +2,29 @@
 
 use std::time::Instant;
 
-use mesh::request::{Health, Load, ShunnedPods, Target, TieBreak, best_pod, passes_over, pick_pod};
+use mesh::request::{ClusterPaths, Health, Load, ShunnedPods, Target, TieBreak, best_pod, passes_over, pick_pod};
 
 use super::Attempts;
 use super::selected::SelectedTarget;
+use crate::outbound::Engine;
 use crate::outbound::remote::dialer::RemoteServers;
 use crate::outbound::remote::group::{Pod, RemoteGroup};
 use crate::outbound::target_key::TargetKey;
 use crate::transport::pool::PodChoice;
+
+impl Engine {
+    /// Whether other targets are preferred because this one could not be reached. That lasts for its backoff, and then while
+    /// its cluster is [cut off](Health::is_cut_off).
+    pub(crate) fn is_avoided(&self, key: &TargetKey, health: &Health, now: Instant) -> bool {
+        let paths = || {
+            let cluster = key.cluster()?;
+            let is_relayed = !self.view().clusters.get(cluster)?.peering.reach.relays().is_empty();
+            Some(ClusterPaths { is_relayed, has_path: self.remote_dialer.gateways.has_path(cluster) })
+        };
+
+        health.is_backing_off(now) || health.is_cut_off(now, paths)
+    }
+}
 
 impl Attempts<'_> {
     /// A group is as usable as its best pod.
@@ -21,16 +36,14 @@ impl Attempts<'_> {
         let cluster = TargetKey::of_cluster(self.decision, target);
         // A session falls back to the group when its pods fail, in case the export is out of date.
         let follows_pods = cluster.is_none();
-        let has_path = || self.engine.remote_dialer.gateways.has_path(target.cluster()?);
-        let cluster_health = cluster.map(|it| self.engine.health.get(&it));
         let returning = self.returning.iter().find(|(cluster, _)| cluster.as_ref() == target.cluster());
         Load {
             backing_off: own.backing_off
                 || returning.is_some_and(|(_, is_spared)| *is_spared)
                 || (pod.backing_off && follows_pods)
                 || (self.is_request && health.serves_nothing(now) && self.passes_over(target, now))
-                || health.is_cut_off(now, has_path)
-                || cluster_health.is_some_and(|it| it.is_backing_off(now) || it.is_cut_off(now, has_path)),
+                || self.engine.is_avoided(&key, &health, now)
+                || cluster.is_some_and(|it| self.engine.is_avoided(&it, &self.engine.health.get(&it), now)),
             outlier_ejected: own.outlier_ejected || pod.outlier_ejected,
             tried: self.has_tried(target) || self.is_outside_pinned_tier(target),
             capped: (self.capped || self.must_stay_local) && target.cluster().is_some(),
