@@ -1,10 +1,11 @@
 //! Metrics for operators.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::SystemTime;
 
+use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -84,7 +85,7 @@ impl Metrics {
     pub(crate) fn refused(&self, refusal: &FactRefusal) {
         const CLUSTERS_MAX: usize = 256;
 
-        let mut clusters = self.refused_clusters.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clusters = self.refused_clusters.lock();
         if clusters.len() < CLUSTERS_MAX {
             clusters.insert(refusal.cluster.clone());
         }

@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use parking_lot::Mutex;
 
 use crate::work::{and_free_memory, pause_until};
 use config::{FindingSet, LostObject};
@@ -177,7 +179,7 @@ impl Publisher {
                 && last.fence == fence
         });
         let is_rotated = self.authority.borrow().has_changed();
-        let is_due = self.leaving.is_due(Instant::now()) || lock(&self.listeners).is_outdated();
+        let is_due = self.leaving.is_due(Instant::now()) || self.listeners.lock().is_outdated();
 
         (!same || self.is_interim || is_rotated || is_due).then(|| CompiledInputs {
             content,
@@ -253,7 +255,7 @@ impl Publisher {
         let mesh = sources.mesh.clone();
         let listeners = Arc::clone(&self.listeners);
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        let mut allocate = move |wanted: &_| lock(&listeners).allocate(wanted, now);
+        let mut allocate = move |wanted: &_| listeners.lock().allocate(wanted, now);
         let (compiler, was_slow) = match self.last.take() {
             Some((_, mut compiler)) => {
                 let previous = compiler.to_previous();
@@ -330,10 +332,6 @@ fn with_interludes<T>(work: impl FnOnce() -> T, mut interlude: impl FnMut() + Se
         drop(running);
         (result, timer.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
     })
-}
-
-fn lock(listeners: &Mutex<PortAllocator>) -> MutexGuard<'_, PortAllocator> {
-    listeners.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Publisher {

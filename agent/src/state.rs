@@ -6,9 +6,10 @@
 pub(crate) mod failures;
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use identity::versioned::{self, FormatError};
+use parking_lot::RwLock;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -100,18 +101,18 @@ pub(crate) struct Replicated(PathBuf);
 
 /// Gives a directory a replica.
 pub(crate) fn replicate(directory: &Path, replica: Arc<dyn Replica>) -> Replicated {
-    REPLICAS.write().unwrap_or_else(PoisonError::into_inner).push((directory.to_owned(), replica));
+    REPLICAS.write().push((directory.to_owned(), replica));
     Replicated(directory.to_owned())
 }
 
 impl Drop for Replicated {
     fn drop(&mut self) {
-        REPLICAS.write().unwrap_or_else(PoisonError::into_inner).retain(|(directory, _)| *directory != self.0);
+        REPLICAS.write().retain(|(directory, _)| *directory != self.0);
     }
 }
 
 fn replica(path: &Path) -> Option<Arc<dyn Replica>> {
-    let replicas = REPLICAS.read().unwrap_or_else(PoisonError::into_inner);
+    let replicas = REPLICAS.read();
     replicas.iter().find(|(directory, _)| path.starts_with(directory)).map(|(_, replica)| Arc::clone(replica))
 }
 

@@ -9,10 +9,11 @@ mod query_options;
 use std::collections::HashMap;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hickory_proto::op::{Message, OpCode, Query, ResponseCode};
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 
@@ -143,7 +144,7 @@ impl Forwarder {
     /// Joins the equal query in flight, or starts one. It continues when its client is gone.
     fn join(&self, key: Key, question: &Query, flags: Flags) -> Result<watch::Receiver<Option<Outcome>>, ForwardError> {
         let inner = &self.0;
-        let mut in_flight = inner.in_flight.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut in_flight = inner.in_flight.lock();
         if let Some(flight) = in_flight.get(&key) {
             inner.metrics.cache(CacheResult::Joined);
             return Ok(flight.clone());
@@ -180,7 +181,7 @@ struct InFlightEntry {
 
 impl Drop for InFlightEntry {
     fn drop(&mut self) {
-        self.inner.in_flight.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.key);
+        self.inner.in_flight.lock().remove(&self.key);
     }
 }
 
@@ -244,7 +245,7 @@ impl Inner {
     }
 
     fn health<T>(&self, access: impl FnOnce(&mut Vec<Health>) -> T) -> T {
-        access(&mut self.health.lock().unwrap_or_else(PoisonError::into_inner))
+        access(&mut self.health.lock())
     }
 }
 

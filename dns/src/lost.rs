@@ -4,11 +4,12 @@
 //! lost cluster.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use identity::Credentials;
 use mesh::model::{ClusterName, View};
+use parking_lot::Mutex;
 use proxy::transport::pool::gateways::Gateways;
 use tokio::sync::watch;
 
@@ -45,7 +46,7 @@ impl AnsweredView {
     /// Returns the agent's newest view, without the pods of lost clusters.
     pub(crate) fn current(&self) -> Arc<View> {
         let of_agent = self.of_agent();
-        let Losses { clusters, cached } = &mut *self.losses.lock().unwrap_or_else(PoisonError::into_inner);
+        let Losses { clusters, cached } = &mut *self.losses.lock();
         if clusters.is_empty() {
             return of_agent;
         }
@@ -62,11 +63,11 @@ impl AnsweredView {
     }
 
     pub(crate) fn lost_clusters(&self) -> BTreeSet<ClusterName> {
-        self.losses.lock().unwrap_or_else(PoisonError::into_inner).clusters.clone()
+        self.losses.lock().clusters.clone()
     }
 
     fn set_lost(&self, clusters: BTreeSet<ClusterName>) {
-        let mut losses = self.losses.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut losses = self.losses.lock();
         if losses.clusters != clusters {
             tracing::info!(?clusters, "the lost clusters have changed; answers omit their pods");
             *losses = Losses { clusters, cached: None };

@@ -26,7 +26,7 @@ mod reverse;
 mod supervisor;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
@@ -34,6 +34,7 @@ use api::tunnel::RelayTarget;
 use mesh::model::{ClusterName, ClusterState, RemoteCluster};
 use mesh::timers::{FIRST_WAIT, FLOW_WAIT, TICK};
 use mesh::transport::{FlowClass, LostClusters, Reachability, RemotePods, pick_connection};
+use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 
 use crate::tunnel::stream::TunnelIo;
@@ -277,6 +278,6 @@ impl Paths {
     }
 
     fn reachability(&self) -> MutexGuard<'_, Reachability> {
-        self.reachability.lock().unwrap_or_else(PoisonError::into_inner)
+        self.reachability.lock()
     }
 }

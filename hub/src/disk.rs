@@ -8,8 +8,8 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 
 use crate::metrics::Metrics;
@@ -46,7 +46,7 @@ impl Disk {
     pub(crate) fn full_reason(&self) -> Option<String> {
         // An unknown size is no reason to stop.
         let free = free_bytes(&self.directory)?;
-        let mut full = self.full.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut full = self.full.lock();
         let now = is_full(*full, free);
         if now != *full {
             *full = now;

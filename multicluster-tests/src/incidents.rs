@@ -1,7 +1,7 @@
 //! Applications that have a capacity and can fall ill, and callers whose rate does not depend on the responses.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -11,6 +11,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use hyper_util::server::conn::auto::Builder;
+use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng};
 use tokio::net::TcpListener;
@@ -69,14 +70,10 @@ struct Pod {
     utilization: Mutex<(f64, Instant)>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().expect("no panic")
-}
-
 impl Pod {
     /// Call it before the number of requests changes.
     fn utilization(&self) -> f64 {
-        let (mean, at) = &mut *lock(&self.utilization);
+        let (mean, at) = &mut *self.utilization.lock();
         let busy = (IN_FLIGHT_MAX - self.places.available_permits()).min(WORKERS) as f64 / WORKERS as f64;
         *mean = busy + (*mean - busy) * (-at.elapsed().as_secs_f64()).exp();
         *at = Instant::now();
@@ -115,12 +112,12 @@ impl Pods {
 
     /// Sets the conditions of all these pods: the first for ordinary paths, and the second for [`SECOND_PATH`].
     pub fn set_by_path(&self, conditions: [Condition; 2]) {
-        *lock(&self.conditions) = conditions;
+        *self.conditions.lock() = conditions;
     }
 
     /// How many requests have reached more than one application, in any cluster.
     pub fn repeated(&self) -> usize {
-        lock(&self.seen).repeated
+        self.seen.lock().repeated
     }
 
     /// Adds a pod. It echoes bodies, answers HTTP/2 as gRPC, and reports its load to Envoy.
@@ -144,11 +141,11 @@ impl Pods {
         let (head, body) = request.into_parts();
         assert!(!head.headers.keys().any(|name| name.as_str().starts_with("x-isthmus-")), "{head:?}");
         if let Some(id) = head.headers.get("x-request-id") {
-            let mut seen = lock(&self.seen);
+            let mut seen = self.seen.lock();
             seen.repeated += usize::from(!seen.ids.insert(id.as_bytes().try_into().expect("a value")));
         }
         let body = body.collect().await?.to_bytes();
-        let condition = lock(&self.conditions)[usize::from(head.uri.path() == SECOND_PATH)];
+        let condition = self.conditions.lock()[usize::from(head.uri.path() == SECOND_PATH)];
         let status = pod.work(condition).await;
         let response = Response::builder()
             .header("x-cluster", self.cluster)

@@ -1,11 +1,12 @@
 //! Long-lived flows that record when data arrived, so that a test can measure the effect of a fault.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use fleet::echo::pb::EchoRequest;
 use fleet::echo::pb::echo_client::EchoClient;
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::runtime::Handle;
@@ -127,30 +128,30 @@ impl LongFlow {
         let (running, noted) = (flow(FlowRecorder(Arc::clone(&record))), Arc::clone(&record));
         let task = on.spawn(async move {
             let outcome = running.await;
-            lock(&noted).ended = Some(outcome.err().unwrap_or_default());
+            noted.lock().ended = Some(outcome.err().unwrap_or_default());
         });
         Self { name, record, task }
     }
 
     /// Why it has ended; `None` while it lives.
     pub fn ended(&self) -> Option<String> {
-        lock(&self.record).ended.clone()
+        self.record.lock().ended.clone()
     }
 
     /// How many times data arrived.
     pub fn arrivals(&self) -> usize {
-        lock(&self.record).arrivals.len()
+        self.record.lock().arrivals.len()
     }
 
     /// From a moment until data arrived; `None` if none has.
     pub fn first_after(&self, moment: Instant) -> Option<Duration> {
         let first = |(at, _): &(Instant, u64)| (*at >= moment).then(|| at.duration_since(moment));
-        lock(&self.record).arrivals.iter().find_map(first)
+        self.record.lock().arrivals.iter().find_map(first)
     }
 
     /// The longest time between two arrivals since a moment.
     pub fn longest_gap(&self, since: Instant) -> Duration {
-        let record = lock(&self.record);
+        let record = self.record.lock();
         let mut times: Vec<Instant> = record.arrivals.iter().map(|(at, _)| *at).filter(|at| *at >= since).collect();
         times.insert(0, since);
         times.push(Instant::now());
@@ -159,7 +160,7 @@ impl LongFlow {
 
     /// Megabits per second that arrived between two moments.
     pub fn goodput(&self, from: Instant, to: Instant) -> f64 {
-        let record = lock(&self.record);
+        let record = self.record.lock();
         let bytes: u64 = record.arrivals.iter().filter(|(at, _)| *at >= from && *at < to).map(|(_, bytes)| bytes).sum();
         bytes as f64 * 8.0 / 1e6 / to.duration_since(from).as_secs_f64()
     }
@@ -177,16 +178,12 @@ struct FlowRecorder(Arc<Mutex<FlowRecord>>);
 impl FlowRecorder {
     fn arrived(&self, bytes: u64) {
         let now = Instant::now();
-        let mut record = lock(&self.0);
+        let mut record = self.0.lock();
         match record.arrivals.last_mut() {
             Some((at, sum)) if now.duration_since(*at) < ARRIVAL_RESOLUTION => *sum += bytes,
             _ => record.arrivals.push((now, bytes)),
         }
     }
-}
-
-fn lock(record: &Mutex<FlowRecord>) -> MutexGuard<'_, FlowRecord> {
-    record.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 async fn dial(to: SocketAddr) -> Result<TcpStream, String> {

@@ -6,9 +6,10 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use dial::Dialer;
+use parking_lot::Mutex;
 use proxy::io::listen::Lifecycle;
 use proxy::io::socket::Socket;
 use proxy::outbound::{OriginalDestination, Outbound};
@@ -87,12 +88,12 @@ impl Association {
 impl AssociationSocket {
     /// Whether a datagram comes from the client: from its address, and always from the same port.
     fn is_client(&self, from: SocketAddr, peer: SocketAddr) -> bool {
-        let mut client = self.client.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut client = self.client.lock();
         from.ip().to_canonical() == peer.ip().to_canonical() && *client.get_or_insert(from) == from
     }
 
     fn deliver(&self, from: &Destination, payload: &[u8]) -> bool {
-        let client = *self.client.lock().unwrap_or_else(PoisonError::into_inner);
+        let client = *self.client.lock();
         let Some(client) = client else { return false };
         let mut datagram = Vec::with_capacity(payload.len() + 262);
         socks::put_datagram(from, payload, &mut datagram);

@@ -5,12 +5,13 @@
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use hickory_proto::op::{Message, OpCode, ResponseCode};
 use hickory_proto::rr::{RData, Record, RecordType};
 use identity::{Credentials, TrustBundles};
 use mesh::model::{Endpoint, ExportPolicy, Namespace, Protocol, Service, ServicePort, View};
+use parking_lot::Mutex;
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
 use proxy::records::access::Recorder;
@@ -191,7 +192,7 @@ async fn shim(known: &'static str, addresses: &'static [Ipv4Addr]) -> (SocketAdd
         while let Ok((length, client)) = socket.recv_from(&mut buffer).await {
             let query_message = Message::from_vec(&buffer[..length]).unwrap();
             let query = query_message.queries[0].clone();
-            log.lock().unwrap().push(format!("{} {}", query.name().to_lowercase(), query.query_type()));
+            log.lock().push(format!("{} {}", query.name().to_lowercase(), query.query_type()));
             let mut answer = Message::response(query_message.metadata.id, OpCode::Query);
             answer.metadata.recursion_available = true;
             if query.name().to_string() != known {
@@ -224,7 +225,7 @@ async fn the_shim_is_queried_for_hosts_outside_the_mesh_by_their_absolute_names(
         assert!(answer.ends_with("hello"), "{name}: {answer}");
     }
     // A response is cached for its TTL, so one query was enough.
-    let mut queries = queries.lock().unwrap().clone();
+    let mut queries = queries.lock().clone();
     queries.retain(|query| query != "api.outside.example. AAAA");
     assert_eq!(queries, ["api.outside.example. A"]);
 }
@@ -240,7 +241,7 @@ async fn names_unknown_to_the_shim_are_errors_and_ip_literals_are_not_queried() 
         let answer = talk(at, &[connect.as_bytes(), b"hello\n"]).await;
         assert!(answer.ends_with("hello"), "{host}: {answer}");
     }
-    assert!(queries.lock().unwrap().is_empty());
+    assert!(queries.lock().is_empty());
     for (host, why) in [("nobody.outside.example", "cannot be resolved"), ("api.outside.example", "")] {
         let request = format!("GET http://{host}/ HTTP/1.1\r\nhost: {host}\r\n\r\n");
         let answer = talk(at, &[request.as_bytes()]).await;

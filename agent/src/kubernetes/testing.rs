@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use http::{Method, Request, Response};
 use kube::client::Body;
+use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
@@ -126,7 +127,7 @@ impl ApiServer {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().expect("no test panics here")
+        self.state.lock()
     }
 
     async fn answer(&self, request: Request<Body>) -> Response<Body> {
@@ -155,7 +156,7 @@ impl ApiServer {
     }
 
     fn act(&self, method: &Method, target: &Target, mut body: Value) -> Result<Value, (u16, &'static str)> {
-        let _one_at_a_time = self.acting.lock().expect("no test panics here");
+        let _one_at_a_time = self.acting.lock();
         if target.kind == "tokenreviews" {
             let state = self.lock();
             let reviewer = state.reviewer.as_ref().ok_or((404, "NotFound"))?;

@@ -6,7 +6,8 @@
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
-use std::sync::{PoisonError, RwLock};
+
+use parking_lot::RwLock;
 
 static LISTENERS: RwLock<Vec<(SocketAddr, Access)>> = RwLock::new(Vec::new());
 
@@ -40,14 +41,14 @@ pub struct OwnListener((SocketAddr, Access));
 impl OwnListener {
     /// Protects the listener at `address`. An unspecified IP address stands for all addresses of the machine.
     pub fn new(address: SocketAddr, access: Access) -> Self {
-        LISTENERS.write().unwrap_or_else(PoisonError::into_inner).push((address, access));
+        LISTENERS.write().push((address, access));
         Self((address, access))
     }
 }
 
 impl Drop for OwnListener {
     fn drop(&mut self) {
-        let mut all = LISTENERS.write().unwrap_or_else(PoisonError::into_inner);
+        let mut all = LISTENERS.write();
         if let Some(index) = all.iter().position(|listener| *listener == self.0) {
             all.swap_remove(index);
         }
@@ -62,7 +63,7 @@ pub(crate) fn check(target: SocketAddr, chooser: Chooser) -> io::Result<()> {
         Access::Local => chooser >= Chooser::Pod,
         Access::Control => false,
     };
-    for (own, access) in LISTENERS.read().unwrap_or_else(PoisonError::into_inner).iter() {
+    for (own, access) in LISTENERS.read().iter() {
         if own.port() != target.port() || is_allowed(*access) {
             continue;
         }

@@ -21,8 +21,8 @@ mod unmeshed_identities;
 
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use admin_api::live::EdgeCounts;
@@ -31,6 +31,7 @@ use dial::Dialer;
 use identity::Credentials;
 use identity::bootstrap::Credential;
 use mesh::model::{ServiceName, View};
+use parking_lot::Mutex;
 use rate_limit::RateLimiter;
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
@@ -43,7 +44,7 @@ pub use unmeshed_identities::UnmeshedIdentities;
 
 use resource_name::ResourceName;
 use session::{DiscoveryState, Session};
-use shared::{Shared, lock};
+use shared::Shared;
 use subscription_lru::{SubscriptionLru, TouchOutcome};
 
 /// How long a request waits for the agent to report whether a service or an address exists.
@@ -281,18 +282,18 @@ impl Client {
     /// How old the view is: the time since the last contact with the agent; `None` while connected. Before the first
     /// contact it counts from when the cache was written, or from the start.
     pub fn age(&self) -> Option<Duration> {
-        let lost_at = *lock(&self.shared.disconnected_at);
-        lost_at.map(|lost_at| lost_at.elapsed() + *lock(&self.shared.cache_age))
+        let lost_at = *self.shared.disconnected_at.lock();
+        lost_at.map(|lost_at| lost_at.elapsed() + *self.shared.cache_age.lock())
     }
 
     /// For how long this process has been without its agent; `None` while connected.
     pub fn disconnected_for(&self) -> Option<Duration> {
-        lock(&self.shared.disconnected_at).map(|lost_at| lost_at.elapsed())
+        self.shared.disconnected_at.lock().map(|lost_at| lost_at.elapsed())
     }
 
     /// Never waits: the request that asks may be dropped wherever it does.
     fn touch_subscription(&self, name: &ResourceName) {
-        if lock(&self.shared.subscriptions).touch(name, Instant::now()) != TouchOutcome::AlreadySubscribed {
+        if self.shared.subscriptions.lock().touch(name, Instant::now()) != TouchOutcome::AlreadySubscribed {
             self.shared.subscriptions_changed.notify_one();
         }
     }
@@ -320,10 +321,10 @@ async fn unsubscribe_idle(shared: Arc<Shared>, shutdown: CancellationToken) {
             _ = timer.tick() => {}
         }
         // The view may be newer than the standby copy, and older agents provide no copy.
-        if lock(&shared.disconnected_at).is_some() {
+        if shared.disconnected_at.lock().is_some() {
             continue;
         }
-        let idle = lock(&shared.subscriptions).remove_idle(Instant::now());
+        let idle = shared.subscriptions.lock().remove_idle(Instant::now());
         if !idle.is_empty() {
             shared.subscriptions_changed.notify_one();
         }

@@ -6,11 +6,12 @@ mod rejections;
 
 use std::io;
 use std::net::IpAddr;
-use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::LazyLock;
 use std::time::Instant;
 
 use http::{StatusCode, Uri};
 use hyper_util::client::proxy::matcher::{Intercept, Matcher};
+use parking_lot::{Mutex, MutexGuard};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -136,7 +137,7 @@ fn at_port(entry: &str, port: Option<u16>) -> Option<&str> {
 
 fn rejections() -> MutexGuard<'static, Rejections> {
     static ALL: Mutex<Rejections> = Mutex::new(Rejections::new());
-    ALL.lock().unwrap_or_else(PoisonError::into_inner)
+    ALL.lock()
 }
 
 /// A password with `/`, `#` or `@` would otherwise be read as the host, and so appear in messages and DNS queries.

@@ -5,7 +5,7 @@ mod operations;
 mod quotas;
 
 use std::future::Future;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::hub::hub_client::HubClient as Rpc;
@@ -19,6 +19,7 @@ use api::hub::{
 use backoff::Backoff;
 use identity::Credentials;
 use mesh::model::TrustDomain;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 use tonic::metadata::AsciiMetadataValue;
 use tonic::transport::Channel;
@@ -235,7 +236,7 @@ impl HubClient {
     pub(crate) fn follow(&self, history_id: &[u8], revision: u64, addresses: &[String]) -> Result<(), Status> {
         // The lock is held until the addresses are set, so that a concurrent answer of the replaced hub cannot
         // overwrite them.
-        let mut succession = self.inner.succession.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut succession = self.inner.succession.lock();
         match succession.observe(history_id, revision) {
             Origin::Predecessor => return Err(Status::unavailable("the node belongs to a hub that has been replaced")),
             Origin::Successor => self.with_nodes(|nodes| nodes.end_watches_except(addresses)),
@@ -293,7 +294,7 @@ impl HubClient {
     }
 
     fn with_nodes<T>(&self, f: impl FnOnce(&mut Nodes) -> T) -> T {
-        f(&mut self.inner.nodes.lock().unwrap_or_else(PoisonError::into_inner))
+        f(&mut self.inner.nodes.lock())
     }
 
     async fn call<Q, A, F>(&self, request: Q, send: impl Fn(Rpc<Channel>, Q) -> F) -> Result<A, HubError>

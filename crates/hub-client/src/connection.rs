@@ -3,13 +3,14 @@
 use std::io;
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use http_proxy::ProxyRoute;
 use hyper_util::rt::TokioIo;
 use identity::{Credentials, ExpiringStream, PeerPolicy, TlsError};
 use mesh::model::TrustDomain;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::AsyncBufReadExt as _;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
@@ -45,7 +46,7 @@ impl ConnectedSince {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Instant>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, SystemTime};
 
@@ -17,6 +17,7 @@ use api::hub::{
 };
 use identity::{Credentials, PeerPolicy, Svid, TrustBundle, TrustBundles};
 use mesh::model::{MeshId, TrustDomain};
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
@@ -112,16 +113,16 @@ impl FakeNode {
 
     /// The messages of its next watch.
     pub(crate) fn watching(self, messages: Messages) -> Self {
-        *self.watch.lock().unwrap() = Some(messages);
+        *self.watch.lock() = Some(messages);
         self
     }
 
     pub(crate) fn calls(&self) -> Vec<String> {
-        self.calls.lock().unwrap().clone()
+        self.calls.lock().clone()
     }
 
     fn note(&self, what: &str) -> Result<(), Status> {
-        self.calls.lock().unwrap().push(what.to_owned());
+        self.calls.lock().push(what.to_owned());
         (self.answer)()
     }
 
@@ -194,7 +195,7 @@ macro_rules! fake {
 
             async fn watch(&self, request: Request<WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
                 self.note(&format!("watch {}", request.get_ref().revision))?;
-                let messages = self.watch.lock().unwrap().take();
+                let messages = self.watch.lock().take();
                 let messages = messages.ok_or_else(|| Status::unavailable("no watch here"))?;
                 Ok(Response::new(ReceiverStream::new(messages)))
             }
@@ -234,7 +235,7 @@ impl Join for FakeNode {
     async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
         let request = request.into_inner();
         let answer = (self.join)(&request);
-        self.joins.lock().unwrap().push(request);
+        self.joins.lock().push(request);
         answer.map(Response::new)
     }
 }

@@ -1,8 +1,9 @@
 //! A fair semaphore for each key.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
 /// The semaphores of all keys in use; clones share them.
@@ -26,7 +27,7 @@ impl<K: Ord> KeyedSemaphore<K> {
 
     /// The semaphore of one key. Keys without holders and waiters are removed when another key comes.
     pub fn for_key(&self, key: K) -> Arc<Semaphore> {
-        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut keys = self.keys.lock();
         if let Some(semaphore) = keys.get(&key).and_then(Weak::upgrade) {
             return semaphore;
         }
@@ -51,6 +52,6 @@ mod tests {
         );
         drop(held);
         let _three = semaphore.for_key("three");
-        assert_eq!(semaphore.keys.lock().unwrap().keys().collect::<Vec<_>>(), [&"three"]);
+        assert_eq!(semaphore.keys.lock().keys().collect::<Vec<_>>(), [&"three"]);
     }
 }

@@ -3,7 +3,9 @@
 use std::any::{Any, TypeId};
 use std::fmt;
 use std::hash::{BuildHasher as _, Hash, Hasher as _, RandomState};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::state::{Change, Computation, Compute, Id, Stage, State, Trace, Value};
 
@@ -115,7 +117,7 @@ impl Graph {
     }
 
     pub(crate) fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

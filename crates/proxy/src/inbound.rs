@@ -18,13 +18,14 @@ mod udp;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use ::http::{HeaderMap, HeaderValue};
 use dial::{Dialer, Source};
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
 use mesh::model::{AppEndpoint, Denial, PodNumber, Protocol, Reason, SpiffeId, View, WorkloadPort};
 use mesh::request::{InboundDecision, InboundPeer, PortScope, UnmeshedClient, parse_value};
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 
 use crate::directory::Directory;
@@ -345,12 +346,12 @@ fn app_address(endpoint: AppEndpoint, own: IpAddr) -> SocketAddr {
 impl Engine {
     /// The circuit breaker of a port with limits of its own, or the shared one. There are no more than the workload has ports.
     fn circuit_breaker(&self, port: Option<u16>) -> Arc<CircuitBreaker> {
-        self.circuit_breakers.lock().unwrap_or_else(PoisonError::into_inner).entry(port).or_default().clone()
+        self.circuit_breakers.lock().entry(port).or_default().clone()
     }
 
     fn load_of(&self, port: &WorkloadPort) -> Arc<PortLoad> {
         let key = (!port.service_ports.is_empty()).then_some(port.number);
-        self.loads.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone()
+        self.loads.lock().entry(key).or_default().clone()
     }
 
     /// The decision on a port, and the application that it maps to if it may be opened.

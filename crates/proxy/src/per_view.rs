@@ -1,8 +1,9 @@
 //! Values that all requests of a connection derive alike from the view.
 
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use mesh::model::View;
+use parking_lot::Mutex;
 
 /// The last value that was made from a view and a key. It does not keep the view alive.
 #[derive(Debug)]
@@ -17,7 +18,7 @@ impl<K, V> Default for PerView<K, V> {
 impl<K: PartialEq + Clone, V: Clone> PerView<K, V> {
     /// The value for this view and key; `make` must depend on nothing else that changes.
     pub fn get(&self, view: &Arc<View>, key: &K, make: impl FnOnce() -> V) -> V {
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         // The weak reference keeps the address from being used for another view.
         last.take_if(|(of, known, _)| of.as_ptr() != Arc::as_ptr(view) || known != key);
         last.get_or_insert_with(|| (Arc::downgrade(view), key.clone(), make())).2.clone()

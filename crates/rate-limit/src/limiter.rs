@@ -1,10 +1,11 @@
 //! The buckets of a proxy for all its threads, with the clock and the waiting.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use mesh::request::ApplicableRateLimit;
+use parking_lot::{Mutex, MutexGuard};
 use prometheus_client::metrics::counter::Counter;
 use tokio::sync::{Notify, oneshot};
 use tokio::time::{Instant, timeout_at};
@@ -116,7 +117,7 @@ impl RateLimiter {
     }
 
     fn buckets(&self) -> MutexGuard<'_, ProxyBuckets<Waiter>> {
-        self.shared.buckets.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.buckets.lock()
     }
 }
 

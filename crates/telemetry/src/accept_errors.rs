@@ -4,9 +4,9 @@
 //! the shortage lasts.
 
 use std::io;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rustix::io::Errno;
 
 /// Minimum time between two warnings of one process.
@@ -16,7 +16,7 @@ const INTERVAL: Duration = Duration::from_secs(10);
 /// counts the failures that were not logged since the previous one.
 pub fn warn_accept_failed(listener: &str, error: &io::Error) {
     static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle { last: None, suppressed: 0 });
-    let admitted = THROTTLE.lock().unwrap_or_else(PoisonError::into_inner).admit(Instant::now());
+    let admitted = THROTTLE.lock().admit(Instant::now());
     if let Some(suppressed) = admitted {
         tracing::warn!(listener, %error, suppressed, "cannot accept a connection{}", hint(error));
     }

@@ -3,9 +3,10 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use prometheus_client::metrics::counter::Counter;
 use serde::Serialize;
 use tokio::sync::oneshot;
@@ -62,7 +63,7 @@ struct Pending {
 
 impl Shared {
     fn lock(&self) -> MutexGuard<'_, Pending> {
-        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
+        self.pending.lock()
     }
 }
 
@@ -123,10 +124,10 @@ impl AccessLog {
     }
 
     fn file(&self, path: &str) -> Option<Arc<WriterHandle>> {
-        if let Some(known) = self.files.read().unwrap_or_else(PoisonError::into_inner).get(path) {
+        if let Some(known) = self.files.read().get(path) {
             return Some(Arc::clone(known));
         }
-        let mut files = self.files.write().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.files.write();
         if !files.contains_key(path) && files.len() < FILES_MAX {
             let started = match path {
                 STDERR_PATH => WriterHandle::start(io::stderr(), self.dropped.clone()),
@@ -169,7 +170,7 @@ impl AccessLog {
     /// Waits until all that was recorded before is written, at most for `limit`; returns whether it is. Called once at
     /// the end of a process.
     pub async fn flush(&self, limit: Duration) -> bool {
-        let files: Vec<_> = self.files.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect();
+        let files: Vec<_> = self.files.read().values().cloned().collect();
         let request = |writer: &Arc<WriterHandle>| {
             let (done, written) = oneshot::channel();
             writer.0.lock().flushes.push(done);
@@ -190,14 +191,13 @@ fn write_lines(mut writer: impl Write, shared: &Shared, lost: &Counter) {
     let is_urgent = |pending: &Pending| pending.is_closed || !pending.flushes.is_empty();
     let mut lines = Vec::new();
     loop {
-        let gathered = shared.wake.wait_timeout_while(shared.lock(), GATHER, |pending| !is_urgent(pending));
-        let (mut pending, _) = gathered.unwrap_or_else(PoisonError::into_inner);
+        let mut pending = shared.lock();
+        shared.wake.wait_while_for(&mut pending, |pending| !is_urgent(pending), GATHER);
         if pending.lines.is_empty() && !is_urgent(&pending) {
             pending.is_idle = true;
             pending.lines.shrink_to(IDLE_CAPACITY);
             lines.shrink_to(IDLE_CAPACITY);
-            let woken = shared.wake.wait_while(pending, |pending| pending.is_idle && !is_urgent(pending));
-            pending = woken.unwrap_or_else(PoisonError::into_inner);
+            shared.wake.wait_while(&mut pending, |pending| pending.is_idle && !is_urgent(pending));
             pending.is_idle = false;
         }
         std::mem::swap(&mut lines, &mut pending.lines);
@@ -227,7 +227,9 @@ fn make_harmless(lines: &mut Vec<u8>) {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::{Arc, Mutex, mpsc};
+    use std::sync::{Arc, mpsc};
+
+    use parking_lot::Mutex;
 
     use super::*;
 
@@ -236,7 +238,7 @@ mod tests {
 
     impl Write for SharedBuffer {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-            self.0.lock().unwrap().extend_from_slice(bytes);
+            self.0.lock().extend_from_slice(bytes);
             Ok(bytes.len())
         }
 
@@ -266,7 +268,7 @@ mod tests {
         log.record(&serde_json::json!({"path": "/a\nb"}));
         log.record(&serde_json::json!({"path": "/c"}));
         assert!(log.flush(Duration::from_secs(10)).await);
-        let text = String::from_utf8(out.0.lock().unwrap().clone()).unwrap();
+        let text = String::from_utf8(out.0.lock().clone()).unwrap();
         assert_eq!(text, "{\"path\":\"/a\\nb\"}\n{\"path\":\"/c\"}\n");
     }
 

@@ -95,7 +95,9 @@ pub fn with_causes(error: &dyn Error) -> String {
 #[cfg(test)]
 mod tests {
     use std::io::{self, Write};
-    use std::sync::{Arc, Mutex};
+    use std::sync::Arc;
+
+    use parking_lot::Mutex;
 
     use super::*;
 
@@ -104,7 +106,7 @@ mod tests {
 
     impl Write for SharedBuffer {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-            self.0.lock().unwrap().extend_from_slice(bytes);
+            self.0.lock().extend_from_slice(bytes);
             Ok(bytes.len())
         }
 
@@ -132,7 +134,7 @@ mod tests {
             let error = Outer(io::Error::other("disk full"));
             span.in_scope(|| tracing::info!(error = &error as &dyn Error, name = "a\"b\n\u{9b}", "answered"));
         });
-        let text = String::from_utf8(out.0.lock().unwrap().clone()).unwrap();
+        let text = String::from_utf8(out.0.lock().clone()).unwrap();
         assert!(text.lines().count() == 1 && text.is_ascii(), "{text}");
         let line: serde_json::Value = serde_json::from_str(&text).unwrap();
         assert_eq!((&line["component"], &line["level"]), (&"dns".into(), &"INFO".into()));

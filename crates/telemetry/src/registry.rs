@@ -1,7 +1,8 @@
 //! The metrics of a process.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use prometheus_client::encoding::{EncodeLabelSet, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::counter::Counter;
@@ -105,12 +106,12 @@ impl Registry {
     /// Registers a metric that is encoded while a scraper reads it.
     pub fn register_streamed(&self, name: &'static str, help: &'static str, family: impl StreamedFamily) {
         let streamed = Streamed { name, help, family: Arc::new(family) };
-        self.streamed.lock().unwrap_or_else(PoisonError::into_inner).push(streamed);
+        self.streamed.lock().push(streamed);
     }
 
     /// Anything else that the library's registry can do, such as collectors.
     pub fn with<T>(&self, register: impl FnOnce(&mut registry::Registry) -> T) -> T {
-        register(&mut self.inner.lock().unwrap_or_else(PoisonError::into_inner))
+        register(&mut self.inner.lock())
     }
 
     /// All metrics in the OpenMetrics text format, which Prometheus reads.
@@ -120,7 +121,7 @@ impl Registry {
 
     /// All metrics, in chunks of whole lines. In OpenMetrics the last chunk is the line `# EOF`.
     pub fn chunks(&self, format: Format) -> impl Iterator<Item = String> + Send + use<> {
-        let streamed = self.streamed.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let streamed = self.streamed.lock().clone();
         std::iter::once(format.render(self.encode_unstreamed()))
             .chain(streamed.into_iter().flat_map(move |family| family.chunks(format)))
             .chain((format == Format::OpenMetrics).then(|| EOF.to_owned()))
@@ -128,7 +129,7 @@ impl Registry {
 
     fn encode_unstreamed(&self) -> String {
         let mut out = String::new();
-        let inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
+        let inner = self.inner.lock();
         if text::encode_registry(&mut out, &inner).is_err() {
             tracing::error!("a metric could not be encoded; the metrics after it are missing");
         }

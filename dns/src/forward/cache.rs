@@ -1,11 +1,12 @@
 //! The cache of upstream responses, by query; bounded by entries and bytes.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use hickory_proto::op::{Message, Query, ResponseCode};
 use hickory_proto::rr::{DNSClass, LowerName, Record, RecordType};
 use moka::sync::Cache as Store;
+use parking_lot::Mutex;
 
 use super::lifetime::{CacheConfig, lifetime};
 use super::query_options::Flags;
@@ -96,7 +97,7 @@ impl Cache {
         if age - entry.fresh >= self.limits.stale {
             return self.without_answer(key, now);
         }
-        let failed = *entry.failed.lock().unwrap_or_else(PoisonError::into_inner);
+        let failed = *entry.failed.lock();
         let recently = failed.is_some_and(|at| now.saturating_duration_since(at) < RECHECK);
         CacheLookup::Stale { message: with_ttls(&entry.message, |_| STALE_TTL), upstreams_failed: recently }
     }
@@ -128,7 +129,7 @@ impl Cache {
             failures.insert(key.clone(), (now, code));
         }
         if let Some(entry) = self.store.as_ref().and_then(|store| store.get(key)) {
-            *entry.failed.lock().unwrap_or_else(PoisonError::into_inner) = Some(now);
+            *entry.failed.lock() = Some(now);
         }
     }
 

@@ -3,9 +3,10 @@
 use std::collections::HashMap;
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
@@ -158,7 +159,7 @@ struct ConnectionPermit {
 
 impl ConnectionLimiter {
     fn try_acquire(&self, client: IpAddr) -> Option<ConnectionPermit> {
-        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.taken.lock();
         let (all, own) = (taken.values().sum::<usize>(), taken.get(&client).copied().unwrap_or(0));
         if all >= self.limits.connections || own >= self.limits.per_client {
             return None;
@@ -170,7 +171,7 @@ impl ConnectionLimiter {
 
 impl Drop for ConnectionPermit {
     fn drop(&mut self) {
-        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.taken.lock();
         if let Some(own) = taken.get_mut(&self.client) {
             *own -= 1;
             if *own == 0 {

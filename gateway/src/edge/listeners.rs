@@ -2,7 +2,7 @@
 
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::edge::{ListenerRow, ServerRow};
@@ -37,7 +37,7 @@ impl Edge {
     async fn reconcile(self: &Arc<Self>, view: &View) -> bool {
         let desired = self.desired_listeners(view);
         let missing: Vec<_> = {
-            let mut listeners = self.listeners.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut listeners = self.listeners.lock();
             listeners.retain(|key, state| {
                 if let State::Open { life, .. } = state
                     && !desired.contains(key)
@@ -55,7 +55,7 @@ impl Edge {
             let opened = if key.udp { self.open_udp(key) } else { self.open_tcp(key).await };
             failed |= opened.is_err();
             let state = opened.unwrap_or_else(|error| self.fail(view, key, &error));
-            self.listeners.lock().unwrap_or_else(PoisonError::into_inner).insert(key, state);
+            self.listeners.lock().insert(key, state);
         }
         failed
     }
@@ -111,7 +111,7 @@ impl Edge {
     pub(super) fn rows(&self) -> Vec<ListenerRow> {
         let view = self.view();
         let config = view.workload.as_ref().and_then(|workload| workload.config.gateway.clone()).unwrap_or_default();
-        let listeners = self.listeners.lock().unwrap_or_else(PoisonError::into_inner);
+        let listeners = self.listeners.lock();
         let row = |(Key { address: desired, port, udp }, state): (&Key, &State)| {
             let (address, state, error) = match state {
                 State::Open { address, .. } => (address, "open", None),
@@ -134,7 +134,7 @@ impl Edge {
     /// Where a port of the configuration is bound.
     #[cfg(test)]
     pub(super) fn address(&self, port: u16) -> Option<SocketAddr> {
-        let listeners = self.listeners.lock().unwrap();
+        let listeners = self.listeners.lock();
         listeners.iter().find_map(|(key, state)| match state {
             State::Open { address, .. } if key.port == port => Some(*address),
             _ => None,

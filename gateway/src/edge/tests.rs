@@ -10,10 +10,11 @@ mod websocket;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use mesh::model::{MtlsMode, Namespace, OriginateTls, Secret, TlsMaterial, View, Workload, WorkloadConfig};
+use parking_lot::Mutex;
 use proxy::hbone::H2Io;
 use proxy::io::listen::Lifecycle;
 use proxy::records::access::{Record, Recorder};
@@ -168,7 +169,7 @@ impl World {
             limiter: Default::default(),
             credentials: trust.credentials(&trust.east, "spiffe://east.demo/ns/istio-system/sa/edge"),
             resolver: Arc::new(SystemResolver),
-            recorder: Recorder::new(Metrics::default(), move |record| sink.lock().unwrap().push(record.clone())),
+            recorder: Recorder::new(Metrics::default(), move |record| sink.lock().push(record.clone())),
             life: Lifecycle::default(),
             namespace: Namespace::new("istio-system").unwrap(),
             bind: "127.0.0.1".parse().unwrap(),
@@ -194,7 +195,7 @@ impl World {
 
     /// The record with this index, once it exists.
     async fn record(&self, index: usize) -> Record {
-        until(|| self.records.lock().unwrap().get(index).cloned()).await
+        until(|| self.records.lock().get(index).cloned()).await
     }
 
     /// TLS to a port with this SNI, with or without a certificate of the client.

@@ -5,13 +5,14 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use api::tunnel::Departure;
 use identity::{Credentials, PeerIdentity};
 use mesh::model::{ClusterName, Reach, ServiceName, SpiffeId, TrustDomain, View};
 use mesh::transport::{ClassHints, FlowClass};
+use parking_lot::Mutex;
 use proxy::io::stream::BoxFuture;
 use proxy::overload::Shares;
 use proxy::transport::lane::LaneOffers;
@@ -104,12 +105,12 @@ pub(crate) type FlowKey = (ServiceName, u16);
 impl Context {
     /// The likely class of the next flow to a service.
     pub(crate) fn expected_flow_class(&self, key: &FlowKey) -> FlowClass {
-        self.hints.lock().unwrap_or_else(PoisonError::into_inner).expected_class(key)
+        self.hints.lock().expected_class(key)
     }
 
     /// Learns from the bytes of a flow.
     pub(crate) fn learn(&self, key: &FlowKey, bytes: u64) {
-        self.hints.lock().unwrap_or_else(PoisonError::into_inner).record(key, bytes);
+        self.hints.lock().record(key, bytes);
     }
 
     /// Whether this gateway allows lanes to and from the gateways of a cluster.
@@ -142,12 +143,12 @@ impl Context {
 
     /// Counts a flow as open until the result is dropped.
     pub(crate) fn open_flow(&self) -> TaskTrackerToken {
-        self.open_flows.lock().unwrap_or_else(PoisonError::into_inner).token()
+        self.open_flows.lock().token()
     }
 
     /// The flows that are open now, without later ones.
     pub(crate) fn take_open_flows(&self) -> TaskTracker {
-        std::mem::take(&mut self.open_flows.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut self.open_flows.lock())
     }
 
     /// What the gateway announces when it begins to drain.

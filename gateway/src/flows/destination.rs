@@ -11,7 +11,7 @@ pub(crate) mod reverse;
 pub(crate) mod tcp;
 mod unmeshed;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::tunnel::{Accepted, Pod};
@@ -19,6 +19,7 @@ use identity::PeerIdentity;
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
 use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::{EndpointCandidate, LaneSwitch, PacketCounts, Transport, TunnelMode, TunnelRequest};
+use parking_lot::Mutex;
 use proxy::io::copy::{CopyOutcome, Side, abort_tcp, copy_flow};
 use proxy::io::when_woken::when_woken;
 use proxy::overload::SHED;
@@ -96,7 +97,7 @@ fn on_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, first: FirstStrea
     let context = Arc::clone(context);
     let peer = Arc::clone(peer);
     let first = Mutex::new(first);
-    move |io| match first.lock().unwrap_or_else(PoisonError::into_inner).take() {
+    move |io| match first.lock().take() {
         Some(first) => drop(first.send(io)),
         None => begin_stream(&context, &peer, io),
     }

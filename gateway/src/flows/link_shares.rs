@@ -1,9 +1,9 @@
 //! Fair shares of the streams between this gateway and each other cluster.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use mesh::model::{ClusterName, Denial, SpiffeId};
+use parking_lot::Mutex;
 use proxy::http2::WAN_STREAM_WINDOW;
 use proxy::overload::{Cost, Direction, Share, Shares, Source};
 
@@ -35,7 +35,7 @@ impl Links {
 
     /// Charges a flow to or from a cluster to the workload that opened it.
     pub(crate) fn admit(&self, cluster: &ClusterName, client: &SpiffeId) -> Result<TunnelShare, (Denial, String)> {
-        let mut links = self.by_cluster.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.by_cluster.lock();
         if !links.contains_key(cluster) {
             links.retain(|_, link| link.is_in_use());
         }

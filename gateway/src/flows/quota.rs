@@ -1,9 +1,10 @@
 //! Limits on the resources that peers can use.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use identity::HandshakeLimits;
+use parking_lot::Mutex;
 
 /// TLS handshakes in progress, per listener: an unauthenticated client that stalls them leaves three quarters to the
 /// others.
@@ -49,7 +50,7 @@ impl<K: Ord + Clone> Quota<K> {
 
     /// Takes one more permit for a peer; `None` at the limit.
     pub(crate) fn try_acquire(&self, peer: &K) -> Option<QuotaPermit<K>> {
-        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.counts.lock();
         let count = counts.entry(peer.clone()).or_default();
         if *count >= self.most {
             return None;
@@ -60,18 +61,18 @@ impl<K: Ord + Clone> Quota<K> {
 
     /// Whether a peer has a permit.
     pub(crate) fn is_held_by(&self, peer: &K) -> bool {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner).contains_key(peer)
+        self.counts.lock().contains_key(peer)
     }
 
     /// The peers that have a permit, in order.
     pub(crate) fn holders(&self, is_wanted: impl Fn(&K) -> bool) -> Vec<K> {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner).keys().filter(|it| is_wanted(it)).cloned().collect()
+        self.counts.lock().keys().filter(|it| is_wanted(it)).cloned().collect()
     }
 
     /// Permits in use, by all peers.
     #[cfg(test)]
     pub(crate) fn in_use(&self) -> usize {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner).values().sum()
+        self.counts.lock().values().sum()
     }
 }
 
@@ -84,7 +85,7 @@ pub(crate) struct QuotaPermit<K: Ord> {
 
 impl<K: Ord> Drop for QuotaPermit<K> {
     fn drop(&mut self) {
-        let mut counts = self.quota.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.quota.counts.lock();
         if let Some(count) = counts.get_mut(&self.peer) {
             *count -= 1;
             if *count == 0 {

@@ -1,10 +1,11 @@
 //! Reverse connections that wait for their path to take them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use mesh::model::TrustDomain;
 use mesh::transport::Transport;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::connection::{EstablishedConnection, Origin, RemoteDialler};
 
@@ -38,6 +39,6 @@ impl Arrivals {
     }
 
     fn waiting(&self) -> MutexGuard<'_, BTreeMap<ArrivalKey, EstablishedConnection>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -1,7 +1,7 @@
 //! One live connection to a gateway of another cluster.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use identity::PeerIdentity;
@@ -10,6 +10,7 @@ use mesh::transport::{
     Cleanness, Nearness, NewInnerConnection, Observation, PacketCounts, PathAction, PathHealth, Transport, TunnelMode,
     inner_lifetime_limit, open_timeout,
 };
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
@@ -191,7 +192,7 @@ impl Connection {
     }
 
     fn renew_at(&self) -> MutexGuard<'_, Instant> {
-        self.renew_at.lock().unwrap_or_else(PoisonError::into_inner)
+        self.renew_at.lock()
     }
 
     /// Returns for how many milliseconds a new inner connection on this connection should get requests; at least 1.
@@ -277,11 +278,11 @@ impl Connection {
 
     pub(super) fn record_report(&self, report: PeerReport) {
         self.nearness().observe_peer(Instant::now(), report.packets);
-        *self.report.lock().unwrap_or_else(PoisonError::into_inner) = report;
+        *self.report.lock() = report;
     }
 
     pub(super) fn report(&self) -> PeerReport {
-        *self.report.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.report.lock()
     }
 
     /// How long nothing was received although something was sent.
@@ -370,15 +371,15 @@ impl Connection {
     }
 
     fn nearness(&self) -> MutexGuard<'_, Nearness> {
-        self.nearness.lock().unwrap_or_else(PoisonError::into_inner)
+        self.nearness.lock()
     }
 
     fn cleanness(&self) -> MutexGuard<'_, Cleanness> {
-        self.cleanness.lock().unwrap_or_else(PoisonError::into_inner)
+        self.cleanness.lock()
     }
 
     fn health(&self) -> MutexGuard<'_, PathHealth> {
-        self.health.lock().unwrap_or_else(PoisonError::into_inner)
+        self.health.lock()
     }
 }
 

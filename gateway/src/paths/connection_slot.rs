@@ -1,12 +1,13 @@
 //! The place of one connection in a path, which outlives the connection.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use admin_api::gateway::{Carried, ConnectionRow};
 use mesh::model::Reach;
 use mesh::transport::Transport;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::Connection;
 use super::arrivals::ArrivalKey;
@@ -96,7 +97,7 @@ impl ConnectionSlot {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     pub(super) fn record_failure(&self, error: &str) {

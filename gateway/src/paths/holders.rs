@@ -1,13 +1,13 @@
 //! Which instance of each cluster holds its name, as its gateways show it (ADR 42).
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use api::tunnel::ReverseHello;
 use mesh::model::{HolderEpoch, TrustDomain};
 use mesh::timers::HOLDER_WAIT;
 use mesh::transport::{Greeting, Rivals};
+use parking_lot::{Mutex, MutexGuard};
 
 /// A trust domain from TLS, and the name that a gateway claims.
 type GatewayName = (TrustDomain, String);
@@ -79,7 +79,7 @@ impl Holders {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

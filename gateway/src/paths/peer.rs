@@ -1,11 +1,12 @@
 //! One path: all connections to one remote gateway, and the transport of new flows.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
 use mesh::model::Reach;
 use mesh::transport::{ConnectionLoad, HeavyLoss, PacketCounts, Transport, TransportChoice, TransportObservation};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 use super::connection::Origin;
@@ -60,11 +61,11 @@ impl Peer {
 
     /// A flow needs the path, so it must connect if it is relayed.
     pub(super) fn demand(&self, now: Instant) {
-        *self.demanded_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(now);
+        *self.demanded_at.lock() = Some(now);
     }
 
     fn is_in_demand(&self, now: Instant) -> bool {
-        let demanded_at = *self.demanded_at.lock().unwrap_or_else(PoisonError::into_inner);
+        let demanded_at = *self.demanded_at.lock();
         demanded_at.is_some_and(|at| now < at + RELAYED_IDLE_TIME)
     }
 
@@ -185,11 +186,11 @@ impl Peer {
     }
 
     fn choice(&self) -> MutexGuard<'_, TransportChoice> {
-        self.choice.lock().unwrap_or_else(PoisonError::into_inner)
+        self.choice.lock()
     }
 
     fn loss(&self) -> MutexGuard<'_, [HeavyLoss; 2]> {
-        self.loss.lock().unwrap_or_else(PoisonError::into_inner)
+        self.loss.lock()
     }
 
     fn update_loss(&self, quic: &[Arc<Connection>], now: Instant) {
@@ -256,7 +257,7 @@ impl Peer {
     fn are_gauges_due(&self, preferred: Transport, now: Instant) -> bool {
         let connections = || self.slots().filter_map(|slot| slot.current());
         let state = (preferred, connections().count(), connections().filter(|it| it.is_usable()).count());
-        let mut gauges = self.gauges.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut gauges = self.gauges.lock();
         let is_due = gauges.is_none_or(|(set_at, shown)| shown != state || now >= set_at + GAUGE_INTERVAL);
         if is_due {
             *gauges = Some((now, state));

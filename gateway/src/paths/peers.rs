@@ -1,8 +1,9 @@
 //! The table of all paths.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::DropGuard;
 
 use super::context::Target;
@@ -18,7 +19,7 @@ pub(super) struct Peers(Arc<Mutex<Table>>);
 impl Peers {
     /// Never held across an await.
     pub(super) fn lock(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(super) fn matching(&self, is_wanted: impl Fn(&Target) -> bool) -> Vec<Arc<Peer>> {

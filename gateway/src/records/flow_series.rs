@@ -1,8 +1,9 @@
 //! A counter of flows by peer cluster and service, which removes the series of deleted clusters and services.
 
 use std::hash::Hash;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
@@ -34,7 +35,7 @@ impl<L: Clone + Hash + Eq> FlowSeries<L> {
             return counter.clone();
         }
 
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         if self.family.get(labels).is_none() {
             known.labels.push(labels.clone());
         }
@@ -43,7 +44,7 @@ impl<L: Clone + Hash + Eq> FlowSeries<L> {
 
     /// Removes the series for which `is_current` is false, once the number of series has doubled since the last sweep.
     pub(crate) fn sweep(&self, is_current: impl Fn(&L) -> bool) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         if known.labels.len() < SWEEP_FROM.max(2 * known.survivors) {
             return;
         }

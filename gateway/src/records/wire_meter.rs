@@ -1,6 +1,6 @@
 //! Adds what each connection of a path has sent, lost and received to the path's counters.
 
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 
 use crate::records::metrics::PathCounters;
 
@@ -38,7 +38,7 @@ impl WireMeter {
 
     /// Counts what was added since the previous call.
     pub(crate) fn update(&self, totals: WireTotals) {
-        let counted = &mut *self.counted.lock().unwrap_or_else(PoisonError::into_inner);
+        let counted = &mut *self.counted.lock();
         for (counter, counted, total) in [
             (&self.counters.sent_packets, &mut counted.sent_packets, totals.sent_packets),
             (&self.counters.lost_packets, &mut counted.lost_packets, totals.lost_packets),

@@ -4,7 +4,7 @@ use std::future::ready;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::gateway::{
@@ -16,6 +16,7 @@ use identity::Credentials;
 use identity::bootstrap::Credential;
 use mesh::model::{Namespace, SYSTEM_NAMESPACE, TrustDomain, View};
 use mesh::transport::STREAMS_PER_CONNECTION;
+use parking_lot::Mutex;
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
 use proxy::overload::{Direction, Shares, shares_of_process};
@@ -315,7 +316,7 @@ impl RunningGateway {
         let live = Arc::clone(&self.live);
         let paths = Mutex::new(PathTraffic::default());
         let take = move || {
-            let mut paths = paths.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut paths = paths.lock();
             [paths.take(&context.name, &context.paths.rows()), live.take()].concat()
         };
         let paths = Arc::clone(&self.context.paths);

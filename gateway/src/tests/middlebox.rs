@@ -3,9 +3,10 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 
+use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::JoinSet;
 
@@ -65,12 +66,12 @@ impl Middlebox {
 
     /// Forgets all UDP flows, as a NAT that restarts: the next packet of each gets another source port.
     pub(super) fn rebind(&self) {
-        self.shared.back.lock().unwrap().clear();
+        self.shared.back.lock().clear();
     }
 
     /// The source addresses that UDP came from.
     pub(super) fn clients(&self) -> usize {
-        self.shared.back.lock().unwrap().len()
+        self.shared.back.lock().len()
     }
 }
 
@@ -87,7 +88,7 @@ async fn udp(front: Arc<UdpSocket>, to: SocketAddr, shared: Arc<Shared>) {
         if shared.udp_blocked.load(Ordering::Relaxed) {
             continue;
         }
-        let known = shared.back.lock().unwrap().get(&client).map(|back| Arc::clone(&back.socket));
+        let known = shared.back.lock().get(&client).map(|back| Arc::clone(&back.socket));
         let socket = match known {
             Some(socket) => socket,
             None => {
@@ -96,7 +97,7 @@ async fn udp(front: Arc<UdpSocket>, to: SocketAddr, shared: Arc<Shared>) {
                 let mut answering = JoinSet::new();
                 answering.spawn(answers(Arc::clone(&socket), Arc::clone(&front), client, Arc::clone(&shared)));
                 let back = Back { socket: Arc::clone(&socket), _answers: answering };
-                shared.back.lock().unwrap().insert(client, back);
+                shared.back.lock().insert(client, back);
                 socket
             }
         };

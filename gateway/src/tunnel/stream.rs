@@ -5,8 +5,8 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::pin::{Pin, pin};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
@@ -14,6 +14,7 @@ use bytes::{Buf, Bytes};
 use mesh::transport::{
     BULK_BYTES, DecayingByteCount, FlowClass, PacketCounts, StalledFlow, Transport, stalled_to_reset,
 };
+use parking_lot::Mutex;
 use proxy::hbone::H2Io;
 use proxy::io::copy::ChunkStream;
 use proxy::io::stream::BoxFuture;
@@ -429,7 +430,7 @@ impl ConnectionFlows {
         };
     }
 
-    fn open(&self) -> std::sync::MutexGuard<'_, BTreeMap<u64, Arc<FlowState>>> {
-        self.0.open.lock().unwrap_or_else(PoisonError::into_inner)
+    fn open(&self) -> parking_lot::MutexGuard<'_, BTreeMap<u64, Arc<FlowState>>> {
+        self.0.open.lock()
     }
 }

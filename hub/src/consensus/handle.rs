@@ -1,11 +1,12 @@
 //! The parts of a running node, and what it knows of its place among the others.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hub_state::{FeatureLevel, State};
 use mesh::CollectTree as _;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -88,7 +89,7 @@ impl Consensus {
     }
 
     pub(super) fn timers(&self) -> MutexGuard<'_, Timers> {
-        self.timers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.timers.lock()
     }
 
     /// The vote by which this node leads, if a quorum accepted it within this time.

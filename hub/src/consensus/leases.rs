@@ -1,10 +1,10 @@
 //! The leader's memory of lease renewals; only expiry and revival go through the log.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hub_state::{ClaimDecision, ClaimTime, LeaseClock, Reach};
 use mesh::model::ClusterName;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::peer::NameClaim;
@@ -77,7 +77,7 @@ impl Leases {
 
     fn with_clock<T>(&self, leadership: Option<Vote>, work: impl FnOnce(&mut LeaseClock, u64) -> T) -> Option<T> {
         let now = millis(self.started.elapsed());
-        let mut slot = self.clock.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut slot = self.clock.lock();
         // A clock that was not asked for so long belongs to a process that was paused, and took no renewals.
         let kept =
             slot.take().filter(|kept| Some(kept.leadership) == leadership && kept.used_at.elapsed() < self.ttl / 2);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::hub::hub_peer_client::HubPeerClient;
@@ -10,6 +10,7 @@ use api::hub::{Blob, SnapshotChunk, snapshot_chunk::Part};
 use hyper_util::rt::TokioIo;
 use identity::{Credentials, ExpiringStream, PeerPolicy, TlsConfigError};
 use mesh::model::TrustDomain;
+use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
@@ -43,7 +44,7 @@ impl PeerChannels {
 
     /// A client for the node at `address`; it connects on first use, and again after a lost connection.
     fn client(&self, address: &str) -> Result<Client, Status> {
-        let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut channels = self.channels.lock();
         if let Some(client) = channels.get(address) {
             return Ok(client.clone());
         }
@@ -77,7 +78,7 @@ impl Transport for PeerChannels {
         };
         // The next call connects, and resolves the name, again: on Kubernetes a pod soon gets the address that another had.
         if answer.as_ref().is_err_and(is_from_other_node) {
-            self.channels.lock().unwrap_or_else(PoisonError::into_inner).remove(address);
+            self.channels.lock().remove(address);
         }
         Ok(answer?.into_inner().data)
     }

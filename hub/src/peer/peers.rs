@@ -1,9 +1,10 @@
 //! Calls to the other nodes, and what this node learns from them.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use hub_state::{FeatureLevel, format};
+use parking_lot::{Mutex, MutexGuard};
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -67,7 +68,7 @@ impl Peers {
     }
 
     pub(crate) fn contacts(&self) -> MutexGuard<'_, Contacts> {
-        self.contacts.lock().unwrap_or_else(PoisonError::into_inner)
+        self.contacts.lock()
     }
 
     pub(crate) fn timing(&self) -> Timing {

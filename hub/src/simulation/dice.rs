@@ -1,9 +1,10 @@
 //! The one source of chance.
 
 use std::ops::Range;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -22,7 +23,7 @@ impl Dice {
     }
 
     pub(super) fn number(&self, range: Range<u64>) -> u64 {
-        self.0.lock().unwrap().random_range(range)
+        self.0.lock().random_range(range)
     }
 
     pub(super) fn index(&self, length: usize) -> usize {

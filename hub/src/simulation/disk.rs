@@ -3,8 +3,9 @@
 use std::io;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use redb::{BackendError, StorageBackend};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -53,7 +54,7 @@ impl Process {
     }
 
     pub(super) fn host(&self) -> MutexGuard<'_, Host> {
-        self.host.lock().unwrap()
+        self.host.lock()
     }
 
     /// The kernel keeps what was written; sled had some of it in buffers of its own.

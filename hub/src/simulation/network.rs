@@ -1,9 +1,10 @@
 //! The simulated network. It is worse than TCP: each request and each answer is delayed or lost by itself.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 use hub_state::{FeatureLevel, format};
+use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
@@ -57,7 +58,7 @@ impl Network {
     }
 
     pub(super) fn links(&self) -> MutexGuard<'_, Links> {
-        self.links.lock().unwrap()
+        self.links.lock()
     }
 
     pub(super) fn connect(&self, id: NodeId) -> Result<Listener, Status> {

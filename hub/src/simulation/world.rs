@@ -1,10 +1,11 @@
 //! A simulated hub: its nodes, their hosts and the network between them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hub_state::{FeatureLevel, State};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::dice::Dice;
@@ -70,11 +71,11 @@ pub(super) fn addresses_of(id: NodeId) -> HubNode {
 
 impl World {
     pub(super) fn invariants(&self) -> MutexGuard<'_, Invariants> {
-        self.invariants.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
+        self.invariants.lock()
     }
 
     fn slots(&self) -> MutexGuard<'_, BTreeMap<NodeId, Slot>> {
-        self.slots.lock().unwrap()
+        self.slots.lock()
     }
 
     /// A line of the story, among the nodes' own log.

@@ -1,10 +1,11 @@
 //! The applied state as the rest of the node reads it.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use hub_state::{Change, History, Kind, Refusal, State};
 use mesh::CollectTree as _;
+use parking_lot::{RwLock, RwLockReadGuard};
 use tokio::sync::watch;
 
 use super::fingerprint::digest_of;
@@ -112,7 +113,7 @@ impl Replica {
 
     /// Applies one entry. Call `publish` once the rows are written.
     pub(super) fn apply(&self, log_id: LogId, batch: &Batch) -> (BatchResults, Vec<hub_state::RowChange>) {
-        let mut guard = self.inner.write().unwrap_or_else(PoisonError::into_inner);
+        let mut guard = self.inner.write();
         let inner = &mut *guard;
         let mut answers = Vec::with_capacity(batch.commands.len());
         let mut rows = Vec::new();
@@ -129,17 +130,17 @@ impl Replica {
     }
 
     pub(super) fn set_membership(&self, log_id: LogId, membership: StoredMembership) {
-        let mut inner = self.inner.write().unwrap_or_else(PoisonError::into_inner);
+        let mut inner = self.inner.write();
         inner.applied = Some(log_id);
         inner.membership = membership;
     }
 
     pub(super) fn set_applied(&self, log_id: LogId) {
-        self.inner.write().unwrap_or_else(PoisonError::into_inner).applied = Some(log_id);
+        self.inner.write().applied = Some(log_id);
     }
 
     pub(super) fn install(&self, state: State, applied: Option<LogId>, membership: StoredMembership) {
-        let mut inner = self.inner.write().unwrap_or_else(PoisonError::into_inner);
+        let mut inner = self.inner.write();
         inner.history = History::new(HISTORY_CHANGES, state.revision());
         *inner = Inner { state, applied, membership, history: inner.history.clone(), bundles: inner.bundles + 1 };
         drop(inner);
@@ -157,9 +158,8 @@ impl Replica {
         });
     }
 
-    fn lock(&self) -> std::sync::RwLockReadGuard<'_, Inner> {
-        // A panic while applying would have ended the node; the state in memory is consistent.
-        self.inner.read().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> RwLockReadGuard<'_, Inner> {
+        self.inner.read()
     }
 }
 

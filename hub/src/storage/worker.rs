@@ -1,7 +1,8 @@
 //! One thread that owns one store, so that blocking calls never sit on the runtime.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 
 use super::store::StoreError;
@@ -47,7 +48,7 @@ impl<T: Send + 'static> Worker<T> {
         &self,
         job: impl FnOnce(&mut T) -> Result<(), StoreError> + Send + 'static,
     ) -> Result<(), StoreError> {
-        if self.store.try_lock().is_ok_and(|store| store.is_none()) {
+        if self.store.try_lock().is_some_and(|store| store.is_none()) {
             return Err(StoreError::Closed);
         }
         let work = move |store: &mut Option<T>| {
@@ -69,9 +70,11 @@ impl<T: Send + 'static> Worker<T> {
     async fn enqueue(&self, job: impl FnOnce(&mut Option<T>) + Send + 'static) -> Result<(), StoreError> {
         let store = Arc::clone(&self.store);
         let work = move || {
-            if let Ok(mut store) = store.lock() {
-                job(&mut store);
-            }
+            // The store is taken out for the job, so that a panic closes it and no later job writes behind the gap.
+            let mut slot = store.lock();
+            let mut store = slot.take();
+            job(&mut store);
+            *slot = store;
         };
         self.jobs.send(Box::new(work)).await.map_err(|_| StoreError::Closed)
     }

@@ -1,7 +1,7 @@
 //! Keeps a node's credentials up to date while it runs.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use api::hub as pb;
@@ -10,6 +10,7 @@ use hub_client::{OPERATOR_ACCOUNT, unix_ms};
 use hub_state::State;
 use identity::{Credentials, Svid, TrustBundle, TrustBundles, root_hash};
 use mesh::model::{ClusterName, TrustDomain};
+use parking_lot::{Mutex, MutexGuard};
 use telemetry::Registry;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -99,7 +100,7 @@ impl NodeTrust {
 
     /// The bundle that a member has in the applied state.
     pub(crate) fn member_bundle(&self, cluster: &ClusterName) -> Option<Arc<TrustBundle>> {
-        self.replica.read(|state| lock(&self.members).get(state, cluster))
+        self.replica.read(|state| self.members.lock().get(state, cluster))
     }
 
     /// Notes when the caller's credential ends, if it is an operator.
@@ -127,7 +128,7 @@ impl NodeTrust {
     }
 
     pub(super) fn reports(&self) -> MutexGuard<'_, AgentReports> {
-        lock(&self.reports)
+        self.reports.lock()
     }
 
     /// Changes the node's identity and puts it to use, also if the caller stops waiting.
@@ -137,7 +138,7 @@ impl NodeTrust {
     ) -> anyhow::Result<()> {
         let trust = Arc::clone(self);
         let changed = tokio::task::spawn_blocking(move || {
-            let mut own = lock(&trust.own);
+            let mut own = trust.own.lock();
             let result = change(&mut own, SystemTime::now());
             trust.publish(own.current());
             result
@@ -200,13 +201,9 @@ impl NodeTrust {
     }
 
     fn update_members(&self) {
-        let changes = self.replica.read(|state| lock(&self.members).update(state));
+        let changes = self.replica.read(|state| self.members.lock().update(state));
         if !changes.is_empty() {
             self.bundles.send_modify(|bundles| changes.apply(Arc::make_mut(bundles), &self.hub));
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,7 +1,6 @@
 //! Asks the other nodes what they have, and passes newer roots on to them.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use api::hub as pb;
@@ -9,6 +8,7 @@ use hub_client::{HubClient, HubError};
 use identity::Credentials;
 use mesh::CollectTree as _;
 use mesh::model::TrustDomain;
+use parking_lot::Mutex;
 use tokio::task::JoinSet;
 use tonic::Code;
 
@@ -48,12 +48,12 @@ impl Peers {
         // Nodes that did not answer get a new connection, because their names may now resolve to other addresses.
         let answered = reports.iter().filter_map(|report| Some((members.get(&report.id)?, report.client.clone()?)));
         let answered = answered.map(|(member, client)| (member.api_from(location).clone(), client)).collect_tree();
-        *self.clients.lock().unwrap_or_else(PoisonError::into_inner) = answered;
+        *self.clients.lock() = answered;
         reports
     }
 
     fn client(&self, address: &str, hub: &TrustDomain) -> Result<HubClient, HubError> {
-        if let Some(known) = self.clients.lock().unwrap_or_else(PoisonError::into_inner).get(address) {
+        if let Some(known) = self.clients.lock().get(address) {
             return Ok(known.clone());
         }
         Ok(HubClient::new(vec![address.to_owned()], self.credentials.clone(), hub.clone())?.with_deadline(DEADLINE))

@@ -2,9 +2,10 @@
 //! that no reader delays a write.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::Arc;
 
 use hub_state::{Audience, Change, HistoryId, Projections, Resources, Viewer};
+use parking_lot::{Mutex, RwLock};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -46,12 +47,12 @@ impl Feed {
     }
 
     pub(crate) fn read<T>(&self, f: impl FnOnce(&Published) -> T) -> T {
-        f(&self.published.read().unwrap_or_else(PoisonError::into_inner))
+        f(&self.published.read())
     }
 
     /// Signals when there may be news for the viewer.
     pub(super) fn subscribe(&self, viewer: Viewer) -> watch::Receiver<()> {
-        let mut signals = self.signals.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut signals = self.signals.lock();
         if !signals.contains_key(&viewer) {
             signals.retain(|_, signal| !signal.is_closed());
         }
@@ -67,7 +68,7 @@ impl Feed {
     }
 
     fn advance(&self) -> BTreeSet<Audience> {
-        let mut published = self.published.write().unwrap_or_else(PoisonError::into_inner);
+        let mut published = self.published.write();
         let (backlog, revision, history_id) = self.replica.read_with_history(|state, history| {
             let changes = history.changes_after(published.projections.revision());
             let backlog = changes.map_or_else(|| Backlog::Everything(state.resources().clone()), Backlog::Changes);
@@ -97,7 +98,7 @@ impl Feed {
 
     /// Wakes the watches of these members, and those of operators.
     fn wake(&self, concerned: impl IntoIterator<Item = Audience>) {
-        let mut signals = self.signals.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut signals = self.signals.lock();
         let mut viewers = vec![Viewer::Operator];
         for audience in concerned {
             match audience {

@@ -1,7 +1,7 @@
 //! Clusters that join with a token of their service account, from an issuer on this machine.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant, SystemTime};
 
 use api::hub as pb;
@@ -10,6 +10,7 @@ use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair as _};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use hub_client::{JoinConfig, JoinError, JoinOutcome, PreparedJoin};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use settings::joins::{IssuerKeys, ListedCluster};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -77,7 +78,7 @@ impl Issuer {
                 let mut request = Vec::with_capacity(1024);
                 let _ = stream.read_buf(&mut request).await;
                 let is_for_keys = request.starts_with(b"GET /keys ");
-                let body = if is_for_keys { served.lock().unwrap().clone() } else { configuration.clone() };
+                let body = if is_for_keys { served.lock().clone() } else { configuration.clone() };
                 let response = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
                 let _ = stream.write_all(response.as_bytes()).await;
                 let _ = stream.shutdown().await;
@@ -182,7 +183,7 @@ async fn a_rotated_key_is_accepted_and_a_removed_cluster_stays_out() {
     let issuer = Issuer::start(&old).await;
     let hub = hub_of(&issuer).await;
 
-    *issuer.keys.lock().unwrap() = new.key_set();
+    *issuer.keys.lock() = new.key_set();
     eventually("the new key", async || join(&hub, &issuer, &new, "east").await.ok()).await;
     assert!(join(&hub, &issuer, &old, "east").await.unwrap_err().to_string().contains("has signed"));
 

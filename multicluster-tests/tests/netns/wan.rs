@@ -17,10 +17,10 @@ mod spillover;
 mod traffic;
 mod udp;
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use multicluster_tests::{Scenario, with_netns_fleet};
+use parking_lot::Mutex;
 
 /// Two clusters with two gateways each; 80 ms RTT at 100 Mbit/s.
 const FILE: &str = "
@@ -54,7 +54,7 @@ const fn secs(seconds: u64) -> Duration {
 /// One scenario at a time: a measurement must not share the machine with another one.
 fn run_exclusively(scenario_test: impl FnOnce()) {
     static ALONE: Mutex<()> = Mutex::new(());
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
+    let _alone = ALONE.lock();
     scenario_test();
 }
 

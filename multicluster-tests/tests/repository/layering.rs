@@ -49,12 +49,13 @@ fn binaries_never_depend_on_each_other() {
 
 #[test]
 fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
-    const OF_MODEL: [&str; 14] = [
+    const OF_MODEL: [&str; 15] = [
         "http",
         "imbl",
         "ipnet",
         "isthmus-mesh",
         "memchr",
+        "parking_lot",
         "percent-encoding",
         "postcard",
         "regex",
@@ -81,7 +82,7 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
     let allowed: [(&str, &[&str]); 8] = [
         ("isthmus-canonical-labels", &[]),
         ("isthmus-pem-blocks", &["thiserror"]),
-        ("isthmus-incremental", &["imbl"]),
+        ("isthmus-incremental", &["imbl", "parking_lot"]),
         ("isthmus-quantity", &[]),
         ("isthmus-mesh", &OF_MODEL),
         ("isthmus-hub-state", &OF_MODEL),

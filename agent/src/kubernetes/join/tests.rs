@@ -1,10 +1,9 @@
-use std::sync::Mutex;
-
 use api::hub::join_server::{Join, JoinServer};
 use api::hub::{JoinRequest, JoinResponse};
 use discovery::server::accept_anonymous;
 use hub_client::{InitRequest, Member, OperatorCredential};
 use identity::{ClusterCa, Credentials, Svid, TrustBundles};
+use parking_lot::Mutex;
 use serde_json::json;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -30,7 +29,7 @@ impl Join for Hub {
         if request.get_ref().token.starts_with("t0.") {
             return Err(Status::permission_denied("the token has expired"));
         }
-        let mut joins = self.joins.lock().expect("no test panics here");
+        let mut joins = self.joins.lock();
         joins.push((request.into_inner(), self.server.names("secrets")));
         let root = files::certs_from_pem(&self.operator.hub_roots_pem).expect("a root").remove(0);
         Ok(Response::new(JoinResponse {
@@ -108,7 +107,7 @@ async fn two_agents_that_start_at_once_join_once_and_have_one_ca() {
     let [a, b, c] = ["a", "b", "c"].map(|pod| directory.path().join(pod));
     let members = tokio::join!(joined(&server, "a", file.clone(), &a), joined(&server, "b", file.clone(), &b));
     assert_eq!(members.0, members.1);
-    assert_eq!(hub.joins.lock().expect("no test panics here").len(), 1);
+    assert_eq!(hub.joins.lock().len(), 1);
     let root = |disk: &Path| ClusterCa::load(&disk.join("ca")).expect("a CA").root_der().to_vec();
     assert_eq!(root(&a), root(&b));
 
@@ -140,7 +139,7 @@ async fn the_token_is_used_after_what_a_retry_needs_is_stored() {
     let disk = tempfile::tempdir().expect("a disk");
     let member = joined(&server, "a", file.clone(), disk.path()).await;
     assert_eq!(member.trust_domain.as_str(), "east.demo");
-    let joins = hub.joins.lock().expect("no test panics here").clone();
+    let joins = hub.joins.lock().clone();
     let [(lost, _), (retry, stored)] = joins.as_slice() else { panic!("{} joins", joins.len()) };
     assert_eq!((&lost.request_id, &lost.token), (&retry.request_id, &retry.token));
     assert_eq!(lost.bundle.as_ref().map(|it| &it.payload), retry.bundle.as_ref().map(|it| &it.payload));
@@ -150,7 +149,7 @@ async fn the_token_is_used_after_what_a_retry_needs_is_stored() {
     let disk = tempfile::tempdir().expect("a disk");
     let again = joined(&server, "b", directory.path().join("nothing"), disk.path()).await;
     assert_eq!(again, member);
-    assert_eq!(hub.joins.lock().expect("no test panics here").len(), 2);
+    assert_eq!(hub.joins.lock().len(), 2);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -161,7 +160,7 @@ async fn no_token_is_used_while_nothing_can_be_stored() {
     let joiner = joiner(&server, directory.path().join("join.json"), disk.path()).await;
     server.fail_with(503);
     assert!(matches!(joiner.attempt().await, Err(AttemptError::Secrets(_))));
-    assert!(hub.joins.lock().expect("no test panics here").is_empty());
+    assert!(hub.joins.lock().is_empty());
     server.recover();
     joiner.attempt().await.expect("a member");
 }

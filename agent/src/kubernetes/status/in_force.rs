@@ -1,12 +1,13 @@
 //! The configuration that is in effect, and its analysis.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use config::analyze::{Analyzer, Gaps};
 use config::{Compiler, Finding, FindingSet, ImportedService, LocalCluster, SharedInput, SharedInventory};
 use federation_crds::Manifest;
 use imbl::OrdMap;
 use mesh::model::{MeshInfo, ServiceName};
+use parking_lot::Mutex;
 
 /// The configuration that proxies get.
 #[derive(Debug, Clone, Default)]
@@ -52,7 +53,7 @@ impl InForce {
             mesh: self.mesh.clone()?,
             imported: self.imported.clone(),
         };
-        let mut shared = self.analyzer.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shared = self.analyzer.lock();
         // It is taken out, so that a panic leaves no half of an update behind.
         let analyzer = match shared.take() {
             Some(mut analyzer) => {

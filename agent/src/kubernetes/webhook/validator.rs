@@ -1,12 +1,13 @@
 //! Answers whether an object may be stored, with what analysis says about it as warnings.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use config::{Finding, SharedInventory};
 use federation_crds::{Kind, Manifest};
 use kube::core::DynamicObject;
 use kube::core::admission::{AdmissionRequest, AdmissionResponse, AdmissionReview};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{Semaphore, oneshot, watch};
 use tokio::task::spawn_blocking;
 use tokio::time::error::Elapsed;
@@ -108,7 +109,7 @@ impl Validator {
     }
 
     fn budget(&self) -> MutexGuard<'_, WaitBudget> {
-        self.budget.lock().unwrap_or_else(PoisonError::into_inner)
+        self.budget.lock()
     }
 
     async fn analyze(&self, manifest: Arc<Manifest>, inventory: Arc<SharedInventory>) -> Option<Vec<Finding>> {

@@ -1,13 +1,12 @@
 //! Which roots the proxy trusts: those of its credential until the agent sends more, and those of the view.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use identity::bootstrap::{BootstrapError, Credential};
 use identity::{TrustBundle, TrustBundles};
 use mesh::model::{TrustDomain, View};
-
-use super::shared::lock;
+use parking_lot::Mutex;
 
 /// The roots that came with the credential, and the last good bundle of every trust domain.
 #[derive(Debug)]
@@ -32,7 +31,7 @@ impl TrustAnchors {
     pub(super) fn bundles(&self, view: &View) -> TrustBundles {
         let own = view.mesh.iter().map(|mesh| (&mesh.trust_domain, mesh.bundle_serial, &mesh.roots));
         let others = view.clusters.values().map(|it| (&it.trust_domain, it.bundle_serial, &it.roots));
-        let mut last_good = lock(&self.last_good);
+        let mut last_good = self.last_good.lock();
         let mut bundles = TrustBundles::default();
         bundles.insert(self.own.clone());
         for (trust_domain, serial, roots) in others.chain(own) {

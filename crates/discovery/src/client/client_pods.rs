@@ -6,17 +6,16 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::client_pods::LookUpRequest;
 use api::client_pods::client_pods_client::ClientPodsClient;
 use mesh::model::{ClientLookup, Unidentified};
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::transport::Channel;
-
-use super::shared::lock;
 
 /// Maximum number of addresses in one call to the agent.
 pub const ADDRESSES_PER_LOOKUP: usize = 256;
@@ -64,7 +63,7 @@ impl ClientPods {
     /// Looks up the pod that has an address, but waits only until the agent has been silent for `silence_timeout`.
     /// Unlike with [`Self::look_up`], an agent that hangs thus delays no later question.
     pub async fn look_up_briefly(&self, address: IpAddr, silence_timeout: Duration) -> ClientLookup {
-        let silent_since = lock(&self.unanswered_since).unwrap_or_else(Instant::now);
+        let silent_since = self.unanswered_since.lock().unwrap_or_else(Instant::now);
         self.look_up(address, silent_since + silence_timeout).await
     }
 }
@@ -82,10 +81,10 @@ async fn make_calls<F: Future<Output = Vec<ClientLookup>>>(
             waiting.entry(address).or_default().push(answer);
         }
 
-        lock(&unanswered_since).get_or_insert_with(Instant::now);
+        unanswered_since.lock().get_or_insert_with(Instant::now);
         let calling = call(waiting.keys().copied().collect());
         let Ok(lookups) = timeout(CALL_TIMEOUT, calling).await else { continue };
-        *lock(&unanswered_since) = None;
+        *unanswered_since.lock() = None;
 
         for (answers, lookup) in waiting.into_values().zip(lookups) {
             for answer in answers {

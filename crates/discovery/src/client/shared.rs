@@ -1,9 +1,9 @@
 //! What the tasks of a client share with its handles.
 
 use std::sync::atomic::AtomicBool;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -24,9 +24,4 @@ pub(super) struct Shared {
     pub(super) disconnected_at: Mutex<Option<Instant>>,
     /// Age of the cache when the client started; added until the first contact.
     pub(super) cache_age: Mutex<Duration>,
-}
-
-/// Locks a value that no panic can leave half changed.
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

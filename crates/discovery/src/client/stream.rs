@@ -22,7 +22,7 @@ use super::cache::CachedResponses;
 use super::connect::{self, ALPN, BACKOFF, ConnectError};
 use super::metrics::Metrics;
 use super::session::{DiscoveryState, Session};
-use super::shared::{Shared, lock};
+use super::shared::Shared;
 use super::standby::{self, SharedCopy};
 use crate::types::{announce_level, announced_level};
 
@@ -200,7 +200,7 @@ impl StreamTask {
 
     /// Subscribes to what is wanted, and to nothing else.
     fn follow_wanted(&mut self) -> Vec<DeltaDiscoveryRequest> {
-        let wanted = lock(&self.shared.subscriptions).wanted();
+        let wanted = self.shared.subscriptions.lock().wanted();
         let unwanted: Vec<_> = self.session.subscribed().difference(&wanted).cloned().collect();
         let missing: Vec<_> = wanted.difference(self.session.subscribed()).cloned().collect();
         let mut requests = Vec::new();
@@ -271,13 +271,13 @@ impl StreamTask {
     }
 
     fn mark_connected(&self) {
-        *lock(&self.shared.disconnected_at) = None;
-        *lock(&self.shared.cache_age) = Duration::ZERO;
+        *self.shared.disconnected_at.lock() = None;
+        *self.shared.cache_age.lock() = Duration::ZERO;
         self.metrics.connected(true);
     }
 
     fn mark_disconnected(&self) {
-        lock(&self.shared.disconnected_at).get_or_insert_with(Instant::now);
+        self.shared.disconnected_at.lock().get_or_insert_with(Instant::now);
         self.metrics.connected(false);
     }
 }

@@ -1,18 +1,18 @@
 //! SVIDs of the identities under which a gateway serves unmeshed pods.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use dial::Dialer;
 use identity::bootstrap::Credential;
 use identity::{Credentials, TrustBundles};
 use mesh::model::SpiffeId;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::issue::Issuer;
 use super::metrics::Metrics;
-use super::shared::lock;
 
 /// Requests the needed identities from the cluster's CA and renews them; clones share them. The CA decides which of
 /// them it issues.
@@ -49,7 +49,7 @@ impl UnmeshedIdentities {
     /// Requests SVIDs for new identities and drops those that are no longer needed, with their keys. Must be called
     /// inside a runtime.
     pub fn set_identities(&self, wanted: &BTreeSet<SpiffeId>) {
-        let mut issuing = lock(&self.0.identities);
+        let mut issuing = self.0.identities.lock();
         issuing.retain(|identity, _| wanted.contains(identity));
         for identity in wanted {
             issuing.entry(identity.clone()).or_insert_with(|| self.0.start_issuing(identity));
@@ -58,7 +58,7 @@ impl UnmeshedIdentities {
 
     /// The credentials of an identity that is followed; they have an SVID once the CA has issued one.
     pub fn credentials(&self, identity: &SpiffeId) -> Option<Credentials> {
-        lock(&self.0.identities).get(identity).map(|issuing| issuing.credentials.clone())
+        self.0.identities.lock().get(identity).map(|issuing| issuing.credentials.clone())
     }
 }
 

@@ -1,10 +1,11 @@
 //! What differs between two snapshots. It is found once, so that a stream which it does not concern does nothing.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use imbl::OrdMap;
 use mesh::model::changed_shared_keys;
+use parking_lot::Mutex;
 
 use super::snapshot::Snapshot;
 use crate::kind::Kind;
@@ -68,7 +69,7 @@ type FromToAndChanges = ([Weak<Snapshot>; 2], Arc<Changes>);
 impl LatestChanges {
     /// `None` for a stream that comes from another snapshot than the first one that asked.
     pub(super) fn between(&self, before: &Arc<Snapshot>, after: &Arc<Snapshot>) -> Option<Arc<Changes>> {
-        let mut latest = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut latest = self.0.lock();
         // The weak references keep the addresses from being used for other snapshots.
         latest.take_if(|([_, to], _)| to.as_ptr() != Arc::as_ptr(after));
         let ([from, _], changes) = latest

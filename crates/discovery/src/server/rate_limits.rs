@@ -1,13 +1,14 @@
 //! The gRPC service that grants the tokens of shared rate limits (ADR 37).
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::rate_limit::rate_limits_server::{RateLimits, RateLimitsServer};
 use api::rate_limit::{self as wire, ExchangeRequest, ExchangeResponse};
 use grpc_listener::ClientIdentity;
 use mesh::model::SpiffeId;
+use parking_lot::Mutex;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 use rate_limit::{BucketId, Grant, REQUESTS_PER_CALL, SharedBuckets, TokenRequest};
@@ -127,7 +128,7 @@ impl RateLimitServer {
     fn grant(&self, peer: &Peer, requests: Vec<wire::TokenRequest>) -> Vec<wire::Grant> {
         let snapshot = self.snapshots.borrow().clone().unwrap_or_default();
         let enforcer = enforcer(peer, &snapshot);
-        let mut buckets = self.buckets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut buckets = self.buckets.lock();
         let now = Instant::now().into_std();
         let grant = |wire::TokenRequest { limit, key, wanted, returned }| {
             let (rate, proxies) = snapshot.shared_limits.get(&limit, enforcer.as_ref()?)?;

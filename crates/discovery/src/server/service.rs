@@ -1,13 +1,14 @@
 //! The gRPC service around [`Session`].
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use api::standby::standby_server;
 use api::xds::aggregated_discovery_service_server::{AggregatedDiscoveryService, AggregatedDiscoveryServiceServer};
 use api::xds::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
 use grpc_listener::ClientIdentity;
 use mesh::model::SpiffeId;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
@@ -50,7 +51,7 @@ pub struct ConnectedClients {
 impl ConnectedClients {
     /// All clients that have a stream now.
     pub fn list(&self) -> Vec<ClientState> {
-        self.clients.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+        self.clients.lock().values().cloned().collect()
     }
 
     fn register(&self, certificate: Arc<[u8]>) -> ClientRegistration {
@@ -68,7 +69,7 @@ struct ClientRegistration {
 
 impl ClientRegistration {
     fn update(&self, session: &Session, level: u32) {
-        let mut clients = self.clients.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut clients = self.clients.clients.lock();
         let state = clients.entry(self.id).or_insert_with(|| ClientState {
             node: session.peer().node.to_string(),
             identity: session.peer().identity.to_string(),
@@ -82,7 +83,7 @@ impl ClientRegistration {
 
 impl Drop for ClientRegistration {
     fn drop(&mut self) {
-        self.clients.clients.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.id);
+        self.clients.clients.lock().remove(&self.id);
     }
 }
 

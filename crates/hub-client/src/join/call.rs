@@ -2,13 +2,13 @@
 
 use std::future::Future;
 use std::io;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use api::hub::join_client::JoinClient;
 use api::hub::{JoinRequest, JoinResponse};
 use backoff::Backoff;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 use tonic::Status;
 use tonic::transport::Uri;
@@ -163,7 +163,7 @@ fn send(
 ) -> impl Future<Output = Result<JoinResponse, Status>> {
     let once = Mutex::new(Some(connection.io));
     let connector = tower::service_fn(move |_: Uri| {
-        let io = once.lock().ok().and_then(|mut io| io.take());
+        let io = once.lock().take();
         async move { io.map(TokioIo::new).ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected)) }
     });
     let endpoint = endpoint(address);

@@ -44,7 +44,7 @@ async fn a_cluster_joins_and_a_retry_is_the_same_request() {
     assert_eq!(joined.member.hub_bundle().unwrap().trust_domain().as_str(), "hub.demo");
     assert_eq!(join(config.clone()).await.unwrap(), joined);
 
-    let joins = node.joins.lock().unwrap().clone();
+    let joins = node.joins.lock().clone();
     assert_eq!(joins.len(), 2);
     assert_eq!(joins[0].request_id, joins[1].request_id);
     let bundle = joins[0].bundle.clone().unwrap();
@@ -80,7 +80,7 @@ async fn a_peer_that_is_not_the_hub_of_the_token_gets_no_token() {
         let (_, address) = node.serve(credentials).await;
         let error = join(config(&files, &address)).await.unwrap_err();
         assert!(matches!(error, JoinError::NotTheHub { .. }), "{error}");
-        assert!(node.joins.lock().unwrap().is_empty());
+        assert!(node.joins.lock().is_empty());
     }
     assert!(!files.data_dir().join("east/hub.json").exists());
 }

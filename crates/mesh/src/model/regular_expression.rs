@@ -8,8 +8,9 @@ mod re2;
 mod steps;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
+use parking_lot::Mutex;
 use regex::{Regex, RegexBuilder};
 
 pub use cost::{PATTERN_COST_MAX, PatternCost};
@@ -36,8 +37,7 @@ impl RegularExpression {
     /// compiles only the expressions that are new.
     pub(crate) fn new(source: &str, usage: Usage) -> Result<Arc<Self>, RegexError> {
         let key = (source.to_owned(), usage);
-        let lock = || IN_USE.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = lock().0.get(&key).and_then(Weak::upgrade) {
+        if let Some(known) = IN_USE.lock().0.get(&key).and_then(Weak::upgrade) {
             return Ok(known);
         }
         let cost::Analysis { text, cost, longest_match } = match cost::analyze(source, usage) {
@@ -46,7 +46,7 @@ impl RegularExpression {
             analysis => analysis?,
         };
         let new = Arc::new(Self { text, cost, longest_match, compiled: OnceLock::new() });
-        let (all, sweep_at) = &mut *lock();
+        let (all, sweep_at) = &mut *IN_USE.lock();
         if all.len() >= *sweep_at {
             all.retain(|_, expression| expression.strong_count() > 0);
             *sweep_at = 2 * all.len() + 64;

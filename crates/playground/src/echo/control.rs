@@ -12,11 +12,11 @@
 //! gRPC calls are counted, fail and wait in the same way; an HTTP status is mapped to the gRPC status of the same
 //! meaning (503: UNAVAILABLE, 504: DEADLINE_EXCEEDED, …).
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use fleet::echo::{EchoAnswer, RequestStats, Whoami};
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
+use parking_lot::Mutex;
 
 /// The state of one echo server, shared by its ports.
 #[derive(Debug, Default)]
@@ -47,7 +47,7 @@ impl State {
 
     /// Counts a request; returns the status of an injected failure, if there is one.
     pub(super) fn count(&self, answer: &EchoAnswer) -> Option<StatusCode> {
-        let mut memory = self.control.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut memory = self.control.lock();
         memory.stats.requests += 1;
         memory.stats.last = Some(answer.clone());
         let failing = memory.failures.as_mut().filter(|failing| failing.left > 0)?;
@@ -59,13 +59,13 @@ impl State {
     pub(super) fn slow_down(&self, milliseconds: &str) -> bool {
         let Ok(milliseconds) = milliseconds.parse::<u16>() else { return false };
         let slowness = (Duration::from_millis(milliseconds.into()), Instant::now());
-        self.control.lock().unwrap_or_else(PoisonError::into_inner).slowness = Some(slowness);
+        self.control.lock().slowness = Some(slowness);
         true
     }
 
     /// Puts a request into the queue of a slow server, and returns how long it takes.
     pub(super) fn queue(&self) -> Duration {
-        let mut memory = self.control.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut memory = self.control.lock();
         let Some((work, done_at)) = &mut memory.slowness else { return Duration::ZERO };
         let now = Instant::now();
         *done_at = now.max(*done_at) + *work;
@@ -74,7 +74,7 @@ impl State {
 
     /// Statistics of the requests so far.
     pub(super) fn request_stats(&self) -> RequestStats {
-        self.control.lock().unwrap_or_else(PoisonError::into_inner).stats.clone()
+        self.control.lock().stats.clone()
     }
 
     /// Makes the next requests fail. `false`: the count or the status is invalid.
@@ -82,7 +82,7 @@ impl State {
         let Ok(left) = count.parse() else { return false };
         let status = if left == 0 { Some(StatusCode::OK) } else { parse_status(status) };
         let Some(status) = status else { return false };
-        self.control.lock().unwrap_or_else(PoisonError::into_inner).failures = Some(InjectedFailures { left, status });
+        self.control.lock().failures = Some(InjectedFailures { left, status });
         true
     }
 }

@@ -1,7 +1,7 @@
 //! HTTP/1.1, HTTP/2 and, by content type, gRPC on one port.
 
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -12,6 +12,7 @@ use hyper::body::Frame;
 use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
+use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tokio_util::sync::CancellationToken;
 use tonic::body::Body;
@@ -32,7 +33,8 @@ pub(super) async fn serve(stream: TcpStream, state: Arc<State>, shutdown: Cancel
     let Some(Ok((stream, raw))) = shutdown.run_until_cancelled(escape_first(stream)).await else { return };
     let raw = Mutex::new(raw);
     let service = hyper::service::service_fn(move |mut request: Request<Incoming>| {
-        if let Some(raw) = raw.lock().ok().and_then(|mut raw| raw.take()) {
+        let raw = raw.lock().take();
+        if let Some(raw) = raw {
             request.extensions_mut().insert(raw);
         }
         let state = state.clone();

@@ -1,7 +1,6 @@
 //! Keep-alive connections of a load, reused last in, first out.
 
 use std::net::SocketAddr;
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
 use fleet::echo::{EchoAnswer, Whoami};
@@ -9,6 +8,7 @@ use http::{HeaderValue, Request, Uri, header};
 use http_body_util::{BodyExt, Empty};
 use hyper::client::conn::http1::SendRequest;
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use tokio::net::TcpStream;
 
 /// How the requests of a load leave.
@@ -70,14 +70,14 @@ impl Connections {
         let body = response.into_body().collect().await.map_err(SendError::Broken)?.to_bytes();
         let answer: EchoAnswer = serde_json::from_slice(&body).unwrap_or_default();
         if self.via != (Via::Direct { keep_alive: false }) {
-            self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(sender);
+            self.idle.lock().push(sender);
         }
         Ok((status, answer.whoami))
     }
 
     /// A connection that is still open, the one used last first.
     fn idle(&self) -> Option<Sender> {
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.idle.lock();
         idle.retain(|sender| !sender.is_closed());
         let ready = idle.iter().rposition(Sender::is_ready)?;
         Some(idle.remove(ready))

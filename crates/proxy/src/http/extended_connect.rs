@@ -3,7 +3,7 @@
 //! The listener translates the extended CONNECT into the upgrade request of HTTP/1.1, as Envoy does. Routes, policies and
 //! servers therefore see one form of WebSocket request, whichever version the client uses.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -11,6 +11,7 @@ use bytes::Bytes;
 use h2::server::SendResponse;
 use http::header::{CONNECTION, CONTENT_LENGTH, HeaderValue, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, UPGRADE};
 use http::{Method, Request, Response, StatusCode, request};
+use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::hbone::H2Io;
@@ -31,7 +32,7 @@ pub(crate) struct ClientTunnel(Arc<Mutex<Option<oneshot::Receiver<H2Io>>>>);
 impl ClientTunnel {
     pub(crate) fn detach<B>(request: &mut Request<B>) -> Option<oneshot::Receiver<H2Io>> {
         let Self(slot) = request.extensions_mut().remove()?;
-        slot.lock().unwrap_or_else(PoisonError::into_inner).take()
+        slot.lock().take()
     }
 }
 

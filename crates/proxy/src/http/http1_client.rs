@@ -7,7 +7,7 @@ mod reads_first;
 use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 
 use http::{Request, Response};
@@ -15,6 +15,7 @@ use hyper::client::conn::TrySendError;
 use hyper::client::conn::http1::{Builder, SendRequest};
 use hyper_util::rt::TokioIo;
 use mesh::request::HEAD_MAX;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, ReadBuf};
 
 use crate::http::body::{self, Body, chain};
@@ -109,7 +110,7 @@ struct InterimState {
 
 impl Interims {
     fn lock(&self) -> MutexGuard<'_, InterimState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn scan(&self, input: &mut [u8]) -> usize {

@@ -1,10 +1,11 @@
 //! What the streams of one connection transfer: its window follows what they read, and pools keep requests away from bulk.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
 use mesh::transport::{DecayingByteCount, FlowClass, Uploads};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 /// A connection with the smallest window needs no timer until its readers have taken this many bytes.
@@ -98,7 +99,7 @@ impl ConnectionMeter {
     }
 
     fn bulk(&self) -> MutexGuard<'_, Option<DecayingByteCount>> {
-        self.0.bulk.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.bulk.lock()
     }
 }
 

@@ -4,13 +4,14 @@
 //! frames of a longer stream into a compact queue while they wait.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
 use bytes::Bytes;
 use h2::RecvStream;
 use http::HeaderMap;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -63,14 +64,10 @@ struct Wakers {
 
 impl Wake for Wakers {
     fn wake(self: Arc<Self>) {
-        let reader = lock(&self.reader).take();
+        let reader = self.reader.lock().take();
         reader.into_iter().for_each(Waker::wake);
         self.may_have_frames.notify_one();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Receiver {
@@ -110,7 +107,7 @@ impl Receiver {
     pub(crate) fn poll_trailers(&mut self, cx: &mut Context<'_>) -> Poll<Result<Option<HeaderMap>, h2::Error>> {
         match (&mut self.stream, &self.compacted) {
             (Some(stream), _) => stream.poll_trailers(cx),
-            (None, Some(compacted)) => lock(&compacted.queue).stream.poll_trailers(cx),
+            (None, Some(compacted)) => compacted.queue.lock().stream.poll_trailers(cx),
             (None, None) => Poll::Ready(Ok(None)),
         }
     }
@@ -118,7 +115,7 @@ impl Receiver {
     pub(crate) fn is_end_stream(&self) -> bool {
         match (&self.stream, &self.compacted) {
             (Some(stream), _) => stream.is_end_stream(),
-            (None, compacted) => compacted.as_ref().is_none_or(|compacted| lock(&compacted.queue).is_at_end()),
+            (None, compacted) => compacted.as_ref().is_none_or(|compacted| compacted.queue.lock().is_at_end()),
         }
     }
 
@@ -137,7 +134,7 @@ impl Receiver {
         self.meter.add(count);
         let _ = match (&mut self.stream, &self.compacted) {
             (Some(stream), _) => stream.flow_control().release_capacity(count),
-            (None, Some(compacted)) => lock(&compacted.queue).stream.flow_control().release_capacity(count),
+            (None, Some(compacted)) => compacted.queue.lock().stream.flow_control().release_capacity(count),
             (None, None) => Ok(()),
         };
     }
@@ -155,8 +152,8 @@ impl Compacted {
 
     fn poll_data(&self, cx: &mut Context<'_>) -> Poll<Data> {
         // Before the stream is polled, or a frame that arrives in between would wake nobody.
-        *lock(&self.wakers.reader) = Some(cx.waker().clone());
-        let data = lock(&self.queue).poll_next();
+        *self.wakers.reader.lock() = Some(cx.waker().clone());
+        let data = self.queue.lock().poll_next();
         if data.is_ready() {
             // The reader may never come back, and `h2` reports further frames only after a poll that found none.
             self.wakers.may_have_frames.notify_one();
@@ -169,7 +166,7 @@ impl Compacted {
 async fn compact(queue: Weak<Mutex<Queue>>, wakers: Arc<Wakers>) {
     loop {
         tokio::time::sleep(COMPACT_AFTER).await;
-        if queue.upgrade().is_none_or(|queue| lock(&queue).take_waiting_frames().is_ready()) {
+        if queue.upgrade().is_none_or(|queue| queue.lock().take_waiting_frames().is_ready()) {
             return;
         }
         wakers.may_have_frames.notified().await;

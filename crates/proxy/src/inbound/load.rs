@@ -1,11 +1,12 @@
 //! Feeds a port's [`ServerLoad`] with all its requests, so that the usual latency is known before any client asks.
 
 use std::hash::BuildHasher;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use foldhash::fast::RandomState;
 use mesh::request::{Answer, Caller, Decline, ResponseStatus, ServerLoad, Ticket, Visit};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::http::decline::DeclineToken;
 use crate::overload::Source;
@@ -36,7 +37,7 @@ impl LoadWatch {
     }
 
     fn state(&self) -> MutexGuard<'_, ServerLoad> {
-        self.port.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.port.state.lock()
     }
 
     pub(super) fn decline(&self) -> Option<Decline> {

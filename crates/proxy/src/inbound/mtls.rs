@@ -2,11 +2,12 @@
 
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use http::Method;
 use identity::PeerPolicy;
+use parking_lot::Mutex;
 
 use super::{Caller, CallerIdentity, Engine};
 use crate::hbone::{self, Incoming, Settings};
@@ -200,7 +201,7 @@ impl Engine {
 
         if incoming.is_connect_udp() {
             // They belong to the first flow, the only one.
-            let datagrams = side_channel.lock().unwrap_or_else(PoisonError::into_inner).take();
+            let datagrams = side_channel.lock().take();
             return Box::pin(async move { engine.serve_connect_udp(incoming, caller, datagrams).await });
         }
         if let Some(protocol) = incoming.protocol() {

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use admin_api::sidecar::{PlainTextClient, PlainTextReport};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 /// Pairs of client and port that are remembered. Beyond that the one that has been quiet longest is forgotten.
@@ -36,7 +36,7 @@ impl PlainTextClients {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Key, Seen>> {
-        self.clients.lock().unwrap_or_else(PoisonError::into_inner)
+        self.clients.lock()
     }
 
     pub(super) fn open(&self, client: IpAddr, port: u16) -> OpenConnection<'_> {

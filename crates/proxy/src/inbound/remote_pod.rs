@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::{Mutex, Notify};
@@ -21,7 +21,7 @@ const TEST_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) struct RemotePod {
     report: Box<dyn Fn(SocketAddr) + Send + Sync>,
     /// A closed port must not disturb the clients of the others.
-    ports: std::sync::Mutex<BTreeMap<u16, Arc<Port>>>,
+    ports: parking_lot::Mutex<BTreeMap<u16, Arc<Port>>>,
 }
 
 #[derive(Default)]
@@ -32,7 +32,7 @@ struct Port {
 
 impl RemotePod {
     pub(super) fn new(report: impl Fn(SocketAddr) + Send + Sync + 'static) -> Arc<Self> {
-        Arc::new(Self { report: Box::new(report), ports: std::sync::Mutex::default() })
+        Arc::new(Self { report: Box::new(report), ports: parking_lot::Mutex::default() })
     }
 
     /// Resolves when the clients of a port should connect again, perhaps through another gateway.
@@ -41,7 +41,7 @@ impl RemotePod {
     }
 
     fn port(&self, number: u16) -> Arc<Port> {
-        Arc::clone(self.ports.lock().unwrap_or_else(PoisonError::into_inner).entry(number).or_default())
+        Arc::clone(self.ports.lock().entry(number).or_default())
     }
 
     /// Waits for a connection, and reports the address if it fails or is slow.

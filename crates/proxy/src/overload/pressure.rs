@@ -1,9 +1,10 @@
 //! What the memory guard tells all connections of the process.
 
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 static IS_TIGHT: LazyLock<watch::Sender<bool>> = LazyLock::new(watch::Sender::default);
@@ -72,5 +73,5 @@ impl Drop for ReadPause {
 }
 
 fn paused_readers() -> MutexGuard<'static, Vec<Waker>> {
-    PAUSED_READERS.lock().unwrap_or_else(PoisonError::into_inner)
+    PAUSED_READERS.lock()
 }

@@ -1,10 +1,11 @@
 //! Tells operators who was refused or shed.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use mesh::request::Source;
+use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -94,7 +95,7 @@ impl OverloadReport {
 
     fn record(&self, source: &Source, resource: Resource, action: &'static str) {
         self.counts.get_or_create(&OverloadLabels { resource: resource.as_str(), action }).inc();
-        let mut logged = self.logged.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut logged = self.logged.lock();
         if logged.since.is_none_or(|since| since.elapsed() >= LOG_INTERVAL) {
             *logged = Logged { since: Some(Instant::now()), sources: BTreeSet::new() };
         }

@@ -5,12 +5,13 @@ use std::future::poll_fn;
 use std::os::fd::RawFd;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, LazyLock, OnceLock, Weak};
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use atomic_waker::AtomicWaker;
 use mesh::request::{FlowMemory, Source};
+use parking_lot::{Mutex, MutexGuard};
 
 use super::ledger::{Entry, Ledger, WHOLE};
 use super::report::{OverShare, OverloadReport, Resource};
@@ -162,7 +163,7 @@ impl Share {
 
 impl Flow {
     fn socket(&self) -> MutexGuard<'_, Option<RawFd>> {
-        self.socket.lock().unwrap_or_else(PoisonError::into_inner)
+        self.socket.lock()
     }
 
     /// Adds what the kernel holds for the client. A whole response can wait there while its connection looks idle.
@@ -268,7 +269,7 @@ impl Shares {
 
 impl Account {
     pub(super) fn ledger(&self) -> MutexGuard<'_, Ledger<Charged>> {
-        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+        self.ledger.lock()
     }
 
     /// A flow counts with the resource of which it takes the larger part, so one sum keeps both within their limits.

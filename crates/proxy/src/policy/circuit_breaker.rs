@@ -8,9 +8,10 @@
 
 mod window;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use mesh::model::{ConnectionPool, TrafficPolicy};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -103,7 +104,7 @@ fn max_streams(pool: &ConnectionPool) -> Option<u32> {
 
 impl CircuitBreaker {
     fn lock(&self) -> MutexGuard<'_, ActiveCounts> {
-        self.running.lock().unwrap_or_else(PoisonError::into_inner)
+        self.running.lock()
     }
 
     /// Admits a request. `exclusive`: it takes a connection for itself; called again after each wait, because the server's
@@ -178,7 +179,7 @@ impl CircuitBreaker {
     }
 
     fn window(&self) -> MutexGuard<'_, Window> {
-        self.recent_requests.lock().unwrap_or_else(PoisonError::into_inner)
+        self.recent_requests.lock()
     }
 
     /// Admits a retry: within the retry budget if there is one, else within the limit of retries.

@@ -3,10 +3,11 @@
 //! A relay waits for an [`UntilDenied`] next to its copy. That future is polled only when it was woken, and it is woken
 //! only by a relevant change, so neither bytes nor changes of endpoints cost anything.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use mesh::model::{Denial, Reason, View};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use crate::io::stream::BoxFuture;
@@ -63,7 +64,7 @@ impl TunnelWatch {
 
     pub(crate) fn detach<B>(request: &mut http::Request<B>) -> UntilDenied {
         let attached = request.extensions_mut().remove::<Self>();
-        let taken = attached.and_then(|Self(slot)| slot.lock().unwrap_or_else(PoisonError::into_inner).take());
+        let taken = attached.and_then(|Self(slot)| slot.lock().take());
         taken.unwrap_or_else(never_denied)
     }
 }

@@ -12,10 +12,11 @@ pub(crate) mod series;
 mod series_cache;
 mod table;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use mesh::model::StandardMetric;
+use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -277,7 +278,7 @@ impl Metrics {
 
     /// Removes idle series. It may be called often, and works at most once in [`EXPIRY_INTERVAL`].
     pub(crate) fn expire(&self, now: Instant) {
-        let mut last = self.last_expiry.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last_expiry.lock();
         if last.is_some_and(|last| now.saturating_duration_since(last) < EXPIRY_INTERVAL) {
             return;
         }

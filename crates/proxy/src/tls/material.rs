@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::MetadataExt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use mesh::model::{Secret, TlsMaterial, View};
+use parking_lot::Mutex;
 
 /// Istio's name for a Secret that holds only the roots: the credential's with this suffix.
 const CA_SUFFIX: &str = "-cacert";
@@ -106,7 +107,7 @@ impl MaterialLoader {
         let Some(path) = path else { return Ok(Vec::new()) };
         let failed = |error: std::io::Error| MaterialError::new(path, error.to_string());
         let version = FileVersion::of(path).map_err(failed)?;
-        let mut files = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.0.lock();
         if let Some(known) = files.get(path).filter(|known| known.version == version) {
             return Ok(known.content.to_vec());
         }

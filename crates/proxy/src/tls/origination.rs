@@ -3,9 +3,10 @@
 mod diagnosis;
 mod verifier;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use mesh::model::{CONNECT_TIMEOUT, OriginateTls, Secret, View};
+use parking_lot::Mutex;
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use rustls::sign::SingleCertAndKey;
@@ -70,7 +71,7 @@ impl TlsOriginator {
     /// The configuration for the current certificates and keys; it replaces an outdated one.
     fn config(&self, tls: &OriginateTls, view: &View, alpn: &[&[u8]]) -> Result<Arc<ClientConfig>, MaterialError> {
         let material = self.materials.load(&tls.material, view)?;
-        let mut configs = self.configs.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut configs = self.configs.lock();
         let known = configs.iter().position(|built| built.tls == *tls && built.alpn == alpn);
         if let Some(built) = known.and_then(|at| configs.get(at)).filter(|built| built.material == material) {
             return Ok(built.config.clone());

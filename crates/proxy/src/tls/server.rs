@@ -6,10 +6,11 @@ mod client_verifier;
 mod working_pairs;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Secret, ServerTls, ServerTlsMode, TlsMaterial, TlsVersion, View};
+use parking_lot::Mutex;
 use rustls::crypto::aws_lc_rs::Ticketer;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
@@ -102,7 +103,7 @@ impl ServerConfigs {
     /// The configuration of a server with the current certificates and keys. Must not be called for passthrough servers.
     pub fn select(&self, tls: &ServerTls, view: &View, alpn: &[&[u8]]) -> Result<Arc<ServerConfig>, MaterialError> {
         let material = self.material(tls, view)?;
-        let mut configs = self.0.configs.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut configs = self.0.configs.lock();
         let known = configs.get(tls).and_then(|all| all.iter().find(|built| built.alpn == alpn));
         if let Some(built) = known.filter(|built| built.material == material) {
             return Ok(built.config.clone());
@@ -132,7 +133,7 @@ impl ServerConfigs {
             (Some(known), Some(now)) => Arc::ptr_eq(known, now) || (known.ca == now.ca && known.crl == now.crl),
             (known, now) => known.is_none() && now.is_none(),
         };
-        let mut checks = self.0.client_checks.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut checks = self.0.client_checks.lock();
         if let Some(check) = checks.get(tls).filter(is_current) {
             return check.clone();
         }

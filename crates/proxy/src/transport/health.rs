@@ -2,11 +2,12 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use foldhash::fast::RandomState;
 use mesh::request::Health;
+use parking_lot::{Mutex, MutexGuard};
 
 /// A smaller table keeps its blank entries.
 const SWEEP_MIN: usize = 256;
@@ -38,7 +39,7 @@ impl<K> Default for HealthTable<K> {
 
 impl<K: Eq + Hash + Clone> HealthTable<K> {
     fn lock(&self) -> MutexGuard<'_, Entries<K>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// A copy of what is known.
@@ -90,7 +91,7 @@ impl<K: Eq + Hash + Clone> HealthTable<K> {
 impl SharedHealth {
     /// Take no other lock while this one is held.
     pub fn lock(&self) -> MutexGuard<'_, Health> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Counts one more in flight until the guard is dropped.

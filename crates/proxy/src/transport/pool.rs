@@ -32,11 +32,12 @@ use std::collections::HashMap;
 use std::future::Future;
 use std::hash::Hash;
 use std::ops::Deref;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use foldhash::fast::RandomState;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::error::UpstreamError;
@@ -175,7 +176,7 @@ impl<C: Pooled> PooledConnection<C> {
     fn usage(&self, now: Instant) -> Usage<'_> {
         Usage {
             pod: self.connection.pod(),
-            unused_for: (self.active() == 0).then(|| now.saturating_duration_since(*lock(&self.last_used))),
+            unused_for: (self.active() == 0).then(|| now.saturating_duration_since(*self.last_used.lock())),
             idle: self.idle,
             idle_last: self.is_young(now).then_some(self.idle_last),
         }
@@ -205,7 +206,7 @@ impl<C: Pooled> Deref for Lease<C> {
 
 impl<C: Pooled> Drop for Lease<C> {
     fn drop(&mut self) {
-        *lock(&self.member.last_used) = Instant::now();
+        *self.member.last_used.lock() = Instant::now();
         self.member.active.fetch_sub(1, Ordering::Relaxed);
         self.slot.changed.notify_waiters();
     }
@@ -226,13 +227,9 @@ struct DialGuard<C> {
 
 impl<C> Drop for DialGuard<C> {
     fn drop(&mut self) {
-        lock(&self.slot.state).dialling -= 1;
+        self.slot.state.lock().dialling -= 1;
         self.slot.changed.notify_waiters();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
@@ -243,7 +240,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 
     fn slot(&self, key: &K) -> Arc<Slot<C>> {
         let worker = if self.policy.per_worker { workers::current() } else { 0 };
-        lock(&self.slots).entry((worker, key.clone())).or_insert_with(Slot::empty).clone()
+        self.slots.lock().entry((worker, key.clone())).or_insert_with(Slot::empty).clone()
     }
 
     /// A connection to `key`, dialled by `dial` if needed. Callers that wait for another's dial share its failure.
@@ -311,8 +308,8 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 
     /// Gives no more requests to some connections of some destinations. Those in flight continue.
     pub fn evict(&self, destinations: impl Fn(&K) -> bool, selected: impl Fn(&C) -> bool) {
-        for (_, slot) in lock(&self.slots).iter().filter(|((_, key), _)| destinations(key)) {
-            lock(&slot.state).connections.retain(|member| !selected(&member.connection));
+        for (_, slot) in self.slots.lock().iter().filter(|((_, key), _)| destinations(key)) {
+            slot.state.lock().connections.retain(|member| !selected(&member.connection));
             slot.changed.notify_waiters();
         }
     }
@@ -320,9 +317,9 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     /// Closes unused connections; called every few seconds.
     pub fn sweep(&self) {
         let now = Instant::now();
-        let mut slots = lock(&self.slots);
+        let mut slots = self.slots.lock();
         slots.retain(|_, slot| {
-            let mut state = lock(&slot.state);
+            let mut state = slot.state.lock();
             state.note_bulk();
             state.connections.retain(|member| member.is_usable(now));
             state.close_unused(now);
@@ -335,8 +332,8 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 
     /// Every connection with its destination and what is in flight on it.
     pub fn for_each(&self, mut visit: impl FnMut(&K, &C, usize)) {
-        for ((_, key), slot) in &*lock(&self.slots) {
-            for member in &lock(&slot.state).connections {
+        for ((_, key), slot) in &*self.slots.lock() {
+            for member in &slot.state.lock().connections {
                 visit(key, &member.connection, member.active());
             }
         }
@@ -345,7 +342,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 
 fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, spared: &[String], began: Instant) -> AcquireStep<C> {
     let now = Instant::now();
-    let mut state = lock(&slot.state);
+    let mut state = slot.state.lock();
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
     let allowed = state.connections.iter().filter(|member| !member.leads_to(spared));
@@ -410,14 +407,14 @@ impl<C: Pooled> Slot<C> {
     }
 
     fn add(&self, member: &Arc<PooledConnection<C>>) {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         (state.failed, state.progressed_at) = (None, Instant::now());
         state.connections.push(member.clone());
     }
 
     /// Reports a failed dial to the callers that wait.
     fn fail(&self, error: &UpstreamError) {
-        lock(&self.state).failed = Some((Instant::now(), error.clone()));
+        self.state.lock().failed = Some((Instant::now(), error.clone()));
     }
 }
 

@@ -1,9 +1,9 @@
 //! A queue of datagrams between two tasks that never blocks: when it is full, the oldest is dropped.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 
 /// Maximum of waiting bytes, whoever sends them: a burst of 1,000 log lines.
@@ -77,7 +77,7 @@ impl DropOldestQueue {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -1,12 +1,12 @@
 //! Failures of clients and paths: they are recorded as such, are not retried, and eject no server.
 
 use std::net::SocketAddr;
-use std::sync::Mutex;
 
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::BodyExt;
 use mesh::model::{OutlierDetection, Protocol, TrafficPolicy};
+use parking_lot::Mutex;
 use proxy::http::body::{self, Body};
 use proxy::io::copy::abort_tcp;
 use proxy::records::access::Record;
@@ -87,7 +87,7 @@ async fn respond(request: Request<Body>) -> Response<Body> {
 pub(crate) async fn next_record(records: &Mutex<Vec<Record>>) -> Record {
     let next = async {
         loop {
-            if let Some(record) = records.lock().unwrap().pop() {
+            if let Some(record) = records.lock().pop() {
                 return record;
             }
             tokio::time::sleep(std::time::Duration::from_millis(2)).await;

@@ -17,12 +17,12 @@ const INTRODUCTION: &str = "x-isthmus-workload";
 /// Waits until the server has written `count` records.
 async fn records(server: &Server, count: usize) -> Vec<Record> {
     let written = async {
-        while server.records.lock().unwrap().len() < count {
+        while server.records.lock().len() < count {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
     tokio::time::timeout(TEST_TIMEOUT, written).await.unwrap();
-    server.records.lock().unwrap().clone()
+    server.records.lock().clone()
 }
 
 #[tokio::test]
@@ -102,12 +102,12 @@ async fn a_client_names_the_server_of_a_request_that_gets_no_response() {
     let view = |ip| ViewBuilder::cluster("east").local("reviews", Protocol::Http, &[ip]);
     let last_record = async |client: &Client| {
         let written = async {
-            while client.records.lock().unwrap().is_empty() {
+            while client.records.lock().is_empty() {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         };
         tokio::time::timeout(TEST_TIMEOUT, written).await.unwrap();
-        let record = client.records.lock().unwrap().remove(0);
+        let record = client.records.lock().remove(0);
         (record.status, record.destination.cluster.clone(), record.destination.workload.clone())
     };
 

@@ -49,7 +49,7 @@ async fn echo_after(failure: Failure) -> (Option<String>, u32, u32) {
     let read = flow.read_to_string(&mut echoed).await;
     drop(kept_open);
     let attempts = loop {
-        if let Some(record) = client.records.lock().unwrap().first() {
+        if let Some(record) = client.records.lock().first() {
             break record.attempts;
         }
         tokio::task::yield_now().await;

@@ -80,7 +80,7 @@ async fn header_values_are_formatted_from_the_request_and_its_response() {
     assert_eq!((seen.get("x-none"), &seen["x-user"]), (None, &"changed".into()));
     assert_eq!(response.headers()["x-status"], "200 jason v1");
     assert_eq!(response.headers()["x-unknown"], "%UPSTREAM_HOST%");
-    let record = client.records.lock().unwrap()[0].clone();
+    let record = client.records.lock()[0].clone();
     assert_eq!((record.user_agent.as_str(), &*record.response_code_details), ("test/1", "via_upstream"));
     assert_eq!(record.downstream_remote_address.map(|address| address.ip()), Some([127, 0, 0, 1].into()));
 }

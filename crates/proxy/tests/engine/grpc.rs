@@ -27,7 +27,7 @@ async fn direct_responses_have_the_status_in_the_head() {
         assert_eq!((response.status().as_u16(), response.body().len()), (200, 0));
         assert_eq!(response.headers()["grpc-status"], code);
         assert_eq!(response.headers()["grpc-message"], "not today");
-        assert_eq!(client.records.lock().unwrap()[0].grpc_status.as_deref(), Some(code));
+        assert_eq!(client.records.lock()[0].grpc_status.as_deref(), Some(code));
     }
 }
 
@@ -81,7 +81,7 @@ async fn errors_in_trailers_eject_an_endpoint_as_errors_in_heads_do() {
             assert_eq!(body.trailers().unwrap()["grpc-status"], status.to_string(), "call {call_number}");
         }
         // The outcome is known when the record is written.
-        while client.records.lock().unwrap().len() < 5 {
+        while client.records.lock().len() < 5 {
             tokio::task::yield_now().await;
         }
         assert_eq!(client.outbound.endpoints().iter().any(|row| row.ejected), ejected, "{status}");
@@ -97,7 +97,7 @@ async fn one_success_among_errors_in_trailers_keeps_an_endpoint() {
     let policy = TrafficPolicy { outlier, ..TrafficPolicy::default() };
     let client = Client::start(&world, with_policy(view, policy));
     let recorded = async |number: usize| {
-        while client.records.lock().unwrap().len() < number {
+        while client.records.lock().len() < number {
             tokio::task::yield_now().await;
         }
     };
@@ -128,5 +128,5 @@ async fn a_client_sets_the_timeout() {
     request.headers_mut().insert("grpc-timeout", "50m".parse().unwrap());
     let response = client.http1("reviews", request).await;
     assert_eq!((response.status().as_u16(), &response.headers()["grpc-status"]), (200, &"14".parse().unwrap()));
-    assert_eq!(client.records.lock().unwrap()[0].flags, "UT");
+    assert_eq!(client.records.lock()[0].flags, "UT");
 }

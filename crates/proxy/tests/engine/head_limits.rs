@@ -90,7 +90,7 @@ async fn a_huge_response_header_fails_alone() {
         read_through(&mut bystander, "tock").await;
         assert_eq!(status, 503);
     }
-    let records = topology.server.records.lock().unwrap();
+    let records = topology.server.records.lock();
     let error = records.iter().find_map(|record| record.error.clone()).unwrap();
     assert!(error.contains("64 KiB") && error.contains("hint:"), "{error}");
 }
@@ -158,7 +158,7 @@ async fn a_request_that_header_rules_make_too_large_is_rejected_before_it_is_sen
     assert_eq!(client.http1("reviews", with_field(value(b'a', 10))).await.status(), 200);
     let response = client.http1("reviews", with_field(value(b'a', 60_000))).await;
     assert_eq!(response.status(), 431, "{:?}", response.body());
-    let record = client.records.lock().unwrap()[1].clone();
+    let record = client.records.lock()[1].clone();
     assert_eq!((record.attempts, &*record.response_code_details), (0, "head-too-large"));
 }
 

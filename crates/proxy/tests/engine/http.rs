@@ -35,14 +35,14 @@ async fn an_http_1_1_request_reaches_the_application_with_the_authenticated_iden
     assert_eq!(headers["host"], "reviews.default.svc.clusterset.local:9080");
     assert!(headers.contains_key("x-request-id"));
     assert!(!headers.contains_key("x-isthmus-port") && !headers.contains_key("x-hop"));
-    let record = client.records.lock().unwrap()[0].clone();
+    let record = client.records.lock()[0].clone();
     assert_eq!((record.status, record.flags, record.attempts, record.mutual_tls), (200, "-", 1, true));
     let destination = &record.destination;
     assert_eq!((destination.workload.as_str(), destination.namespace.as_str()), ("reviews-0", "default"));
     let canonical = (destination.canonical_service.as_str(), destination.canonical_revision.as_str());
     assert_eq!((canonical, record.source.canonical_service.as_str()), (("reviews", "latest"), "web"));
     assert_eq!(record.destination.identity, id("east", "reviews").to_string());
-    let record = server.records.lock().unwrap()[0].clone();
+    let record = server.records.lock()[0].clone();
     assert_eq!(record.source.identity, id("east", "web").to_string());
 }
 
@@ -87,7 +87,7 @@ async fn http2_streams_both_ways_and_keeps_trailers() {
     let trailers = response.body_mut().frame().await.unwrap().unwrap().into_trailers().unwrap();
     assert_eq!(trailers["grpc-status"], "0");
     assert!(response.body_mut().frame().await.is_none());
-    let record = client.records.lock().unwrap()[0].clone();
+    let record = client.records.lock()[0].clone();
     assert_eq!((record.protocol, record.grpc_status.as_deref()), ("grpc", Some("0")));
     assert_eq!((record.bytes_received, record.bytes_sent), (11, 11));
 }
@@ -217,7 +217,7 @@ async fn an_unmeshed_server_gets_plain_text() {
     let client = Client::start(&world, view);
     let response = client.http1("reviews", get("/")).await;
     assert_eq!(json(&response)["app"], "plain");
-    assert!(!client.records.lock().unwrap()[0].mutual_tls);
+    assert!(!client.records.lock()[0].mutual_tls);
 }
 
 #[tokio::test]
@@ -229,7 +229,7 @@ async fn a_request_without_endpoints_is_refused_with_the_reason() {
         (response.status(), &response.headers()["x-isthmus-denial"]),
         (StatusCode::SERVICE_UNAVAILABLE, &"no-endpoint".parse().unwrap())
     );
-    assert_eq!(client.records.lock().unwrap()[0].flags, "UH");
+    assert_eq!(client.records.lock()[0].flags, "UH");
 }
 
 #[tokio::test]

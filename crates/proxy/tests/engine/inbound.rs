@@ -86,7 +86,7 @@ async fn the_frontend_may_get_the_api_and_nobody_may_do_anything_else() {
     }
     let plain = http1((server.ip, PORT).into(), get("/api/x")).await;
     assert_eq!(plain.status(), 403, "the client is not authenticated as the frontend");
-    let records = server.records.lock().unwrap();
+    let records = server.records.lock();
     assert!(records.iter().any(|record| record.flags == "-" && record.status == 403));
     let named = "AuthorizationPolicy default/x spec.rules[0]";
     assert!(records.iter().flat_map(|record| &record.reasons).any(|reason| reason.to_string() == named));
@@ -122,11 +122,11 @@ async fn a_sidecar_listener_sets_the_applications_address_and_connection_limits(
     let limited = server(&world, Protocol::Http, policy(listener(slow, Some(pool)))).await;
     let send = || async { collect(http1((limited.ip, PORT).into(), get("/")).await).await.status().as_u16() };
     let open = async {
-        while limited.records.lock().unwrap().is_empty() {
+        while limited.records.lock().is_empty() {
             tokio::task::yield_now().await;
         }
         // The second request begins when the first has ended.
-        while limited.records.lock().unwrap().len() < 3 {
+        while limited.records.lock().len() < 3 {
             held.notify_one();
             tokio::task::yield_now().await;
         }
@@ -197,7 +197,7 @@ async fn a_rate_limit_counts_by_identity_and_reports_what_is_left() {
     assert!(refused.headers().contains_key("retry-after") && refused.headers().contains_key("ratelimit"));
     let other = http1((server.ip, PORT).into(), get("/")).await;
     assert_eq!(other.status(), 200, "another client has its own bucket");
-    assert!(server.records.lock().unwrap().iter().any(|record| record.flags == "RL"));
+    assert!(server.records.lock().iter().any(|record| record.flags == "RL"));
 }
 
 #[tokio::test]
@@ -216,7 +216,7 @@ async fn a_body_that_is_too_large_is_refused_with_and_without_content_length() {
             let chunked = Request::post("/").body(StreamBody::new(tokio_stream::iter(chunks)).boxed_unsync()).unwrap();
             assert_eq!(client.http1("reviews", chunked).await.status(), expected, "{protocol:?}: {size} in chunks");
         }
-        let records = server.records.lock().unwrap();
+        let records = server.records.lock();
         let refused: Vec<_> = records.iter().filter(|record| record.status == 413).collect();
         assert_eq!(refused.len(), 4, "{protocol:?}: none of them was retried");
         assert!(refused.iter().all(|record| record.flags == "-" && record.error.as_deref().is_some()));
@@ -270,7 +270,7 @@ async fn an_authorizer_is_queried_and_its_response_is_forwarded() {
     let request_with = |value: &str| Request::get("/a").header("x-ext-authz", value).body(body::empty()).unwrap();
     let allowed = one.http1("reviews", request_with("allow")).await;
     let reasons: Vec<String> =
-        server_one.records.lock().unwrap().iter().flat_map(|record| &record.reasons).map(ToString::to_string).collect();
+        server_one.records.lock().iter().flat_map(|record| &record.reasons).map(ToString::to_string).collect();
     assert_eq!(allowed.status(), 200, "{reasons:?}");
     assert_eq!((allowed.status().as_u16(), json(&allowed)["headers"]["x-checked"].as_str()), (200, Some("yes")));
     let denied = one.http1("reviews", request_with("deny")).await;
@@ -481,7 +481,7 @@ async fn a_policy_change_closes_a_busy_and_a_silent_connection_to_an_undeclared_
     let received = tokio::time::timeout(TEST_TIMEOUT, tokio::io::copy(&mut of_busy, &mut tokio::io::sink())).await;
     assert!(received.expect("it is closed").is_err(), "a reset, so that the end does not look complete");
     assert_closed(&mut of_silent).await;
-    let record = server.records.lock().unwrap()[0].clone();
+    let record = server.records.lock()[0].clone();
     assert_eq!((record.flags, &*record.response_code_details), ("-", "policy"));
     assert!(record.bytes_received > 0);
 }
@@ -493,7 +493,7 @@ async fn the_client_logs_a_denied_connection_as_denied() {
     let server = server(&world, Protocol::Tcp, InboundPolicy { authorization, ..InboundPolicy::default() }).await;
     let client = Client::start(&world, ViewBuilder::cluster("east").local("reviews", Protocol::Tcp, &[server.ip]));
     assert_closed(&mut send(client.capture("reviews").await, "").await).await;
-    let record = client.records.lock().unwrap()[0].clone();
+    let record = client.records.lock()[0].clone();
     assert_eq!((record.flags, &*record.response_code_details), ("-", "policy"), "{record:?}");
 }
 
@@ -504,7 +504,7 @@ async fn another_protocol_on_an_http_port_is_logged_with_the_service_and_the_por
     for (at, records) in topology.entries.into_iter().zip([&topology.client.records, &topology.server.records]) {
         let mut response = Vec::new();
         send(at, POSTGRES_SSL_REQUEST).await.read_to_end(&mut response).await.unwrap();
-        let record = records.lock().unwrap()[0].clone();
+        let record = records.lock()[0].clone();
         assert_eq!((record.flags, &record.service), ("DPE", &Some(service("a"))), "{record:?}");
         assert!(record.error.as_ref().is_some_and(|error| error.contains(r#"port 9080 (named "main")"#)), "{record:?}");
     }

@@ -202,7 +202,7 @@ async fn at_an_unknown_address_a_request_is_routed_by_its_host() {
         request.headers_mut().insert("host", host.parse().unwrap());
         assert_eq!(json(&collect(http1(at, request).await).await)["app"], expected, "{host}");
     }
-    let records = client.records.lock().unwrap();
+    let records = client.records.lock();
     assert!(records[0].mutual_tls && !records[2].mutual_tls);
 }
 

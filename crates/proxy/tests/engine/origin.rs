@@ -156,7 +156,7 @@ async fn connections_are_limited_when_a_server_chooses_http_1() {
         let send = || async move { collect(http1(at, get("/")).await).await.status().as_u16() };
         let (one, two, three) = (send(), send(), send());
         let opened = async {
-            let overflowed = || client.records.lock().unwrap().iter().any(|record| record.flags == "UO");
+            let overflowed = || client.records.lock().iter().any(|record| record.flags == "UO");
             while !overflowed() && app.arrived.load(Ordering::SeqCst) < 4 {
                 tokio::task::yield_now().await;
             }

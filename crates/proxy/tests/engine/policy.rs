@@ -151,7 +151,7 @@ async fn a_configured_policy_retries_a_post_and_sends_the_attempt_count() {
         assert_eq!((response.status().as_u16(), calls.load(Ordering::SeqCst)), (status, made));
         assert_eq!(response.headers()["attempt"], made.to_string().as_str());
         assert!(response.headers().contains_key("x-envoy-upstream-service-time"));
-        let record = client.records.lock().unwrap()[0].clone();
+        let record = client.records.lock()[0].clone();
         assert_eq!((record.attempts, record.flags), (made, flags));
         assert_eq!(record.route, "VirtualService default/reviews spec.http[0]");
         assert_eq!(record.upstream_cluster, "outbound|9080||reviews.default.svc.cluster.local");
@@ -166,7 +166,7 @@ async fn a_request_that_times_out_gets_504_and_an_attempt_that_times_out_is_retr
     let client = Client::start(&world, routed(unmeshed(&[stuck]), slow.clone()));
     let response = client.http1("reviews", get("/")).await;
     assert_eq!(response.status(), StatusCode::GATEWAY_TIMEOUT);
-    assert_eq!(client.records.lock().unwrap()[0].flags, "UT");
+    assert_eq!(client.records.lock()[0].flags, "UT");
     let mut request = get("/");
     request.headers_mut().insert("content-type", "application/grpc".parse().unwrap());
     let response = client.http1("reviews", request).await;
@@ -187,7 +187,7 @@ async fn a_request_that_times_out_gets_504_and_an_attempt_that_times_out_is_retr
     let response = client.http1("reviews", get("/")).await;
     opener.await.unwrap();
     assert_eq!(response.status(), StatusCode::OK);
-    assert_eq!(client.records.lock().unwrap()[0].attempts, 2);
+    assert_eq!(client.records.lock()[0].attempts, 2);
 }
 
 #[tokio::test]
@@ -268,7 +268,7 @@ async fn faults_are_injected_and_flagged() {
         let response = client.http1("reviews", request).await;
         assert!(delay.is_none() || began.elapsed() >= Duration::from_millis(60));
         assert_eq!((response.status().as_u16(), calls.load(Ordering::SeqCst)), (status, reached), "{flags}");
-        assert_eq!(client.records.lock().unwrap()[0].flags, flags);
+        assert_eq!(client.records.lock()[0].flags, flags);
     }
 }
 
@@ -319,7 +319,7 @@ async fn requests_beyond_max_connections_and_max_pending_requests_overflow() {
     };
     assert_eq!(overflowed.status(), StatusCode::SERVICE_UNAVAILABLE);
     assert_eq!(overflowed.headers()["x-envoy-overloaded"], "true");
-    assert_eq!(client.records.lock().unwrap()[0].flags, "UO");
+    assert_eq!(client.records.lock()[0].flags, "UO");
     open.add_permits(3);
     for request in running {
         assert_eq!(request.await.unwrap().status(), StatusCode::OK);
@@ -345,7 +345,7 @@ async fn connections_of_opaque_bytes_beyond_the_limit_are_closed_at_once() {
         two = closed() => two,
     };
     assert!(matches!(closed, Ok(0) | Err(_)), "{closed:?}");
-    assert_eq!(client.records.lock().unwrap()[0].flags, "UO");
+    assert_eq!(client.records.lock()[0].flags, "UO");
 }
 
 #[tokio::test]
@@ -367,7 +367,7 @@ async fn the_circuit_opens_after_five_errors_and_closes_again() {
     let ejected = std::time::Instant::now();
     let response = client.http1("reviews", get("/")).await;
     assert_eq!((response.status().as_u16(), calls.load(Ordering::SeqCst)), (503, 5), "the circuit is open");
-    assert_eq!(client.records.lock().unwrap()[5].flags, "UH");
+    assert_eq!(client.records.lock()[5].flags, "UH");
     assert!(client.outbound.endpoints().iter().any(|row| row.ejected && row.ejections == 1));
     let mut status = response.status();
     while status != 200 && ejected.elapsed() < Duration::from_secs(30) {
@@ -409,7 +409,7 @@ async fn rules_redirect_and_respond_directly() {
     let client = Client::start(&world, routed(unmeshed(&[app]), HttpRule { action: direct, headers, ..rule() }));
     let response = client.http1("reviews", get("/")).await;
     assert_eq!((response.status().as_u16(), &response.body()[..]), (418, &b"teapot"[..]));
-    assert_eq!(client.records.lock().unwrap()[0].flags, "-");
+    assert_eq!(client.records.lock()[0].flags, "-");
     assert_eq!(calls.load(Ordering::SeqCst), 0);
 }
 
@@ -421,7 +421,7 @@ async fn a_request_without_a_route_is_answered_404() {
     let client = Client::start(&world, routed(unmeshed(&[app]), HttpRule { matches: vec![only], ..rule() }));
     assert_eq!(client.http1("reviews", get("/only")).await.status(), 200);
     assert_eq!(client.http1("reviews", get("/other")).await.status(), 404);
-    assert_eq!(client.records.lock().unwrap()[1].flags, "NR");
+    assert_eq!(client.records.lock()[1].flags, "NR");
     let request = |path: &str| ExplainRequest {
         host: "reviews".into(),
         port: PORT,

@@ -40,7 +40,7 @@ async fn a_request_reaches_another_cluster_under_the_clients_own_identity() {
     assert!(xfcc.ends_with("URI=spiffe://east.demo/ns/default/sa/web"), "{xfcc}");
     client.http1("reviews", get("/again")).await;
     assert!(gateway.flows.load(Ordering::Relaxed) <= 2, "the inner connection is kept, and another one ready");
-    let record = client.records.lock().unwrap()[0].clone();
+    let record = client.records.lock()[0].clone();
     let via = record.gateways.unwrap();
     assert_eq!((via.source_gateway.as_str(), via.path.as_str()), ("gateway-1", "gateway-1-to-west"));
     assert_eq!((record.destination.workload.as_str(), record.destination.cluster.as_str()), ("reviews-west-1", "west"));
@@ -279,7 +279,7 @@ async fn the_reason_of_a_denial_is_returned_to_the_client() {
     let client = Client::start(&world, view);
     let response = client.http1("reviews", get("/")).await;
     assert_eq!(response.headers()["x-isthmus-denial"], "not-exported");
-    let record = client.records.lock().unwrap()[0].clone();
+    let record = client.records.lock()[0].clone();
     assert_eq!((record.status, record.attempts), (503, 1));
     assert!(record.error.unwrap().contains("west/gateway-1"));
 }

@@ -2,10 +2,11 @@
 //! in front of it have not counted.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use mesh::model::Protocol;
+use parking_lot::Mutex;
 use proxy::records::access::Record;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
@@ -29,7 +30,7 @@ impl OriginServer {
                 telemetry::spawn(async move {
                     let mut stream = BufReader::new(stream);
                     while let Some(request) = read_request(&mut stream).await {
-                        memory.lock().unwrap().push(request);
+                        memory.lock().push(request);
                         if stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nok").await.is_err() {
                             return;
                         }
@@ -41,7 +42,7 @@ impl OriginServer {
     }
 
     pub(crate) fn take(&self) -> Vec<String> {
-        std::mem::take(&mut self.seen.lock().unwrap())
+        std::mem::take(&mut self.seen.lock())
     }
 }
 
@@ -302,9 +303,9 @@ async fn the_application_receives_only_requests_that_the_proxies_have_counted() 
     let mut wrong = Vec::new();
     for case in framing().into_iter().chain(chunks()).chain(targets()).chain(connection_headers()) {
         for (listener, at, records) in &listeners {
-            records.lock().unwrap().clear();
+            records.lock().clear();
             let got = statuses(*at, format!("{}{NEXT}", case.bytes).as_bytes()).await;
-            let (seen, records) = (origin.take(), records.lock().unwrap());
+            let (seen, records) = (origin.take(), records.lock());
             wrong.extend(
                 check(&case, &got, &seen, &records)
                     .into_iter()

@@ -23,7 +23,7 @@ async fn a_server_with_another_identity_gets_no_request() {
         let server = Server::start(world.credentials(cluster, &id), view.clone(), app, address()).await;
         let client = Client::start(&world, ViewBuilder::cluster("east").local("reviews", Protocol::Http, &[server.ip]));
         assert_eq!(client.http1("reviews", get("/")).await.status(), 503, "{id}");
-        assert!(server.records.lock().unwrap().is_empty());
+        assert!(server.records.lock().is_empty());
     }
 }
 

@@ -49,7 +49,7 @@ async fn server_first_protocols_work_and_each_side_closes_for_itself() {
         let client = Client::start(&world, ViewBuilder::cluster("east").local("db", protocol, &[server.ip]));
         check_greeter(client.capture("db").await, 1_000_000).await;
         check_greeter((server.ip, PORT).into(), 1000).await;
-        let record = client.records.lock().unwrap()[0].clone();
+        let record = client.records.lock()[0].clone();
         assert_eq!((record.bytes_received, record.flags, record.mutual_tls), (1_000_000, "-", true), "{protocol:?}");
         assert_eq!(record.destination.canonical_service, "db");
     }

@@ -61,10 +61,10 @@ impl Flow {
 }
 
 /// The first record of one end, once it is written.
-async fn first(records: &std::sync::Mutex<Vec<proxy::records::access::Record>>) -> proxy::records::access::Record {
+async fn first(records: &parking_lot::Mutex<Vec<proxy::records::access::Record>>) -> proxy::records::access::Record {
     let written = async {
         loop {
-            if let Some(record) = records.lock().unwrap().first().cloned() {
+            if let Some(record) = records.lock().first().cloned() {
                 return record;
             }
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -115,7 +115,7 @@ async fn datagrams_reach_local_sidecars_and_unmeshed_servers() {
     let client = Client::start(&world, view);
     check_echo(&client, "reviews".into()).await;
     check_echo(&client, "plain".into()).await;
-    let records = client.records.lock().unwrap().clone();
+    let records = client.records.lock().clone();
     let secured: Vec<bool> = records.iter().map(|record| record.mutual_tls).collect();
     assert_eq!(secured, [true, false]);
 }

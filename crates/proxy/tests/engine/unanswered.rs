@@ -56,7 +56,7 @@ async fn send(world: &World, directory: Unanswering, to: SocketAddr, bytes: &str
     let mut response = String::new();
     let (_, read) = tokio::join!(outbound.stream(Box::new(captured), to), client.read_to_string(&mut response));
     read.unwrap();
-    let flags = records.lock().unwrap()[0].flags;
+    let flags = records.lock()[0].flags;
     (response, flags)
 }
 

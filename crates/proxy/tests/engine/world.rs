@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime};
 
 use api::tunnel::{Accepted, Denied, PathEvent, Reply, reply};
@@ -14,6 +14,7 @@ use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use identity::{ClusterCa, Credentials, PeerPolicy, Svid, TrustBundles};
 use mesh::model::*;
+use parking_lot::Mutex;
 use proxy::hbone;
 use proxy::http::body::{self, Body};
 use proxy::http::serve::serve;
@@ -248,7 +249,7 @@ type Records = Arc<Mutex<Vec<Record>>>;
 pub(crate) fn recorder() -> (Recorder, Records) {
     let records = Records::default();
     let sink = records.clone();
-    (Recorder::new(Metrics::default(), move |record| sink.lock().unwrap().push(record.clone())), records)
+    (Recorder::new(Metrics::default(), move |record| sink.lock().push(record.clone())), records)
 }
 
 /// A sidecar in front of an application.

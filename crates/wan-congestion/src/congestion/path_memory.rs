@@ -1,7 +1,9 @@
 //! What the connections of one path have learnt, so that none of them starts cold while another is warm.
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::{Duration, Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 /// The factor by which two round-trip times must differ to count as different routes. An estimate applies only to
 /// connections on the same route.
@@ -53,7 +55,7 @@ impl PathMemory {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<PathEstimate>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -51,7 +51,7 @@ async fn the_duration_includes_external_authorization() {
     let record = world.record(0).await;
     assert!(Duration::from_millis(record.duration_ms) >= DECIDING, "{record:?}");
     assert_eq!((record.status, record.x_forwarded_for.as_str()), (200, "127.0.0.1"));
-    assert_eq!(world.records.lock().unwrap().len(), 1);
+    assert_eq!(world.records.lock().len(), 1);
 }
 
 #[tokio::test]

@@ -6,12 +6,13 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use admin_api::gateway::{ListenerRow, UnidentifiedRow};
 use mesh::model::{ClientLookup, Denial, ServiceName, Unidentified, View};
 use mesh::request::{admit_unmeshed_client, needs_client_pod, unmeshed_access_differs};
+use parking_lot::{Mutex, MutexGuard};
 use proxy::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, accept};
 use proxy::io::stream::AbortableStream as _;
 use proxy::outbound::{Outbound, UnmeshedCall};
@@ -231,7 +232,7 @@ impl UnmeshedClientListeners {
     }
 
     fn open(&self) -> MutexGuard<'_, BTreeMap<Key, State>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock()
     }
 }
 

@@ -8,13 +8,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use dial::Dialer;
 use identity::Credentials;
 use mesh::model::{Denial, Protocol, ServiceName, SpiffeId, View, may_dial_as_pod};
 use mesh::transport::EndpointCandidate;
+use parking_lot::Mutex;
 use proxy::directory::Directory;
 use proxy::inbound::{AppPort, Inbound, InboundConfig};
 use proxy::io::listen::{Lifecycle, ListenerLimits};
@@ -106,7 +107,7 @@ impl UnmeshedServers {
 
     /// Forgets engines. An identity that comes back has new credentials, and so needs a new engine.
     fn retain_engines(&self, view: &View, wanted: &BTreeSet<SpiffeId>) {
-        let mut engines = self.engines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut engines = self.engines.lock();
         if engines.is_empty() {
             return;
         }
@@ -136,7 +137,7 @@ impl UnmeshedServers {
 
         // The view is read under the lock, so that no engine starts for an address that `retain_engines` has already
         // removed.
-        let mut engines = self.engines.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut engines = self.engines.lock();
         let view = self.context.views.borrow().clone();
         let no_endpoint = || (Denial::NoEndpoint, pod.clone());
         let workload = view.unmeshed_workloads.get(&pod).ok_or_else(no_endpoint)?;
@@ -230,7 +231,7 @@ impl Directory for PodDirectory {
 
     fn view(&self) -> Arc<View> {
         let whole = self.views.borrow().clone();
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         if let Some((of, made)) = &*last
             && Arc::ptr_eq(of, &whole)
         {

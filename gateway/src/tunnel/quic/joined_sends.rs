@@ -198,10 +198,10 @@ impl AsyncUdpSocket for JoiningSocket {
 mod tests {
     use std::collections::VecDeque;
     use std::future::poll_fn;
-    use std::sync::Mutex;
     use std::task::Waker;
 
     use identity::{DUMMY_SERVER_NAME, PeerPolicy};
+    use parking_lot::Mutex;
     use quinn::congestion::CubicConfig;
     use quinn::{ClientConfig, Endpoint, EndpointConfig, ServerConfig, TokioRuntime, TransportConfig};
 
@@ -228,13 +228,13 @@ mod tests {
 
     impl AsyncUdpSocket for Kernel {
         fn try_send(&self, transmit: &Transmit<'_>) -> io::Result<()> {
-            let mut refusals = self.refusals.lock().unwrap();
+            let mut refusals = self.refusals.lock();
             if *refusals > 0 {
                 *refusals -= 1;
                 return Err(io::ErrorKind::WouldBlock.into());
             }
             let packets = transmit.contents.chunks(transmit.segment_size.unwrap_or(usize::MAX));
-            self.calls.lock().unwrap().push(packets.map(<[u8]>::to_vec).collect());
+            self.calls.lock().push(packets.map(<[u8]>::to_vec).collect());
             self.real.as_ref().map_or(Ok(()), |real| real.try_send(transmit))
         }
 
@@ -290,7 +290,7 @@ mod tests {
         for _ in 0..sends.len() + refusals {
             assert!(Pin::new(&mut task).poll(&mut Context::from_waker(Waker::noop())).is_pending());
         }
-        let calls = kernel.calls.lock().unwrap();
+        let calls = kernel.calls.lock();
         assert!(calls.concat() == expected);
         calls.iter().map(Vec::len).collect()
     }
@@ -346,7 +346,7 @@ mod tests {
         };
         let (_open, received) = tokio::join!(send, receive);
         assert!(received == sent);
-        let largest = kernel.calls.lock().unwrap().iter().map(Vec::len).max().unwrap();
+        let largest = kernel.calls.lock().iter().map(Vec::len).max().unwrap();
         assert!(largest > 2 * QUINN_SEGMENTS, "at most {largest} packets were sent in one call");
     }
 }

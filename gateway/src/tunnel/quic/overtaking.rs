@@ -2,10 +2,11 @@
 //! wraps its keys; a packet that is dropped looks to quinn like one that is not authentic. Nothing changes on the wire.
 
 use std::any::Any;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use bytes::BytesMut;
+use parking_lot::Mutex;
 use quinn::crypto::{
     ClientConfig, CryptoError, ExportKeyingMaterialError, HeaderKey, KeyPair, Keys, PacketKey, ServerConfig, Session,
     UnsupportedVersion,
@@ -112,7 +113,7 @@ impl PacketKey for FilteringKey {
     fn decrypt(&self, number: u64, header: &[u8], payload: &mut BytesMut) -> Result<(), CryptoError> {
         // First, so that nobody but the peer moves the filter.
         self.inner.decrypt(number, header, payload)?;
-        let mut filter = self.filter.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut filter = self.filter.lock();
         if filter.admit(Instant::now(), number) { Ok(()) } else { Err(CryptoError) }
     }
 

@@ -1,9 +1,9 @@
 //! What the congestion controllers know of the path to each cluster, so that a new or quiet connection starts warm (ADR 8).
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use mesh::model::TrustDomain;
+use parking_lot::Mutex;
 use wan_congestion::{PathMemory, WeakPathMemory};
 
 use super::loss_probing::inner_controller;
@@ -23,7 +23,7 @@ impl PathMemories {
     }
 
     fn memory_of(&self, peer: &TrustDomain) -> PathMemory {
-        let mut memories = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut memories = self.0.lock();
         if let Some(memory) = memories.get(peer).and_then(WeakPathMemory::upgrade) {
             return memory;
         }
@@ -46,6 +46,6 @@ mod tests {
         for number in 0..100 {
             memories.memory_of(&format!("site-{number}.demo").parse().unwrap());
         }
-        assert_eq!(memories.0.lock().unwrap().len(), 2);
+        assert_eq!(memories.0.lock().len(), 2);
     }
 }

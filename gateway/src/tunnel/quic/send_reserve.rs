@@ -4,10 +4,10 @@
 //! hundreds of downloads a small message can wait for many seconds. A blocked flow may therefore borrow from a reserve
 //! above the send window. The less it has borrowed recently, the deeper it may reach.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use mesh::transport::DecayingByteCount;
+use parking_lot::Mutex;
 
 /// A flow that has recently borrowed this much must wait for the send window.
 const DEBT_MAX: f64 = (128 << 10) as f64;
@@ -42,7 +42,7 @@ impl SendReserve {
         write: impl FnOnce(&[u8]) -> Option<usize>,
     ) -> Option<usize> {
         let now = Instant::now();
-        let window = self.window.lock().unwrap_or_else(PoisonError::into_inner);
+        let window = self.window.lock();
         let headroom = Some(headroom(*window, debt.faded(now))).filter(|bytes| *bytes > 0)?;
         self.connection.set_send_window(*window + headroom);
         let written = write(bytes.get(..WRITE_MAX).unwrap_or(bytes));

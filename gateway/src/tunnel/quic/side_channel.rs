@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
+use parking_lot::{Mutex, MutexGuard};
 use proxy::udp::capsule::{put_varint, take_varint};
 use proxy::udp::drop_oldest::DropOldestQueue;
 use proxy::udp::flow::QUEUE_CAPACITY;
@@ -71,7 +72,7 @@ impl DatagramDemux {
     }
 
     fn flows(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<DropOldestQueue>>> {
-        self.flows.lock().unwrap_or_else(PoisonError::into_inner)
+        self.flows.lock()
     }
 }
 

@@ -9,11 +9,12 @@ use std::io::{self, IoSliceMut};
 use std::net::{SocketAddr, UdpSocket};
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, LazyLock, Weak};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use mesh::transport::Batching;
+use parking_lot::{Mutex, MutexGuard};
 use prometheus_client::metrics::counter::Counter;
 use quinn::udp::{RecvMeta, Transmit, UdpSocketState};
 use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime, UdpPoller};
@@ -192,7 +193,7 @@ impl Socket {
     }
 
     fn writable(&self) -> MutexGuard<'_, Weak<TokioSocket>> {
-        self.writable.lock().unwrap_or_else(PoisonError::into_inner)
+        self.writable.lock()
     }
 }
 
@@ -221,7 +222,7 @@ impl AsyncUdpSocket for Socket {
         buffers: &mut [IoSliceMut<'_>],
         meta: &mut [RecvMeta],
     ) -> Poll<io::Result<usize>> {
-        let mut incoming = self.receive_half.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut incoming = self.receive_half.lock();
         let receive = || self.state.recv((&self.socket).into(), buffers, meta);
         let count = ready!(incoming.poll(cx, &self.socket, receive))?;
         incoming.received(&meta[..count], count < buffers.len());

@@ -80,7 +80,7 @@ impl Client {
             }
         };
         let outcome = result.clone().map_or_else(|other| other, |revision| Outcome::Acknowledged { revision });
-        self.recorder.lock().unwrap().writes.push(Write { span: self.span(start), transaction, outcome });
+        self.recorder.lock().writes.push(Write { span: self.span(start), transaction, outcome });
         result
     }
 
@@ -94,7 +94,7 @@ impl Client {
         let response = self.hub.read(request).await?;
         self.known = entries(&response.resources);
         let state = State { revision: response.revision, entries: self.known.clone() };
-        self.recorder.lock().unwrap().reads.push(Read { span: self.span(start), state });
+        self.recorder.lock().reads.push(Read { span: self.span(start), state });
         Ok(response.revision)
     }
 

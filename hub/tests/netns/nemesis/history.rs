@@ -1,9 +1,10 @@
 //! What clients asked and saw. Keys are the names of one cluster's exports; times are microseconds of the test's clock.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock, Mutex};
+use std::sync::{Arc, LazyLock};
 use std::time::Instant;
 
+use parking_lot::Mutex;
 use serde::Serialize;
 
 pub(crate) type Recorder = Arc<Mutex<History>>;

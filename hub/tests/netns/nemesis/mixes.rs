@@ -95,7 +95,7 @@ impl Mix {
             finish(Client::new(&members[0], &[0], &recorder), &recorder).await;
         }
 
-        let history = recorder.lock().unwrap().clone();
+        let history = recorder.lock().clone();
         std::fs::write(directory.join("history.json"), serde_json::to_vec(&history).unwrap()).unwrap();
         let rounds = rounds.map_err(|violation| vec![violation])?;
         let violations = checks::violations(&history, directory);
@@ -143,10 +143,10 @@ async fn inject(fault: Fault, hub: &mut Hub, mut rng: StdRng) {
 async fn finish(mut client: Client, recorder: &Recorder) {
     eventually("the last write", async || client.put("a").await).await;
     eventually("the last read", async || client.read().await).await;
-    let last = ledger::commits(&recorder.lock().unwrap()).last().unwrap().revision;
+    let last = ledger::commits(&recorder.lock()).last().unwrap().revision;
     let lags = |watch: &Watch| watch.messages.last().is_none_or(|message| message.revision < last);
     let end = Instant::now() + TIMEOUT;
-    while Instant::now() < end && recorder.lock().unwrap().watches.iter().any(lags) {
+    while Instant::now() < end && recorder.lock().watches.iter().any(lags) {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -95,7 +95,7 @@ impl Recovery {
             digest: status.state_digest,
         });
         let replicas: Vec<_> = replicas.collect();
-        self.recorder.lock().unwrap().replicas.extend(replicas.clone());
+        self.recorder.lock().replicas.extend(replicas.clone());
         if replicas.len() == hub.nodes.len() { Ok(replicas) } else { Err(format!("only these answer: {replicas:?}")) }
     }
 }

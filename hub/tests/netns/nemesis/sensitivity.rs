@@ -66,7 +66,7 @@ fn quick_altered_histories_are_caught() {
         }
         assert_eq!(fixture.violated().await, []);
         let check = |expected: Property, alter: fn(&mut History)| {
-            let mut history = fixture.recorder.lock().unwrap().clone();
+            let mut history = fixture.recorder.lock().clone();
             history.watches[0].messages.retain(|message| !message.put.is_empty());
             // Whether the watch broke on a slow machine must not decide which guarantee is named.
             history.watches[0].messages.iter_mut().for_each(|message| message.resumed = false);
@@ -161,7 +161,7 @@ impl Fixture {
 
     async fn violated(&mut self) -> Vec<Property> {
         self.client.read().await.unwrap();
-        let violations = checks::violations(&self.recorder.lock().unwrap(), &self.hub.directory);
+        let violations = checks::violations(&self.recorder.lock(), &self.hub.directory);
         violations.iter().map(|violation| violation.property).collect()
     }
 }

@@ -19,7 +19,7 @@ pub(crate) struct Watcher {
 
 impl Watcher {
     pub(crate) fn new(member: &Arc<Member>, recorder: &Recorder) -> Self {
-        let watches = &mut recorder.lock().unwrap().watches;
+        let watches = &mut recorder.lock().watches;
         watches.push(Watch { is_owner: member.name == OWNER, messages: Vec::new() });
         Self {
             member: member.clone(),
@@ -48,7 +48,7 @@ impl Watcher {
                 put: entries(&response.put),
                 deleted: response.deleted.iter().filter_map(name_of).collect(),
             };
-            self.recorder.lock().unwrap().watches[self.index].messages.push(message);
+            self.recorder.lock().watches[self.index].messages.push(message);
         }
         self.watch = Some(watch);
         Ok(())

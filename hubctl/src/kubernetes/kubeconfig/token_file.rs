@@ -1,12 +1,13 @@
 //! The `tokenFile` of a user. It is read for each request, because tokens are rotated while `hubctl dashboard` runs.
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use http::header::AUTHORIZATION;
 use http::{HeaderValue, Request};
+use parking_lot::Mutex;
 
 #[derive(Clone)]
 pub(crate) struct TokenFile {
@@ -23,7 +24,7 @@ impl TokenFile {
 
     /// Adds the current token to a request.
     pub(crate) fn authorize<B>(&self, mut request: Request<B>) -> Request<B> {
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         if let Ok(header) = read(&self.path) {
             *last = header;
         }

@@ -1,11 +1,12 @@
 //! What runs in a namespace: applications, and the engines of a sidecar behind the real listeners of capture.
 
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
 use dial::Dialer;
 use mesh::model::Namespace;
+use parking_lot::Mutex;
 use proxy::inbound::{Application, Inbound, InboundConfig};
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Outbound, OutboundConfig};
@@ -119,7 +120,7 @@ impl Pod {
 
     /// What its sidecar recorded: `authority cluster mtls=… error`.
     pub(crate) fn records(&self) -> Vec<String> {
-        self.records.lock().unwrap().clone()
+        self.records.lock().clone()
     }
 
     /// The first record with this text, once it is written.
@@ -150,7 +151,7 @@ fn sidecar(host: TestHost, setup: SidecarSetup, records: Records) -> watch::Send
     let recorder = Recorder::new(Metrics::default(), move |record| {
         let error = record.error.clone().unwrap_or_default();
         let text = format!("{} {} mtls={} {error}", record.authority, record.upstream_cluster, record.mutual_tls);
-        records.lock().unwrap().push(text);
+        records.lock().push(text);
     });
     let life = Lifecycle::default();
     let dialer = Dialer::marked(1337);

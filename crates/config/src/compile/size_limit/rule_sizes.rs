@@ -1,9 +1,10 @@
 //! The sizes of compiled rules, kept so that a change of one route does not measure all of them again.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use mesh::model::HttpRule;
+use parking_lot::Mutex;
 
 use crate::compile::json_size::json_size;
 
@@ -16,7 +17,7 @@ pub(crate) struct RuleSizes(Arc<Mutex<Sizes>>);
 
 impl RuleSizes {
     pub(super) fn of(&self, rule: &Arc<HttpRule>) -> usize {
-        let sizes = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let sizes = &mut *self.0.lock();
         if sizes.len() == sizes.capacity() {
             sizes.retain(|_, (rule, _)| rule.strong_count() > 0);
             sizes.reserve(sizes.len());

@@ -160,7 +160,7 @@ fn an_expression_is_compiled_at_its_first_use_and_only_once() {
 #[test]
 fn unused_expressions_are_forgotten() {
     (0..10_000).for_each(|number| drop(finding(&format!("forgotten {number}"))));
-    assert!(IN_USE.lock().unwrap().0.keys().filter(|(source, _)| source.starts_with("forgotten")).count() < 1000);
+    assert!(IN_USE.lock().0.keys().filter(|(source, _)| source.starts_with("forgotten")).count() < 1000);
 }
 
 proptest! {

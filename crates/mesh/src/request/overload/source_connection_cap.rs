@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv6Addr};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 /// The counts by source; clones share them.
 #[derive(Debug, Clone, Default)]
@@ -17,7 +19,7 @@ pub struct SourceConnectionPermit {
 
 impl SourceConnectionCap {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<IpAddr, usize>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// `None`: the address (of IPv6: its /64) has reached its cap.

@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use bytes::{Bytes, BytesMut};
 use http::HeaderMap;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -100,7 +101,7 @@ impl Replay {
     }
 
     fn state(&self) -> Option<MutexGuard<'_, ReplayState>> {
-        self.0.as_deref().map(lock)
+        self.0.as_deref().map(Mutex::lock)
     }
 
     /// A copy of the whole body once it was read; `None` when it is longer than [`REPLAY_MAX`] or broke off.
@@ -137,9 +138,9 @@ impl Replay {
         async move {
             let mut since = started;
             if let Some((fully_read, shared)) = upload {
-                fully_read.run_until_cancelled(poll_fn(|cx| lock(&shared).poll_read_ahead(cx))).await;
+                fully_read.run_until_cancelled(poll_fn(|cx| shared.lock().poll_read_ahead(cx))).await;
                 fully_read.cancelled().await;
-                since = lock(&shared).fully_read_at.unwrap_or(started);
+                since = shared.lock().fully_read_at.unwrap_or(started);
             }
             tokio::time::sleep(timeout.saturating_sub(since.elapsed())).await;
         }
@@ -149,7 +150,7 @@ impl Replay {
     /// [`BodyError::Superseded`].
     pub fn attempt(&self) -> Option<Body> {
         let Some(state) = &self.0 else { return Some(super::empty()) };
-        let mut shared = lock(state);
+        let mut shared = state.lock();
         if shared.lost {
             return None;
         }
@@ -171,11 +172,11 @@ impl Replay {
     /// Reads the body before the first attempt, for at most this time. Returns whether all of it is kept.
     pub(crate) async fn buffer_whole(&self, timeout: Duration) -> bool {
         let Some(shared) = &self.0 else { return true };
-        if lock(shared).declared.is_some_and(|length| length > REPLAY_MAX as u64) {
+        if shared.lock().declared.is_some_and(|length| length > REPLAY_MAX as u64) {
             return false;
         }
-        let _elapsed = tokio::time::timeout(timeout, poll_fn(|cx| lock(shared).poll_read_ahead(cx))).await;
-        let state = lock(shared);
+        let _elapsed = tokio::time::timeout(timeout, poll_fn(|cx| shared.lock().poll_read_ahead(cx))).await;
+        let state = shared.lock();
         state.ended && state.keep && !state.lost
     }
 
@@ -201,12 +202,8 @@ impl Replay {
 
     /// A handle that only counts, for the record of the request; `None` without a body.
     pub fn counter(&self) -> Option<impl Fn() -> u64 + Send + 'static> {
-        self.0.clone().map(|shared| move || lock(&shared).bytes)
+        self.0.clone().map(|shared| move || shared.lock().bytes)
     }
-}
-
-fn lock(shared: &Mutex<ReplayState>) -> MutexGuard<'_, ReplayState> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl ReplayState {
@@ -304,7 +301,7 @@ impl HttpBody for AttemptBody {
     type Error = BodyError;
 
     fn poll_frame(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
-        let mut shared = lock(&self.shared);
+        let mut shared = self.shared.lock();
         // A source that has failed reports a regular end next.
         if shared.attempt != self.attempt || shared.broken {
             return Poll::Ready(Some(Err(BodyError::Superseded)));
@@ -324,7 +321,7 @@ impl HttpBody for AttemptBody {
     }
 
     fn is_end_stream(&self) -> bool {
-        let shared = lock(&self.shared);
+        let shared = self.shared.lock();
         shared.attempt == self.attempt
             && !shared.broken
             && shared.cursor == shared.kept.len()
@@ -332,7 +329,7 @@ impl HttpBody for AttemptBody {
     }
 
     fn size_hint(&self) -> SizeHint {
-        let shared = lock(&self.shared);
+        let shared = self.shared.lock();
         let is_unsent = shared.cursor == 0 && !shared.lost;
         shared.declared.filter(|_| is_unsent).map_or_else(SizeHint::default, SizeHint::with_exact)
     }

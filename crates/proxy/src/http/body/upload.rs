@@ -3,7 +3,7 @@
 use std::error::Error as _;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt;
 use mesh::request::{Upload, UploadFailure};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::{Body, BodyError};
@@ -44,7 +45,7 @@ impl UploadWatch {
     }
 
     pub(crate) fn state(&self) -> Upload {
-        let Some(state) = self.0.as_deref().map(lock) else { return Upload::NotAwaited };
+        let Some(state) = self.0.as_deref().map(Mutex::lock) else { return Upload::NotAwaited };
         match (state.failure, state.awaited_since) {
             (Some(why), _) => Upload::Failed(why),
             (None, Some(since)) => Upload::Awaited(state.waited + since.elapsed()),
@@ -52,10 +53,6 @@ impl UploadWatch {
             (None, None) => Upload::Delayed(state.waited),
         }
     }
-}
-
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 struct WatchedBody {
@@ -83,7 +80,7 @@ impl HttpBody for WatchedBody {
                 share.set_blocked(Direction::ToServer, true);
             }
         }
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         match &polled {
             Poll::Pending => _ = state.awaited_since.get_or_insert_with(Instant::now),
             Poll::Ready(Some(Err(error))) => state.failure = Some(failure_of(error)),

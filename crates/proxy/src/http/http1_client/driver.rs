@@ -4,8 +4,10 @@
 //! upload must continue while nobody reads the response.
 
 use std::future::poll_fn;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
+
+use parking_lot::Mutex;
 
 use crate::io::stream::BoxFuture;
 
@@ -37,17 +39,13 @@ struct State {
     own_task: Option<Waker>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Wake for Wakeups {
     fn wake(self: Arc<Self>) {
         self.wake_by_ref();
     }
 
     fn wake_by_ref(self: &Arc<Self>) {
-        let mut state = lock(&self.0);
+        let mut state = self.0.lock();
         state.needs_poll = true;
         let waiting = if state.is_claimed { state.request.take() } else { state.own_task.take() };
         drop(state);
@@ -63,8 +61,8 @@ impl Shared {
     }
 
     fn poll_in_own_task(&self, cx: &Context<'_>) -> Poll<()> {
-        let mut connection = lock(&self.connection);
-        let mut state = lock(&self.wakeups.0);
+        let mut connection = self.connection.lock();
+        let mut state = self.wakeups.0.lock();
         state.own_task = Some(cx.waker().clone());
         let may_poll = !state.is_claimed && std::mem::take(&mut state.needs_poll);
         drop(state);
@@ -87,7 +85,7 @@ impl Driver {
 
     /// Until the result is dropped, the connection makes progress only in [`Claim::drive`].
     pub(super) fn claim(&mut self) -> Claim<'_> {
-        lock(&self.0.wakeups.0).is_claimed = true;
+        self.0.wakeups.0.lock().is_claimed = true;
         Claim { shared: &self.0, has_ended: false }
     }
 }
@@ -101,9 +99,9 @@ pub(super) struct Claim<'a> {
 impl Claim<'_> {
     /// Polls the connection until it waits. `waker` is woken when this must be called again.
     pub(super) fn drive(&mut self, waker: &Waker) {
-        let mut connection = lock(&self.shared.connection);
+        let mut connection = self.shared.connection.lock();
         for _ in 0..POLLS_MAX {
-            let mut state = lock(&self.shared.wakeups.0);
+            let mut state = self.shared.wakeups.0.lock();
             if !std::mem::take(&mut state.needs_poll) {
                 state.request = Some(waker.clone());
                 return;
@@ -117,13 +115,13 @@ impl Claim<'_> {
 
     /// The request has its response, so its task need not be woken again.
     pub(super) fn stop_waiting(&mut self) {
-        lock(&self.shared.wakeups.0).request = None;
+        self.shared.wakeups.0.lock().request = None;
     }
 }
 
 impl Drop for Claim<'_> {
     fn drop(&mut self) {
-        let mut state = lock(&self.shared.wakeups.0);
+        let mut state = self.shared.wakeups.0.lock();
         state.is_claimed = false;
         state.request = None;
         let has_work = state.needs_poll || self.has_ended;

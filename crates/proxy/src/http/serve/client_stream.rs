@@ -3,13 +3,14 @@
 use std::collections::VecDeque;
 use std::io::{self, IoSlice};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use http::HeaderMap;
 use mesh::request::{HTTP2_PREFACE, Http1Scanner, Scanned, TARGET_MAX, escape_target};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 use tokio_util::sync::CancellationToken;
@@ -37,7 +38,7 @@ pub(super) struct RawTargets(Arc<Mutex<VecDeque<Option<RawTarget>>>>);
 
 impl RawTargets {
     fn lock(&self) -> MutexGuard<'_, VecDeque<Option<RawTarget>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Removes and returns the raw target of the next request.

@@ -1,8 +1,10 @@
 //! The share of an HTTP/1 connection's latest request. It lasts until the response has left the proxy's buffers.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::overload::{Direction, Share};
 
@@ -19,7 +21,7 @@ struct State {
 
 impl CurrentRequest {
     fn share(&self) -> MutexGuard<'_, Option<Share>> {
-        self.0.share.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.share.lock()
     }
 
     /// A request begins.

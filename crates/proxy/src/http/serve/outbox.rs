@@ -6,11 +6,12 @@
 
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 
 use http::{HeaderMap, Response};
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::AsyncWrite;
 
 /// What hyper writes by itself when the body of a request with `expect: 100-continue` is first polled.
@@ -32,7 +33,7 @@ struct State {
 
 impl Outbox {
     fn unsent(&self) -> MutexGuard<'_, Vec<u8>> {
-        self.0.unsent.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.unsent.lock()
     }
 
     /// Queues an interim response. The final response must wait until [`Outbox::poll_flushed`] is ready.

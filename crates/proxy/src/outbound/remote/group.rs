@@ -1,11 +1,12 @@
 //! The pods of one group in another cluster. Exports do not list them, so a proxy learns them from its connections (ADR 40).
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use mesh::request::PODS_MAX;
 use mesh::timers::{POD_MEMORY, POD_SEARCH_INTERVAL};
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::outbound::target_key::TargetKey;
 use crate::transport::health::{HealthTable, SharedHealth};
@@ -44,7 +45,7 @@ impl RemoteGroup {
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, KnownPods> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock()
     }
 
     /// A pod that is being used.

@@ -5,12 +5,13 @@ use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use foldhash::fast::RandomState;
 use mesh::model::{OutlierDetection, ServiceName, TrafficPolicy, View};
 use mesh::request::{HashRing, Outcome, Outliers, RouteDecision, RouteOutcome, Tier};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::spillover::Spillover;
@@ -104,17 +105,13 @@ struct Ages {
 #[derive(Debug, Default)]
 pub(crate) struct Destinations(Mutex<HashMap<DestinationKey, Arc<Destination>, RandomState>>);
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Destinations {
     /// The destination of a decision.
     pub(crate) fn of(&self, decision: &RouteDecision) -> Arc<Destination> {
         let key = DestinationKey::of(decision);
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         if let Some(known) = all.get(&key) {
-            *lock(&known.used) = Instant::now();
+            *known.used.lock() = Instant::now();
             return known.clone();
         }
         if all.len() >= DESTINATIONS_MAX {
@@ -127,12 +124,12 @@ impl Destinations {
 
     /// Every destination, for the debug pages.
     pub(crate) fn all(&self) -> Vec<Arc<Destination>> {
-        lock(&self.0).values().cloned().collect()
+        self.0.lock().values().cloned().collect()
     }
 
     /// Drops unused destinations; called every few seconds.
     pub(crate) fn sweep(&self) {
-        lock(&self.0).retain(|_, known| {
+        self.0.lock().retain(|_, known| {
             known.advance();
             Arc::strong_count(known) > 1
                 || !known.circuit_breaker.is_idle()
@@ -174,7 +171,7 @@ impl Destination {
         make: impl FnOnce() -> Party,
     ) -> Arc<Server> {
         let servers = self.unmeshed.get(view, &(), Arc::default);
-        let mut servers = lock(&servers);
+        let mut servers = servers.lock();
         let party = match servers.get(name) {
             Some((at, known)) if *at == address => return Arc::clone(known),
             Some((_, known)) => known.party.clone(),
@@ -190,16 +187,16 @@ impl Destination {
     }
 
     fn unused(&self) -> Duration {
-        lock(&self.used).elapsed()
+        self.used.lock().elapsed()
     }
 
     fn has_ejection_history(&self) -> bool {
-        !lock(&self.ejections).outliers.is_empty()
+        !self.ejections.lock().outliers.is_empty()
     }
 
     /// The group that a key names, or to which its pod belongs.
     pub(crate) fn group(&self, key: &RemoteKey, table: &HealthTable<TargetKey>) -> Arc<RemoteGroup> {
-        let mut groups = lock(&self.groups);
+        let mut groups = self.groups.lock();
         if let Some(known) = groups.get(key) {
             return Arc::clone(known);
         }
@@ -208,9 +205,9 @@ impl Destination {
     }
 
     fn advance(&self) {
-        let is_ejected = |key: &TargetKey| lock(&self.ejections).outliers.is_ejected(key, Instant::now().into_std());
-        lock(&self.groups).retain(|_, group| group.sweep(is_ejected) || Arc::strong_count(group) > 1);
-        let mut ejections = lock(&self.ejections);
+        let is_ejected = |key: &TargetKey| self.ejections.lock().outliers.is_ejected(key, Instant::now().into_std());
+        self.groups.lock().retain(|_, group| group.sweep(is_ejected) || Arc::strong_count(group) > 1);
+        let mut ejections = self.ejections.lock();
         let Ejections { outliers, rules } = &mut *ejections;
         if let Some(rules) = rules {
             outliers.advance(rules, Instant::now().into_std());
@@ -236,7 +233,7 @@ impl Destination {
     /// have no outcomes by which [`Self::observe`] would notice a change.
     pub(crate) fn is_ejected(&self, decision: &RouteDecision, key: &TargetKey) -> bool {
         decision.policy.outlier.is_some() && {
-            let ejections = lock(&self.ejections);
+            let ejections = self.ejections.lock();
             ejections.rules == decision.policy.outlier && ejections.outliers.is_ejected(key, Instant::now().into_std())
         }
     }
@@ -244,12 +241,12 @@ impl Destination {
     /// Whether any endpoint is ejected.
     pub(crate) fn has_ejected(&self, decision: &RouteDecision) -> bool {
         decision.policy.outlier.is_some()
-            && lock(&self.ejections).outliers.iter(Instant::now().into_std()).any(|(_, is_ejected, _)| is_ejected)
+            && self.ejections.lock().outliers.iter(Instant::now().into_std()).any(|(_, is_ejected, _)| is_ejected)
     }
 
     /// Reports the outcome of an attempt at an endpoint to outlier detection.
     pub(crate) fn observe(&self, policy: &OutlierContext, key: &TargetKey, outcome: Outcome, metrics: &Metrics) {
-        let mut ejections = lock(&self.ejections);
+        let mut ejections = self.ejections.lock();
         let Ejections { outliers, rules } = &mut *ejections;
         if *rules != policy.rules.outlier {
             rules.clone_from(&policy.rules.outlier);
@@ -266,7 +263,7 @@ impl Destination {
 
     /// Every endpoint with an ejection history, whether it is ejected, and how often it was.
     pub(crate) fn ejection_history(&self) -> Vec<(TargetKey, bool, u32)> {
-        let ejections = lock(&self.ejections);
+        let ejections = self.ejections.lock();
         let now = Instant::now().into_std();
         ejections.outliers.iter(now).map(|(key, ejected, times)| (key.clone(), ejected, times)).collect()
     }
@@ -274,20 +271,20 @@ impl Destination {
     /// How long ago an endpoint was first seen. Those that existed when the destination was first used are not new.
     pub(crate) fn age(&self, decision: &RouteDecision, key: &TargetKey) -> Option<Duration> {
         decision.policy.warmup.as_ref()?;
-        lock(&self.ages).first_seen.get(key).map(Instant::elapsed)
+        self.ages.lock().first_seen.get(key).map(Instant::elapsed)
     }
 
     /// Whether any endpoint is in its slow start.
     pub(crate) fn is_warming(&self, decision: &RouteDecision) -> bool {
         let Some(warmup) = &decision.policy.warmup else { return false };
-        lock(&self.ages).newest.is_some_and(|newest| newest.elapsed() < warmup.duration)
+        self.ages.lock().newest.is_some_and(|newest| newest.elapsed() < warmup.duration)
     }
 
     /// Records new endpoints, for slow start.
     pub(crate) fn track_new_endpoints(&self, decision: &RouteDecision, keys: impl Iterator<Item = TargetKey>) {
         let Some(warmup) = &decision.policy.warmup else { return };
         let RouteOutcome::Forward { tiers } = &decision.outcome else { return };
-        let Ages { first_seen, newest, of_tiers } = &mut *lock(&self.ages);
+        let Ages { first_seen, newest, of_tiers } = &mut *self.ages.lock();
         if of_tiers.replace(Arc::downgrade(tiers)).is_some_and(|last| last.ptr_eq(&Arc::downgrade(tiers))) {
             return;
         }
@@ -308,11 +305,11 @@ impl Destination {
         tier.targets.hash(&mut hasher);
         format!("{:?}", decision.policy.balancer).hash(&mut hasher);
         let fingerprint = hasher.finish();
-        if let Some((_, table)) = lock(&self.hash_rings).iter().find(|(known, _)| *known == fingerprint) {
+        if let Some((_, table)) = self.hash_rings.lock().iter().find(|(known, _)| *known == fingerprint) {
             return Some(table.clone());
         }
         let table = Arc::new(mesh::request::hash_ring(decision, tier)?);
-        let mut tables = lock(&self.hash_rings);
+        let mut tables = self.hash_rings.lock();
         if tables.len() >= HASH_RINGS_MAX {
             tables.remove(0);
         }

@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::error::UpstreamError;
@@ -53,13 +53,13 @@ impl DnsCache {
     }
 
     fn cached(&self, host: &str, port: u16) -> Option<Vec<SocketAddr>> {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.0.lock();
         let (resolved_at, addresses) = known.get(&(host.to_owned(), port))?;
         (resolved_at.elapsed() < CACHE_TTL).then(|| addresses.clone())
     }
 
     fn store(&self, host: &str, port: u16, addresses: &[SocketAddr]) {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if known.len() >= HOSTS_MAX {
             known.retain(|_, (resolved_at, _)| resolved_at.elapsed() < CACHE_TTL);
         }
@@ -70,9 +70,6 @@ impl DnsCache {
 
     /// Drops old entries; called every few seconds.
     pub(crate) fn sweep(&self) {
-        self.0
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .retain(|_, (resolved_at, _)| resolved_at.elapsed() < CACHE_TTL);
+        self.0.lock().retain(|_, (resolved_at, _)| resolved_at.elapsed() < CACHE_TTL);
     }
 }

@@ -1,7 +1,7 @@
 //! The spillover state of a destination: the share of the local cluster, and what is in flight to others.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use admin_api::proxy::Spill;
@@ -10,6 +10,7 @@ use mesh::request::{
     ClusterWarmup, CrossClusterRouting, Decline, DetourAccount, LocalHealth, LocalShare, RouteDecision, RouteOutcome,
     SpillBudget, SpilloverDecision, Target,
 };
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use crate::http::decline::DeclineTokens;
@@ -41,10 +42,6 @@ pub(crate) struct ClusterOrder {
     pub(crate) deprioritized_tiers: usize,
     /// See [`ClusterWarmup::returning`].
     pub(crate) returning: Vec<(Option<ClusterName>, bool)>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The health of targets, as this proxy observes it.
@@ -103,7 +100,7 @@ impl Spillover {
             return None;
         };
         let now = Instant::now();
-        let mut local = lock(&self.local);
+        let mut local = self.local.lock();
         if let Some((at, revision, health, share)) = local.cached
             && revision == decision.revision
             && now.duration_since(at) < HEALTH_TTL
@@ -134,7 +131,7 @@ impl Spillover {
         }
         if decision.policy.warmup.is_some() {
             let now = Instant::now().into_std();
-            let mut warmup = lock(&self.warmup);
+            let mut warmup = self.warmup.lock();
             if warmup.observed_at().is_none_or(|at| now - at >= HEALTH_TTL) {
                 // The local warm-up begins after `returnAfter`.
                 let is_back = local_health.is_none_or(|(_, share)| share > 0.0);
@@ -144,7 +141,7 @@ impl Spillover {
             order.returning = warmup.returning(decision, entropy, now);
         }
         if rules.on_load && has_share_cap(decision) {
-            lock(&self.budget).earn(rules.max_share_percent);
+            self.budget.lock().earn(rules.max_share_percent);
             if order.deprioritized_tiers > 0 || order.returning.contains(&(None, true)) {
                 self.spend_budget(decision);
             }
@@ -154,36 +151,36 @@ impl Spillover {
 
     /// Whether `cap.maxSharePercent` lets a declined request leave the cluster.
     pub(crate) fn has_budget(&self, decision: &RouteDecision) -> bool {
-        !has_share_cap(decision) || lock(&self.budget).has_room()
+        !has_share_cap(decision) || self.budget.lock().has_room()
     }
 
     pub(crate) fn spend_budget(&self, decision: &RouteDecision) {
         if has_share_cap(decision) {
-            lock(&self.budget).spend();
+            self.budget.lock().spend();
         }
     }
 
     /// Locks and returns the account that tracks whether detours help this proxy's requests.
     pub(crate) fn account(&self) -> MutexGuard<'_, DetourAccount> {
-        lock(&self.account)
+        self.account.lock()
     }
 
     /// Another cluster has taken a declined request.
     pub(crate) fn record_spill(&self, why: Decline) {
-        let mut last = lock(&self.last_spill);
+        let mut last = self.last_spill.lock();
         let before = last.filter(|(at, ..)| at.elapsed() < SPILL_GAP).map_or(0, |(.., requests)| requests);
         *last = Some((Instant::now(), why, before + 1));
     }
 
     pub(crate) fn recent_spill(&self) -> Option<Spill> {
-        let (at, why, requests) = lock(&self.last_spill).filter(|(at, ..)| at.elapsed() < SPILL_GAP)?;
+        let (at, why, requests) = self.last_spill.lock().filter(|(at, ..)| at.elapsed() < SPILL_GAP)?;
         Some(Spill { why: why.as_str().to_owned(), requests, seconds_ago: at.elapsed().as_secs() })
     }
 
     /// Whether this request probes the local endpoints.
     fn probes_local(&self, decision: &RouteDecision, tiers: usize, health_view: &HealthView<'_>) -> bool {
         let RouteOutcome::Forward { tiers: all } = &decision.outcome else { return false };
-        let mut local = lock(&self.local);
+        let mut local = self.local.lock();
         let now = Instant::now();
         let is_due = local.last_probe.is_none_or(|tried| now.duration_since(tried) >= PROBE_INTERVAL);
         let mut targets = all.iter().take(tiers).flat_map(|tier| &tier.targets);

@@ -1,9 +1,10 @@
 //! The servers of a request or connection that has no response yet.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use mesh::model::Reason;
 use mesh::request::Decline;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{Record, Server};
 
@@ -59,7 +60,7 @@ impl AttemptedServer {
 
     /// Moves the servers of the repeated attempts, and the reason for a spill, into the record.
     pub(crate) fn note_retried(&mut self, record: &mut Record) {
-        let servers = self.0.get_mut().unwrap_or_else(PoisonError::into_inner);
+        let servers = self.0.get_mut();
         record.retried.append(&mut servers.retried);
         if let Some(why) = servers.spilled.take() {
             record.reasons.push(Reason::Spilled { why: why.as_str() });
@@ -67,6 +68,6 @@ impl AttemptedServer {
     }
 
     fn lock(&self) -> MutexGuard<'_, Servers> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

@@ -1,12 +1,13 @@
 //! Counts the messages of gRPC bodies as they pass: a stream may last for days.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt as _;
+use parking_lot::Mutex;
 
 use crate::http::body::{Body, BodyError};
 use crate::records::metrics::series::Counter;
@@ -23,7 +24,7 @@ impl MessageCount {
 
     /// Moves what was counted, and all that follows, to a series.
     pub(super) fn report_to(self, series: Arc<Counter>) {
-        let mut counter = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counter = self.0.lock();
         series.add(counter.get());
         *counter = series;
     }
@@ -72,7 +73,7 @@ impl HttpBody for CountedBody {
         let polled = ready!(Pin::new(&mut self.inner).poll_frame(cx));
         if let Some(data) = polled.as_ref().and_then(|frame| frame.as_ref().ok()?.data_ref()) {
             let messages = self.framing.advance(data);
-            self.count.0.lock().unwrap_or_else(PoisonError::into_inner).add(messages);
+            self.count.0.lock().add(messages);
         }
         Poll::Ready(polled)
     }

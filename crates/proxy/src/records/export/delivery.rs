@@ -1,12 +1,13 @@
 //! Sends one batch until its collector accepts it, rejects it for good, or has failed for too long.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use backoff::Backoff;
 use http::{Request, Response};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use mesh::model::Collector;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::response::{self, Accepted, Failure, Reply, Retry};
@@ -37,11 +38,11 @@ pub(super) struct Pause(Mutex<Option<Instant>>);
 impl Pause {
     /// The end of the pause, or `earliest` if that is later.
     pub(super) fn end(&self, earliest: Instant) -> Instant {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).map_or(earliest, |end| end.max(earliest))
+        self.0.lock().map_or(earliest, |end| end.max(earliest))
     }
 
     fn extend(&self, until: Instant) {
-        let mut end = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut end = self.0.lock();
         *end = (*end).max(Some(until));
     }
 

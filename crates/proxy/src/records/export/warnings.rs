@@ -1,9 +1,9 @@
 //! Logs the problems of exports, rarely and with the collector's text made harmless.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use mesh::model::Collector;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::protocol::Signal;
@@ -45,7 +45,7 @@ impl Warnings {
     }
 
     fn admit(&self, warning: Warning, now: Instant) -> bool {
-        let last = &mut self.0.lock().unwrap_or_else(PoisonError::into_inner)[warning as usize];
+        let last = &mut self.0.lock()[warning as usize];
         let is_due = last.is_none_or(|last| now.duration_since(last) >= INTERVAL);
         if is_due {
             *last = Some(now);

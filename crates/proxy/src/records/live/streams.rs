@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Instant;
 
@@ -16,6 +16,7 @@ use foldhash::fast::RandomState;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt as _;
 use mesh::model::ServiceName;
+use parking_lot::Mutex;
 
 use super::edge;
 use super::tally::{SHARDS, own_shard};
@@ -31,7 +32,7 @@ pub(crate) struct Activity(Arc<Mutex<Option<Instant>>>);
 impl Activity {
     /// Notes that the stream has carried data.
     pub(crate) fn note(&self) {
-        *lock(&self.0) = Some(Instant::now());
+        *self.0.lock() = Some(Instant::now());
     }
 
     /// Wraps a body, so that each of its frames is noted.
@@ -69,7 +70,7 @@ pub(crate) struct Listing {
 
 impl Drop for Listing {
     fn drop(&mut self) {
-        lock(&self.shard).remove(&self.id);
+        self.shard.lock().remove(&self.id);
     }
 }
 
@@ -85,7 +86,7 @@ impl Streams {
         };
 
         let listing = Listing { shard: Arc::clone(&self.0[own_shard()]), id: activity.id() };
-        lock(&listing.shard).insert(listing.id, stream);
+        listing.shard.lock().insert(listing.id, stream);
         listing
     }
 
@@ -93,7 +94,7 @@ impl Streams {
     pub(super) fn rows(&self) -> Vec<StreamRow> {
         let mut rows = BTreeMap::new();
         for shard in &self.0 {
-            for stream in lock(shard).values() {
+            for stream in shard.lock().values() {
                 let row = stream.row();
                 let key = (row.observer, row.source.clone(), row.destination.clone(), row.service.clone(), row.mtls);
                 let add = |sum: &mut StreamRow| {
@@ -110,7 +111,7 @@ impl Streams {
 
 impl Stream {
     fn row(&self) -> StreamRow {
-        let active_at = *lock(&self.activity.0);
+        let active_at = *self.activity.0.lock();
         StreamRow {
             observer: self.observer,
             source: edge::peer(&self.source),
@@ -122,10 +123,6 @@ impl Stream {
             idle_seconds: active_at.map_or(0, |it| it.elapsed().as_secs()),
         }
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 struct WatchedBody {

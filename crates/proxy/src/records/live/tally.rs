@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use admin_api::live::{Counts, EdgeCounts, EdgeKey, LATENCY_BUCKETS, Latency, OTHER, Observer, Peer};
 use foldhash::fast::RandomState;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::edge::{self, Class};
 use crate::records::access::record::Record;
@@ -106,7 +106,7 @@ fn overflow(key: EdgeKey) -> EdgeKey {
 
 impl Shard {
     fn lock(&self) -> MutexGuard<'_, Entries> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

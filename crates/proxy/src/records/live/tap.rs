@@ -1,11 +1,12 @@
 //! Taps: copies of the records that match a filter, for an operator. No request ever waits for a tap.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 use admin_api::live::{self, EdgeKey, TAP_RATE_MAX, TAP_SECONDS_MAX, TapEvent, TapFilter, TapItem, TapOptions};
 use bytes::Bytes;
+use parking_lot::RwLock;
 use tokio::sync::mpsc;
 
 use super::edge;
@@ -39,7 +40,7 @@ impl Taps {
         let (rate, seconds) = (options.rate.min(TAP_RATE_MAX), options.seconds.min(TAP_SECONDS_MAX));
         let (lines, receiver) = mpsc::channel(QUEUE);
         let tap = Arc::new(Tap { filter: options.filter, allowance: rate.into(), lost: 0.into(), lines });
-        let mut open = self.open.write().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.write();
         if open.len() >= TAPS_MAX {
             return Err(format!("the proxy already has {TAPS_MAX} taps"));
         }
@@ -60,7 +61,7 @@ impl Taps {
     #[cold]
     fn send(&self, record: &Record) {
         let mut encoded = None;
-        for tap in self.open.read().unwrap_or_else(PoisonError::into_inner).iter() {
+        for tap in self.open.read().iter() {
             if !matches(&tap.filter, record) {
                 continue;
             }
@@ -91,7 +92,7 @@ impl Taps {
     }
 
     fn remove(&self, tap: &Arc<Tap>) {
-        let mut open = self.open.write().unwrap_or_else(PoisonError::into_inner);
+        let mut open = self.open.write();
         open.retain(|other| !Arc::ptr_eq(other, tap));
         self.is_used.store(!open.is_empty(), Ordering::Relaxed);
     }

@@ -1,8 +1,9 @@
 //! Events of traffic policies, by service: retries, timeouts, overflows, ejections, faults, mirrors.
 
 use std::collections::HashSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -92,7 +93,7 @@ impl PolicyMetrics {
     }
 
     fn admits(&self, service: &str) -> bool {
-        let mut services = self.services.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut services = self.services.lock();
         services.contains(service) || (services.len() < SERVICES_MAX && services.insert(service.to_owned()))
     }
 }

@@ -1,10 +1,10 @@
 //! Finds the series of a request without making its labels, which are two dozen texts.
 
 use std::collections::HashMap;
-use std::sync::{PoisonError, RwLock};
 
 use foldhash::fast::RandomState;
 use mesh::model::{ServiceName, StandardMetric};
+use parking_lot::RwLock;
 
 use super::labels::grpc_status;
 use super::overrides::OverridesKey;
@@ -71,17 +71,17 @@ impl<S> Default for SeriesCache<S> {
 
 impl<S> SeriesCache<S> {
     pub(super) fn clear(&self) {
-        self.0.write().unwrap_or_else(PoisonError::into_inner).clear();
+        self.0.write().clear();
     }
 
     /// Calls `add` with the series of a key; `resolve` finds them the first time.
     pub(super) fn with<T>(&self, key: SeriesKey, resolve: impl FnOnce() -> S, add: impl FnOnce(&S) -> T) -> T {
-        if let Some(series) = self.0.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
+        if let Some(series) = self.0.read().get(&key) {
             return add(series);
         }
         let series = resolve();
         let added = add(&series);
-        let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.write();
         if known.len() < KEYS_MAX {
             known.insert(key, series);
         }

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::marker::PhantomData;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use mesh::model::MetricOverride;
+use parking_lot::{Mutex, MutexGuard};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::metrics::gauge::Gauge;
 
@@ -68,7 +69,7 @@ impl<L: LabelSet, S: Series> Table<L, S> {
     }
 
     fn rows(&self) -> MutexGuard<'_, Rows<S>> {
-        self.rows.lock().unwrap_or_else(PoisonError::into_inner)
+        self.rows.lock()
     }
 
     /// The most detailed series of a record that exists or has room; `None` if the metric is disabled.

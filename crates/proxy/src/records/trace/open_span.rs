@@ -1,9 +1,10 @@
 //! What a sampled request collects in addition to its record.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use mesh::model::Tracing;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::context::SpanContext;
 
@@ -85,6 +86,6 @@ impl OpenSpan {
     }
 
     pub(super) fn progress(&self) -> MutexGuard<'_, Progress> {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner)
+        self.progress.lock()
     }
 }

@@ -3,10 +3,11 @@
 //! Nothing else is kept: a Secret that is deleted, emptied or malformed loses its pair, and roots never come from here.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use identity::KeyPairError;
 use mesh::model::{Secret, TlsMaterial, View};
+use parking_lot::Mutex;
 
 /// The most pairs of files with a history; beyond it, all are forgotten.
 const FILES_MAX: usize = 256;
@@ -29,7 +30,7 @@ struct History {
 impl WorkingPairs {
     /// Follows the Secrets of a view. Keys are parsed only when they change.
     pub(super) fn observe(&self, view: &View) {
-        let mut secrets = self.secrets.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut secrets = self.secrets.lock();
         secrets.retain(|name, _| view.secrets.contains_key(name));
         for (name, secret) in &view.secrets {
             match secrets.get_mut(name) {
@@ -42,10 +43,10 @@ impl WorkingPairs {
     /// The pair to present for a source whose content is `current`.
     pub(super) fn presented(&self, source: &TlsMaterial, current: Arc<Secret>) -> Arc<Secret> {
         if let TlsMaterial::Secret(name) = source {
-            let secrets = self.secrets.lock().unwrap_or_else(PoisonError::into_inner);
+            let secrets = self.secrets.lock();
             return secrets.get(name).and_then(|history| history.substitute_for(&current)).unwrap_or(current);
         }
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.files.lock();
         if files.len() > FILES_MAX {
             files.clear();
         }

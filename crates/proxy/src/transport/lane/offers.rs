@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use mesh::model::SpiffeId;
 use mesh::timers::HANDSHAKE_TIMEOUT;
 use mesh::transport::SwitchOffset;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
@@ -94,6 +95,6 @@ impl LaneOffers {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<LaneToken, Offered>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }

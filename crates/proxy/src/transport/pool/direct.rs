@@ -5,12 +5,13 @@
 use std::collections::HashMap;
 use std::hash::{Hash, Hasher};
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use http::request;
 use http::uri::Scheme;
 use mesh::model::{ClientTls, TrafficPolicy, View};
+use parking_lot::Mutex;
 
 use super::connection::{Connection, UpstreamProtocol};
 use super::origin::{self, DialTarget, OriginConnector, OriginIo};
@@ -79,10 +80,6 @@ pub struct DirectPool {
     connector: OriginConnector,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl DirectPool {
     /// An empty pool.
     pub fn new(connector: OriginConnector) -> Self {
@@ -129,20 +126,20 @@ impl DirectPool {
         target: &DialTarget<'_>,
         view: &View,
     ) -> Result<(UpstreamProtocol, Option<Box<OriginIo>>), UpstreamError> {
-        let known = lock(&self.negotiated).get(key).copied();
+        let known = self.negotiated.lock().get(key).copied();
         if let Some((protocol, _)) = known.filter(|(_, since)| since.elapsed() < NEGOTIATED_FRESH) {
             return Ok((protocol, None));
         }
         let io = origin::connect(&self.connector, view, &DialTarget { alpn: EITHER, ..*target }).await?;
         let protocol = if io.negotiated() == Some(b"h2") { UpstreamProtocol::Http2 } else { UpstreamProtocol::Http1 };
-        lock(&self.negotiated).insert(key.clone(), (protocol, Instant::now()));
+        self.negotiated.lock().insert(key.clone(), (protocol, Instant::now()));
         Ok((protocol, Some(Box::new(io))))
     }
 
     /// Makes the next request negotiate again.
     pub fn forget(&self, negotiation: Option<Negotiation>) {
         if let Some(Negotiation(key)) = negotiation {
-            lock(&self.negotiated).remove(&key);
+            self.negotiated.lock().remove(&key);
         }
     }
 
@@ -155,7 +152,7 @@ impl DirectPool {
     pub fn sweep(&self, view: &View) {
         self.pool.evict(|key| key.is_outdated(view));
         self.pool.sweep();
-        lock(&self.negotiated).retain(|_, (_, since)| since.elapsed() < NEGOTIATED_FRESH);
+        self.negotiated.lock().retain(|_, (_, since)| since.elapsed() < NEGOTIATED_FRESH);
     }
 }
 

@@ -2,12 +2,13 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use foldhash::fast::RandomState;
 use http::{Request, Response};
 use mesh::model::ConnectionPool;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::SemaphorePermit;
 
@@ -60,10 +61,6 @@ pub struct Http1Lease {
     pub(super) has_met_close: bool,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Http1Lease {
     /// See [`super::connection::Connection::send`].
     pub(super) async fn send(
@@ -93,7 +90,7 @@ impl Http1Lease {
                         && sent_at.elapsed() < CROSSING;
                     if self.has_met_close {
                         // They have been unused for longer, so the server is closing them too.
-                        lock(&self.unused).clear();
+                        self.unused.lock().clear();
                     }
                     Err(UpstreamError::from_hyper(error.error(), unsent.is_some(), upstream))
                 }
@@ -107,7 +104,7 @@ impl Drop for Http1Lease {
         let Some(connection) = self.connection.take().filter(|connection| !connection.requests.is_closed()) else {
             return;
         };
-        let mut unused = lock(&self.unused);
+        let mut unused = self.unused.lock();
         let is_assured = unused.len() < IDLE_ASSURED;
         let budget = if is_assured { None } else { idle_budget::reserve() };
         if is_assured || budget.is_some() {
@@ -134,7 +131,7 @@ impl<K: Eq + Hash> Http1Pool<K> {
         F: Future<Output = Result<T, UpstreamError>>,
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let unused = Arc::clone(lock(&self.0).entry((workers::current(), key)).or_default());
+        let unused = Arc::clone(self.0.lock().entry((workers::current(), key)).or_default());
         let mut connection = match take(&unused, limits).await {
             Some(connection) => connection,
             None => Box::pin(handshake(dial())).await?,
@@ -152,14 +149,14 @@ impl<K: Eq + Hash> Http1Pool<K> {
 
     /// Gives no more requests to the connections of some keys. Those in flight continue.
     pub(super) fn evict(&self, selected: impl Fn(&K) -> bool) {
-        lock(&self.0).retain(|(_, key), _| !selected(key));
+        self.0.lock().retain(|(_, key), _| !selected(key));
     }
 
     /// Closes unused connections; called every few seconds.
     pub(super) fn sweep(&self) {
         let now = Instant::now();
-        lock(&self.0).retain(|_, unused| {
-            let mut connections = lock(unused);
+        self.0.lock().retain(|_, unused| {
+            let mut connections = unused.lock();
             connections.retain(|idle| now < idle.closes_at && !idle.connection.requests.is_closed());
             if is_memory_tight() {
                 connections.retain(|idle| idle.budget.is_none());
@@ -172,7 +169,7 @@ impl<K: Eq + Hash> Http1Pool<K> {
 /// An unused connection that can take a request, if there is one.
 async fn take(unused: &Unused, limits: &ConnectionPool) -> Option<Connection> {
     loop {
-        let Idle { mut connection, closes_at, .. } = lock(unused).pop()?;
+        let Idle { mut connection, closes_at, .. } = unused.lock().pop()?;
         let old = limits.max_connection_duration.is_some_and(|most| connection.opened_at.elapsed() >= most);
         if closes_at <= Instant::now() || old {
             continue;

@@ -1,14 +1,15 @@
 //! A pooled HTTP/2 connection: to a sidecar in any cluster, a local gateway, or a server without a sidecar.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::task::{Context, Waker};
 use std::time::{Duration, Instant};
 
 use http::{Request, Response};
 use identity::{Credentials, PeerIdentity};
 use mesh::timers::HANDSHAKE_TIMEOUT;
+use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
@@ -173,13 +174,13 @@ impl PeerConnection {
     }
 
     pub(crate) fn note_accepted_flow(&self) {
-        *super::lock(&self.accepted_flow_at) = Some(Instant::now());
+        *super::self.accepted_flow_at.lock() = Some(Instant::now());
     }
 
     /// Whether the peer has accepted a flow within the last round trip. That shows that the connection is alive as
     /// reliably as a new handshake would.
     pub(crate) fn has_just_answered(&self) -> bool {
-        super::lock(&self.accepted_flow_at).is_some_and(|at| at.elapsed() < self.round_trip)
+        super::self.accepted_flow_at.lock().is_some_and(|at| at.elapsed() < self.round_trip)
     }
 
     /// Whether a peer in another cluster has been silent.

@@ -13,8 +13,7 @@ use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    DialGuard, Lease, PodChoice, Policy, Pool, Pooled, PooledConnection, Preconnect, Sharing, Slot, SlotState, lock,
-    spread,
+    DialGuard, Lease, PodChoice, Policy, Pool, Pooled, PooledConnection, Preconnect, Sharing, Slot, SlotState, spread,
 };
 use crate::error::UpstreamError;
 
@@ -42,7 +41,7 @@ impl PoolRequest<'_> {
             return *self;
         }
 
-        let mut state = lock(&slot.state);
+        let mut state = slot.state.lock();
         state.note_bulk();
         match state.expects_bulk(now) {
             true => Self { policy: self.policy.unshared(), ..*self },
@@ -77,7 +76,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         let request = &request.for_traffic_of(&slot, began);
         let policy = request.policy;
         let Some(preconnect) = policy.preconnect else {
-            let avoided = request.pods.evict_shunned(&mut lock(&slot.state));
+            let avoided = request.pods.evict_shunned(&mut slot.state.lock());
             return self.get_with_policy(key, policy, || dial(avoided)).await;
         };
 
@@ -130,7 +129,7 @@ fn start_dial<C: Pooled, F: Future<Output = Result<C, UpstreamError>> + Send + '
     guard: DialGuard<C>,
     caller: Option<oneshot::Sender<Dialled<C>>>,
 ) {
-    let avoided = request.pods.avoided(&lock(&guard.slot.state), Instant::now());
+    let avoided = request.pods.avoided(&guard.slot.state.lock(), Instant::now());
     let dialling = request.ended.clone().run_until_cancelled_owned(dial(avoided.clone()));
     let policy = request.policy;
     telemetry::spawn(async move {
@@ -163,7 +162,7 @@ fn record_dial<C: Pooled>(
 /// an avoided pod only if it has no other.
 pub(super) fn note_pick<C: Pooled>(slot: &Slot<C>, avoided: &[String], connection: &C) {
     if avoided.iter().any(|pod| pod == connection.pod()) {
-        lock(&slot.state).found_no_new_pod = Some(Instant::now());
+        slot.state.lock().found_no_new_pod = Some(Instant::now());
     }
 }
 
@@ -187,7 +186,7 @@ fn try_acquire<C: Pooled>(
     began: Instant,
 ) -> PreconnectStep<C> {
     let now = Instant::now();
-    let mut state = lock(&slot.state);
+    let mut state = slot.state.lock();
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
     pods.follow_count(&mut state);
@@ -249,7 +248,7 @@ fn try_acquire<C: Pooled>(
 
 /// A permit to preconnect for the next callers, after a caller has taken a connection.
 fn preconnect_more<C: Pooled>(policy: &Policy, preconnect: Preconnect, slot: &Arc<Slot<C>>) -> Option<DialGuard<C>> {
-    let mut state = lock(&slot.state);
+    let mut state = slot.state.lock();
     let snapshot = PoolSnapshot::of(policy, preconnect, &state, Instant::now());
     if !mesh::request::should_dial_ahead(&snapshot.candidates, state.dialling, snapshot.backing_off, &snapshot.bounds) {
         return None;

@@ -2,13 +2,14 @@
 //! are near or clean.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::tunnel::PathEvent;
 use foldhash::fast::RandomState;
 use mesh::model::ClusterName;
 use mesh::transport::BestPath;
+use parking_lot::{Mutex, MutexGuard};
 
 /// Counts the usable paths to each cluster; clones share the counts.
 #[derive(Clone, Default)]
@@ -75,7 +76,7 @@ impl NearClusters {
     }
 
     fn counts(&self) -> MutexGuard<'_, HashMap<String, PathCounts, RandomState>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 
@@ -125,7 +126,7 @@ impl ReportedPaths {
     }
 
     fn reports(&self) -> MutexGuard<'_, Reports> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

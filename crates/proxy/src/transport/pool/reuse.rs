@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use mesh::transport::{Turnover, are_flows_brief};
 
-use super::{DialGuard, Lease, PodChoice, Policy, Pool, Pooled, lock, preconnect, spread};
+use super::{DialGuard, Lease, PodChoice, Policy, Pool, Pooled, preconnect, spread};
 use crate::error::UpstreamError;
 
 /// A connection that a flow has to itself.
@@ -22,7 +22,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     pub(crate) fn has_brief_flows(&self, key: &K) -> bool {
         let slot = self.slot(key);
         let now = Instant::now();
-        let mut state = lock(&slot.state);
+        let mut state = slot.state.lock();
         state.note_bulk();
 
         let turnovers = state.connections.iter().map(|member| Turnover {
@@ -49,7 +49,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         let slot = self.slot(key);
         let now = Instant::now();
         let avoided = {
-            let mut state = lock(&slot.state);
+            let mut state = slot.state.lock();
             state.connections.retain(|member| member.is_usable(now));
 
             let searches = state.dialling == 0 && spread::missing_pods(&state, pods, now) > 0;

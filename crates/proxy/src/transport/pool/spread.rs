@@ -8,7 +8,7 @@ use std::time::Instant;
 use mesh::request::{PODS_MAX, ShunnedPods};
 use mesh::timers::POD_SEARCH_INTERVAL;
 
-use super::{Pooled, PooledConnection, SlotState, lock};
+use super::{Pooled, PooledConnection, SlotState};
 
 /// Returns the position of one of the pods.
 pub(crate) type PickPod<'a> = dyn Fn(&[&str]) -> Option<usize> + Sync + 'a;
@@ -60,7 +60,7 @@ impl PodChoice<'_> {
     ) -> Option<&'s Arc<PooledConnection<C>>> {
         let leases = leases_by_pod(state.connections.iter());
         let unused = state.connections.iter().filter(|it| it.active() == 0 && !it.leads_to(&self.shunned.avoided));
-        let best = unused.min_by_key(|member| (leases[member.connection.pod()], *lock(&member.last_used)))?;
+        let best = unused.min_by_key(|member| (leases[member.connection.pod()], *member.last_used.lock()))?;
 
         let fewest = leases
             .iter()
@@ -75,7 +75,7 @@ impl PodChoice<'_> {
         let allowed = || all.iter().filter(|member| !member.leads_to(&self.shunned.excluded));
         let leases = leases_by_pod(allowed());
         let Some(pick) = self.pick else {
-            return allowed().min_by_key(|member| (leases[member.connection.pod()], *lock(&member.last_used)));
+            return allowed().min_by_key(|member| (leases[member.connection.pod()], *member.last_used.lock()));
         };
         let pods = Vec::from_iter(leases.into_keys());
         let pod = *pods.get(pick(&pods)?)?;

@@ -1,4 +1,6 @@
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::*;
 
@@ -10,7 +12,7 @@ fn queue(capacity: usize) -> (mpsc::Sender<Bytes>, LocalEndpoint, Deliveries) {
     let delivered = Deliveries::default();
     let kept = Arc::clone(&delivered);
     let deliver = move |payload: &[u8]| {
-        let mut kept = kept.lock().unwrap();
+        let mut kept = kept.lock();
         let fits = kept.len() < capacity;
         if fits {
             kept.push(payload.to_vec());
@@ -35,7 +37,7 @@ async fn datagrams_go_both_ways_and_the_end_is_the_end() {
     let two = relay(&mut right, remote, IDLE, &counted, |_| {});
     let (one, two) = tokio::join!(one, two);
     assert!(matches!((&one, &two), (FlowEnd::Local(None), FlowEnd::Stream(None))), "{one:?} {two:?}");
-    let sizes: Vec<usize> = delivered.lock().unwrap().iter().map(Vec::len).collect();
+    let sizes: Vec<usize> = delivered.lock().iter().map(Vec::len).collect();
     assert_eq!(sizes, [0, 1, 1200, 9000]);
     assert_eq!((sent.sent(), sent.sent_bytes(), counted.received()), (4, 10_201, 4));
     assert!(!b.is_closed());
@@ -63,7 +65,7 @@ async fn protected_datagrams_that_came_before_the_end_are_delivered() {
         let counts = DatagramCounters::default();
         let end = relay_protected(&mut local, (tokio::io::empty(), &mut datagrams), IDLE, &counts, |_| {}).await;
         assert!(matches!(end, FlowEnd::Stream(None)));
-        assert_eq!(delivered.lock().unwrap().len(), 9);
+        assert_eq!(delivered.lock().len(), 9);
     }
 }
 
@@ -83,7 +85,7 @@ async fn a_slow_reader_loses_datagrams_and_stalls_nobody() {
     let one = relay(&mut left, local, IDLE, &sent, |_| {});
     let two = relay(&mut right, remote, IDLE, &counted, |_| {});
     tokio::join!(flood, one, two);
-    assert_eq!((delivered.lock().unwrap().len(), counted.dropped()), (5, 9_995));
+    assert_eq!((delivered.lock().len(), counted.dropped()), (5, 9_995));
 }
 
 #[tokio::test(start_paused = true)]

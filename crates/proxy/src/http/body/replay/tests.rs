@@ -37,7 +37,7 @@ async fn a_large_body_passes_once_and_is_not_kept() {
     assert!(replay.is_replayable());
     assert_eq!(body.collect().await.unwrap().to_bytes().len(), REPLAY_MAX + 1);
     assert!(!replay.is_replayable());
-    assert!(lock(replay.0.as_ref().unwrap()).kept.is_empty());
+    assert!(replay.0.as_ref().unwrap().lock().kept.is_empty());
 }
 
 #[tokio::test]
@@ -48,7 +48,7 @@ async fn frames_without_bytes_are_not_kept_without_end() {
     let mut body = replay.attempt().unwrap();
     let mut most = 0;
     while body.frame().await.is_some() {
-        most = most.max(lock(replay.0.as_ref().unwrap()).kept.len());
+        most = most.max(replay.0.as_ref().unwrap().lock().kept.len());
     }
     assert!(most <= REPLAY_MAX / PART_COST && !replay.is_replayable(), "{most}");
 }
@@ -61,7 +61,7 @@ async fn what_was_kept_is_freed_as_it_passes_once_the_request_is_answered() {
     let mut second = replay.attempt().unwrap();
     replay.mark_response_started();
     assert_eq!(second.frame().await.unwrap().unwrap().into_data().unwrap(), "hello");
-    assert!(lock(replay.0.as_ref().unwrap()).kept.is_empty());
+    assert!(replay.0.as_ref().unwrap().lock().kept.is_empty());
     assert!(second.frame().await.is_none());
 }
 

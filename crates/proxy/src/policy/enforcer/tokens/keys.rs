@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use jwt::{KeySet, discovery_url, keys_url};
 use mesh::model::{JwksSource, KeyServer, TokenRule, UrlServer};
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::calls::KeyFetch;
@@ -66,7 +67,7 @@ impl KeyStore {
 
 impl Cache {
     fn remote(&self, source: (JwksSource, KeyFetch)) -> Arc<RemoteKeySet> {
-        let mut all = lock(&self.remote);
+        let mut all = self.remote.lock();
         if all.len() >= SETS_MAX && !all.contains_key(&source) {
             all.clear();
         }
@@ -75,11 +76,11 @@ impl Cache {
     }
 
     fn read(&self, document: &str) -> Result<Arc<KeySet>, String> {
-        if let Some(known) = lock(&self.inline).get(document) {
+        if let Some(known) = self.inline.lock().get(document) {
             return Ok(known.clone());
         }
         let keys = Arc::new(KeySet::parse(document.as_bytes())?);
-        let mut all = lock(&self.inline);
+        let mut all = self.inline.lock();
         if all.len() >= SETS_MAX {
             all.clear();
         }
@@ -119,7 +120,7 @@ impl RemoteKeySet {
 
     async fn keys(self: &Arc<Self>, id: Option<&str>) -> Result<Arc<KeySet>, String> {
         let now = Instant::now();
-        let state = lock(&self.state).clone();
+        let state = self.state.lock().clone();
         let pause = if state.keys.is_some() { RETRY_INTERVAL } else { FAILED_RETRY_INTERVAL };
         let may_try = state.last_attempt.is_none_or(|tried| now.duration_since(tried) >= pause);
         if let Some(keys) = state.keys.filter(|keys| keys.may_contain(id)) {
@@ -133,18 +134,18 @@ impl RemoteKeySet {
         if may_try {
             self.refresh(now).await;
         }
-        lock(&self.state).keys.clone().ok_or_else(|| "Jwks remote fetch is failed".to_owned())
+        self.state.lock().keys.clone().ok_or_else(|| "Jwks remote fetch is failed".to_owned())
     }
 
     /// Fetches, unless another attempt ended since `requested_at`.
     async fn refresh(&self, requested_at: Instant) {
         let _guard = self.fetch_lock.lock().await;
-        if lock(&self.state).last_attempt.is_some_and(|tried| tried >= requested_at) {
+        if self.state.lock().last_attempt.is_some_and(|tried| tried >= requested_at) {
             return;
         }
         let keys = self.fetch_keys().await;
         let now = Instant::now();
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         state.last_attempt = Some(now);
         match keys {
             Ok(keys) => {
@@ -176,8 +177,4 @@ impl RemoteKeySet {
         };
         KeySet::parse(&(self.fetch)(url, how).await?)
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
