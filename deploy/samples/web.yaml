@@ -20,7 +20,7 @@ spec:
       securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true}
       containers:
         - name: web
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:[::]:8080"]
           ports:
             - {name: http, containerPort: 8080}

@@ -1,6 +1,6 @@
 # README.md describes all values.
 # Generated file. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts`.
-image: isthmus:0.6.0
+image: isthmus:0.7.0
 serviceType: node-port
 podMonitor:
   enabled: false

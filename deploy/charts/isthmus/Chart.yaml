@@ -3,6 +3,6 @@ apiVersion: v2
 name: isthmus
 description: "A member cluster of an Isthmus mesh: agent, east-west gateways and DNS shim"
 type: application
-version: "0.6.0"
-appVersion: "0.6.0"
+version: "0.7.0"
+appVersion: "0.7.0"
 kubeVersion: ">=1.29.0-0"

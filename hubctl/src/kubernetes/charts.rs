@@ -37,7 +37,7 @@ pub(crate) struct ClusterValues {
     /// Namespaces in which the agent may read Secrets referenced by Gateways and DestinationRules.
     #[schemars(inner(pattern(DNS_LABEL)))]
     secrets_in: Vec<String>,
-    /// Images of additional revisions, by revision name: `{canary: isthmus:0.6.0}`.
+    /// Images of additional revisions, by revision name: `{canary: isthmus:0.7.0}`.
     #[schemars(with = "BTreeMap<String, String>")]
     #[schemars(extend("propertyNames" = {"pattern": "^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$", "not": {"const": "default"}}))]
     revisions: BTreeMap<Revision, String>,

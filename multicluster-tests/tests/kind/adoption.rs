@@ -110,5 +110,5 @@ async fn change(scenario: &KindScenario, heading: &str, namespace: &str) {
 
 async fn containers_of_new_pod(scenario: &KindScenario, namespace: &str) -> String {
     let names = "'jsonpath={.spec.initContainers[*].name}'";
-    scenario.sh(&format!("east -n {namespace} run new --image isthmus:0.6.0 --dry-run=server -o {names}")).await
+    scenario.sh(&format!("east -n {namespace} run new --image isthmus:0.7.0 --dry-run=server -o {names}")).await
 }

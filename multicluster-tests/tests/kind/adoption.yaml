@@ -30,7 +30,7 @@ spec:
       securityContext: {runAsUser: 1000, runAsGroup: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:9080"]
           env: [{name: POD, value: web}]
           readinessProbe: {tcpSocket: {port: 9080}, periodSeconds: 2}
@@ -47,7 +47,7 @@ spec:
       securityContext: {runAsUser: 1000, runAsGroup: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:9080"]
           env: [{name: POD, value: web}]
           readinessProbe: {tcpSocket: {port: 9080}, periodSeconds: 2}
@@ -64,7 +64,7 @@ spec:
       securityContext: {runAsUser: 1000, runAsGroup: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:9080"]
           env: [{name: POD, value: reviews-a}]
           readinessProbe: {tcpSocket: {port: 9080}, periodSeconds: 2}
@@ -81,7 +81,7 @@ spec:
       securityContext: {runAsUser: 1000, runAsGroup: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:9080"]
           env: [{name: POD, value: reviews-b}]
           readinessProbe: {tcpSocket: {port: 9080}, periodSeconds: 2}

@@ -84,7 +84,7 @@ async fn probes_pass_strict_mtls_and_jobs_end(scenario: &KindScenario) {
 async fn only_labelled_namespaces_need_the_webhook(scenario: &KindScenario) {
     step("no webhook");
     scenario.ok(&["fleet", "kill", "east/agent", "--signal", "STOP"]).await;
-    let create = |namespace| format!("east -n {namespace} run new --image=isthmus:0.6.0 --dry-run=server");
+    let create = |namespace| format!("east -n {namespace} run new --image=isthmus:0.7.0 --dry-run=server");
     scenario.sh("east create namespace unlabelled").await;
     scenario.until(&create("unlabelled"), "created").await;
     let refused = scenario.try_sh(&create("default")).await.expect_err("the pod would have no sidecar");

@@ -41,7 +41,7 @@ async fn a_dual_stack_cluster_and_one_without_ipv4_call_each_other() {
 
     step("a client without a sidecar");
     scenario.sh(manual("Pods without a sidecar")[0]).await;
-    scenario.sh("west run plain --image isthmus:0.6.0 -l sidecar.istio.io/inject=false --command -- sleep 3600").await;
+    scenario.sh("west run plain --image isthmus:0.7.0 -l sidecar.istio.io/inject=false --command -- sleep 3600").await;
     scenario.sh("east delete peerauthentication/all").await;
     scenario
         .until(&curl("web", "dual").replacen("east exec deploy/web", "west exec plain", 1), r#""cluster":"east""#)

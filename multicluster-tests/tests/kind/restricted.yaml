@@ -9,6 +9,6 @@ spec:
   securityContext: {runAsUser: 1000, runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
   containers:
     - name: app
-      image: isthmus:0.6.0
+      image: isthmus:0.7.0
       command: [sleep, "3600"]
       securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}

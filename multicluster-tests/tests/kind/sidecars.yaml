@@ -20,7 +20,7 @@ spec:
       securityContext: {runAsUser: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:9080"]
           startupProbe: {tcpSocket: {port: 9080}, periodSeconds: 1, failureThreshold: 60}
           readinessProbe: {httpGet: {port: 9080}, periodSeconds: 1}
@@ -37,5 +37,5 @@ spec:
       securityContext: {runAsUser: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [curl, -sS, --fail, "http://reviews.default.svc.clusterset.local:9080/"]

@@ -12,7 +12,7 @@ spec:
       securityContext: {runAsUser: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:8081"]
           env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
           ports: [{name: web, containerPort: 8081}]
@@ -43,7 +43,7 @@ spec:
   securityContext: {runAsUser: 1000}
   containers:
     - name: app
-      image: isthmus:0.6.0
+      image: isthmus:0.7.0
       command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:8082"]
       env: [{name: POD, value: named-a}]
       ports: [{name: web, containerPort: 8082}]
@@ -55,7 +55,7 @@ spec:
   securityContext: {runAsUser: 1000}
   containers:
     - name: app
-      image: isthmus:0.6.0
+      image: isthmus:0.7.0
       command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:8083"]
       env: [{name: POD, value: named-b}]
       ports: [{name: web, containerPort: 8083}]
@@ -68,7 +68,7 @@ spec:
   securityContext: {runAsUser: 1000}
   containers:
     - name: app
-      image: isthmus:0.6.0
+      image: isthmus:0.7.0
       command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:8084"]
       env: [{name: POD, value: on-host}]
 ---

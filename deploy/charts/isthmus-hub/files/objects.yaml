@@ -140,7 +140,7 @@ StatefulSet hub:
                 fieldPath: status.podIP
           - name: ISTHMUS_CLUSTER_PROFILES
             value: isthmus-hub
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           livenessProbe:
             failureThreshold: 6
             httpGet:

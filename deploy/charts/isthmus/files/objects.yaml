@@ -841,7 +841,7 @@ Deployment agent:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           lifecycle:
             preStop:
               exec:
@@ -1076,7 +1076,7 @@ StatefulSet gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           lifecycle:
             preStop:
               exec:
@@ -1271,7 +1271,7 @@ Deployment dns:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           lifecycle:
             preStop:
               exec:
@@ -1497,7 +1497,7 @@ DaemonSet cni:
             valueFrom:
               fieldRef:
                 fieldPath: spec.nodeName
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           livenessProbe:
             failureThreshold: 6
             httpGet:
@@ -1745,7 +1745,7 @@ Deployment the-gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           lifecycle:
             preStop:
               exec:
@@ -4166,7 +4166,7 @@ ValidatingAdmissionPolicy isthmus-agent with managed gateways:
       message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it protects other pods"
       reason: Forbidden
     variables:
-    - expression: "\"isthmus:0.6.0\""
+    - expression: "\"isthmus:0.7.0\""
       name: image
     - expression: dyn([])
       name: namespaces

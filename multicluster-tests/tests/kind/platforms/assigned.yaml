@@ -15,4 +15,4 @@ metadata: {name: client, namespace: assigned}
 spec:
   serviceAccountName: client
   securityContext: {runAsUser: 1000660000, fsGroup: 1000660000}
-  containers: [{name: app, image: "isthmus:0.6.0", command: [sleep, infinity]}]
+  containers: [{name: app, image: "isthmus:0.7.0", command: [sleep, infinity]}]

@@ -11,6 +11,6 @@ spec:
   securityContext: {runAsUser: 1000}
   containers:
     - name: app
-      image: isthmus:0.6.0
+      image: isthmus:0.7.0
       command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:9080"]
       env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]

@@ -44,7 +44,7 @@ pub(super) async fn are_served_as_istio_serves_them(scenario: &KindScenario) {
 pub(super) async fn are_captured_without_nftables(scenario: &KindScenario) {
     step("capture without nftables");
     let image = "localhost/isthmus-without-nftables:1";
-    let dockerfile = r"FROM isthmus:0.6.0\nUSER 0\nRUN rm /usr/sbin/nft /usr/sbin/xtables-nft-multi\nUSER 1337:1337\n";
+    let dockerfile = r"FROM isthmus:0.7.0\nUSER 0\nRUN rm /usr/sbin/nft /usr/sbin/xtables-nft-multi\nUSER 1337:1337\n";
     scenario.sh(&format!("printf '{dockerfile}' | docker build --quiet --tag {image} -")).await;
     scenario.cluster("east").load_images(&[image]).await.expect("the image is loaded");
     let inject = format!("hubctl inject --image {image} -f multicluster-tests/tests/kind/two_nodes/legacy.yaml");

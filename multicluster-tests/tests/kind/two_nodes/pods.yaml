@@ -7,7 +7,7 @@ spec:
   securityContext: {runAsUser: 1000}
   containers:
     - name: app
-      image: isthmus:0.6.0
+      image: isthmus:0.7.0
       command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:15002"]
       env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
 ---
@@ -37,7 +37,7 @@ spec:
       securityContext: {runAsUser: 1000}
       containers:
         - name: app
-          image: isthmus:0.6.0
+          image: isthmus:0.7.0
           command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:8080"]
           env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
 ---
@@ -55,6 +55,6 @@ spec:
   hostPID: true
   containers:
     - name: app
-      image: isthmus:0.6.0
+      image: isthmus:0.7.0
       command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:8080"]
       env: [{name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
