@@ -8,9 +8,8 @@ use regex::Regex;
 
 use crate::sources::{files, root};
 
-/// Pages that the hints, help and packages of released versions name.
-const RELEASED_PATHS: [&str; 7] =
-    ["config/support.md", "config/virtual-service.md", "helm.md", "hub.md", "injection.md", "install.md", "tunnels.md"];
+/// Pages that the hints, help and packages of the previous release name.
+const RELEASED_PATHS: [&str; 2] = ["config/support.md", "config/virtual-service.md"];
 
 /// What links need to know about a Markdown file.
 #[derive(Default)]
@@ -83,7 +82,7 @@ fn every_link_leads_to_a_file_and_a_heading() {
 fn the_table_of_contents_lists_every_page() {
     let (pages, docs) = (pages(), root().join("docs"));
     let mut known: BTreeSet<_> = pages[&docs.join("SUMMARY.md")].targets.iter().map(|it| docs.join(it)).collect();
-    known.extend(RELEASED_PATHS.iter().chain(&["SUMMARY.md"]).map(|page| docs.join(page)));
+    known.insert(docs.join("SUMMARY.md"));
     let missing: Vec<_> = pages.keys().filter(|path| path.starts_with(&docs) && !known.contains(*path)).collect();
     assert!(missing.is_empty(), "not in docs/SUMMARY.md: {missing:#?}");
 }
