@@ -182,7 +182,11 @@ impl DebugState {
     }
 
     fn clients(&self) -> Clients {
-        Clients { level: Some(discovery::types::LEVEL), clients: self.clients.list().iter().map(client).collect() }
+        Clients {
+            level: Some(discovery::types::LEVEL),
+            clients: self.clients.list().iter().map(client).collect(),
+            outdated: self.clients.outdated(),
+        }
     }
 
     /// What kube-proxy would have: the endpoints behind service addresses, for unmeshed pods.

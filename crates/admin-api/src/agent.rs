@@ -11,7 +11,7 @@ mod trust;
 use crate::route::route;
 use crate::view::MeshIdentity;
 pub use dependence::{Dependence, GetDependence, IngressDependence, Restriction, ServiceDependence};
-pub use discovery::{Addresses, Client, Clients, Progress, Snapshot, VirtualPort};
+pub use discovery::{Addresses, Client, Clients, DISCOVERY_LEVEL_MIN, Progress, Snapshot, VERSION_MIN, VirtualPort};
 pub use exports::{
     Condition, Export, ExportContent, ExportedWeights, Exports, Gateway, GatewaySet, Group, SplitWeight,
 };

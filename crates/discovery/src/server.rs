@@ -3,6 +3,7 @@
 mod changes;
 mod encoded;
 mod incoming;
+mod outdated;
 mod rate_limits;
 mod responses;
 mod service;

@@ -182,6 +182,21 @@ async fn a_check_says_why_a_pod_does_not_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_check_fails_for_a_sidecar_that_its_agent_rejects_as_outdated() {
+    let mut server = server_of_east().await;
+    let agent = admin("agent", &[("/debug/clients", json!({"outdated": ["sidecar~shop/forgotten"]}))]).await;
+    server.ports.insert(("agent-2".to_owned(), ADMIN), agent);
+    let home = tempfile::tempdir().expect("a directory");
+    write_kubeconfig(home.path(), &server.start().await);
+
+    let (_, stdout, stderr) = hubctl(home.path(), &["--context", "kind-east", "check", "-o", "json"]).await;
+    let findings: Vec<Value> = serde_json::from_str(&stdout).expect(&stderr);
+    let versions = findings.iter().find(|finding| finding["hop"] == "clusters: versions").expect("a row");
+    assert_eq!(versions["verdict"], "fail", "{versions}");
+    assert!(versions["detail"].to_string().contains("not supported: east/sidecar~shop/forgotten;"), "{versions}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn what_is_not_there_is_named_with_a_hint() {
     let home = tempfile::tempdir().expect("a directory");
     let home = home.path();

@@ -7,6 +7,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::ordered_map::OrderedMap;
 
+/// The oldest version whose processes can run beside this one.
+pub const VERSION_MIN: &str = "0.6.0";
+/// The discovery level of [`VERSION_MIN`]. Every earlier version has a lower one.
+pub const DISCOVERY_LEVEL_MIN: u32 = 7;
+
 /// The proxies that are connected to one agent.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -16,6 +21,10 @@ pub struct Clients {
     pub level: Option<u32>,
     /// One entry for each stream.
     pub clients: Vec<Client>,
+    /// The node ids of the proxies that the agent has rejected in the last minute, because they are older than
+    /// [`VERSION_MIN`].
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub outdated: Vec<String>,
 }
 
 impl Clients {

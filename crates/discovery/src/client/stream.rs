@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use admin_api::agent::{DISCOVERY_LEVEL_MIN, VERSION_MIN};
 use api::xds::aggregated_discovery_service_client::AggregatedDiscoveryServiceClient;
 use api::xds::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
 use backoff::Backoff;
@@ -70,6 +71,8 @@ enum StreamEnd {
     TimedOut,
     #[error(transparent)]
     Connect(#[from] ConnectError),
+    #[error("the agent is older than {VERSION_MIN}, so this proxy does not follow it; hint: upgrade the agent")]
+    OutdatedAgent,
     #[error("the agent ended the stream")]
     Status(#[from] Box<tonic::Status>),
     #[error("the agent closed the stream")]
@@ -300,6 +303,10 @@ async fn open_stream(
     announce_level(request.metadata_mut());
     let response = client.delta_aggregated_resources(request).await.map_err(Box::new)?;
     let level = announced_level(response.metadata());
+    if level < DISCOVERY_LEVEL_MIN {
+        return Err(StreamEnd::OutdatedAgent);
+    }
+
     Ok(OpenStream { channel, requests, responses: response.into_inner(), level, svid })
 }
 
@@ -312,3 +319,6 @@ async fn svid_rotated(credentials: Credentials, used: Option<Arc<Svid>>) {
         std::future::pending::<()>().await;
     }
 }
+
+#[cfg(test)]
+mod tests;

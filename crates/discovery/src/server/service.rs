@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Instant;
 
+use admin_api::agent::{DISCOVERY_LEVEL_MIN, VERSION_MIN};
 use api::standby::standby_server;
 use api::xds::aggregated_discovery_service_server::{AggregatedDiscoveryService, AggregatedDiscoveryServiceServer};
 use api::xds::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
@@ -14,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::changes::LatestChanges;
+use super::outdated::OutdatedClients;
 use super::responses::{self, Responses};
 use super::session::{MAX_UNKNOWN_TYPES, Session, SyncProgress};
 use super::snapshot::{Peer, Snapshot};
@@ -45,6 +48,7 @@ pub struct ClientState {
 #[derive(Debug, Clone, Default)]
 pub struct ConnectedClients {
     clients: Arc<Mutex<BTreeMap<u64, ClientState>>>,
+    outdated: Arc<Mutex<OutdatedClients>>,
     next: Arc<std::sync::atomic::AtomicU64>,
 }
 
@@ -52,6 +56,11 @@ impl ConnectedClients {
     /// All clients that have a stream now.
     pub fn list(&self) -> Vec<ClientState> {
         self.clients.lock().values().cloned().collect()
+    }
+
+    /// The node ids of the clients that were rejected lately because of their version.
+    pub fn outdated(&self) -> Vec<String> {
+        self.outdated.lock().list(Instant::now())
     }
 
     fn register(&self, certificate: Arc<[u8]>) -> ClientRegistration {
@@ -173,6 +182,11 @@ impl ClientStream {
         let node = first.node.as_ref().map(|node| node.id.as_str()).unwrap_or_default();
         let node = node.parse().map_err(|error| Status::invalid_argument(format!("{error}")))?;
         let peer = Peer::admit(client, node).map_err(|error| Status::permission_denied(error.to_string()))?;
+        if self.level < DISCOVERY_LEVEL_MIN {
+            self.reject_outdated(&peer).await;
+            return Ok(());
+        }
+
         let mut session = Session::new(peer, self.level);
         handle(&mut session, &first)?;
         self.take_snapshot(&mut session);
@@ -198,6 +212,20 @@ impl ClientStream {
                 () = self.responses.closed() => return Ok(()),
             }
         }
+    }
+
+    /// Ends the stream of a client that is too old. The client keeps trying, so only its first attempt is logged.
+    async fn reject_outdated(&mut self, peer: &Peer) {
+        let why = format!(
+            "the proxy is older than {VERSION_MIN}, so this agent does not configure it; hint: upgrade the proxy, or \
+             restart its pod"
+        );
+        let is_first = self.registration.clients.outdated.lock().record(&peer.node, Instant::now());
+        if is_first {
+            tracing::error!(node = %peer.node, "{why}");
+        }
+
+        let _gone = self.responses.send(Box::new(Err(Status::failed_precondition(why)))).await;
     }
 
     fn take_snapshot(&mut self, session: &mut Session) {
