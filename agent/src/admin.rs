@@ -154,7 +154,7 @@ impl DebugState {
             problems: local.problems.clone(),
             in_force: BTreeMap::clone(&self.in_force.borrow()),
             generations: self.generations(),
-            gateways_grant_as_istio: Some(local.gateways_grant_as_istio),
+            gateways_grant_as_istio: Some(true),
             findings: self.findings.borrow().iter().map(finding).collect(),
             services: services.collect(),
             workloads: local.workloads.keys().cloned().collect(),

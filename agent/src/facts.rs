@@ -29,7 +29,6 @@ use crate::imports::{
 };
 use crate::state::{self, StateError};
 use addresses::UnusedAddresses;
-pub(crate) use draining::now_ms;
 use draining::{DrainProgress, draining};
 use history::History;
 pub(crate) use importer::Importer;

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use identity::now_ms;
 use parking_lot::Mutex;
 
 use crate::work::{and_free_memory, pause_until};
@@ -22,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 use crate::compile::{Compiler, LeavingPods, Sources, WorkloadRegistration};
 use crate::exports::ExportedConfigs;
 use crate::exports::signed_exports::SignedExports;
-use crate::facts::{RemoteFacts, now_ms};
+use crate::facts::RemoteFacts;
 use crate::ip_families::IpFamilies;
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;

@@ -26,7 +26,7 @@ impl RevisionAllocator {
     pub(crate) fn allocate(&mut self) -> u64 {
         match self {
             Self::ByClock { last } => {
-                *last = crate::facts::now_ms().max(*last + 1);
+                *last = identity::now_ms().max(*last + 1);
                 *last
             }
             Self::Stored { path, last, reserved } => {
@@ -69,7 +69,7 @@ mod tests {
 
     #[test]
     fn revisions_by_the_clock_grow_also_when_it_goes_back() {
-        let now = crate::facts::now_ms();
+        let now = identity::now_ms();
         assert!(RevisionAllocator::ByClock { last: 0 }.allocate() >= now);
         assert_eq!(RevisionAllocator::ByClock { last: 2 * now }.allocate(), 2 * now + 1);
     }

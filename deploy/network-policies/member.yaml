@@ -10,8 +10,8 @@ spec:
   ingress:
     - from: [{namespaceSelector: {}}]
       ports: [{port: 15010}, {port: 15012}]
-    # The API server calls the webhook. Agents of 0.1.0 have it on 15017.
-    - ports: [{port: 10250}, {port: 15017}]
+    # The API server calls the webhook.
+    - ports: [{port: 10250}]
     # Prometheus. The port also serves debug pages.
     - from:
         - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}

@@ -39,8 +39,7 @@ pub const POD_ADDRESSES_ANNOTATION: &str = "isthmus.dev/pod-addresses";
 
 /// Maximum number of entries in `exportedLabels`, and in `exportedAnnotations`.
 const EXPORTED_ENTRIES_MAX: usize = 64;
-/// Maximum total size in bytes of exported label and annotation keys and values. Importers of the first release reject
-/// more.
+/// Maximum total size in bytes of exported label and annotation keys and values. Importers reject more.
 const EXPORTED_BYTES_MAX: usize = 16 * 1024;
 
 /// An export has too many labels or annotations, or too long ones.

@@ -5,11 +5,10 @@ use std::time::Duration;
 
 use grpc_listener::ClientIdentity;
 use hub_state::{AccessDenied, Action, FeatureLevel, Operator, Outcome, Permission, Role, Viewer};
-use identity::PeerIdentity;
+use identity::{PeerIdentity, now_ms};
 use mesh::model::{ClusterName, SpiffeId};
 use tonic::{Request, Status};
 
-use crate::environment::now_ms;
 use crate::node::Node;
 use crate::wire::members::instance_id;
 
@@ -83,7 +82,7 @@ impl Node {
 
     /// Whether the hub's feature level has instances.
     pub(crate) fn tracks_instances(&self) -> bool {
-        self.replica().read(|state| state.feature_level() >= FeatureLevel::MEMBER_CONTROLS)
+        self.feature_level() >= FeatureLevel::MEMBER_CONTROLS
     }
 
     /// Proposes a caller's action. The log decides whether an agent's instance may still act, so no write follows a handover.

@@ -2,6 +2,7 @@
 
 mod membership;
 mod nodes;
+mod outdated;
 mod quotas;
 mod reads;
 mod tokens;
@@ -53,6 +54,8 @@ impl Hub for HubService {
 
     async fn transact(&self, request: Request<pb::TransactRequest>) -> Result<Response<pb::TransactResponse>, Status> {
         let caller = self.node.authorize(&request, Permission::WriteResources).await?;
+        outdated::check_transaction(&caller.role, request.metadata())?;
+
         let request = request.into_inner();
         let compares = request.compare.into_iter().map(wire::compare).collect::<Result<_, _>>()?;
         let bundle_of = |cluster: &ClusterName| self.trust.member_bundle(cluster);
@@ -87,6 +90,8 @@ impl Hub for HubService {
         let cluster = self.node.authorize(&request, Permission::ActAsAgent).await?.cluster()?;
         let request = request.into_inner();
         let version = negotiate(request.min_version, request.max_version)?;
+        outdated::check_renewal(&request)?;
+
         let renewal = match request.claim.filter(|_| self.node.tracks_instances()) {
             Some(claim) => NodeRequest::Claim(Box::new(wire::members::claim(cluster.clone(), claim)?)),
             None => NodeRequest::RenewLease { cluster: cluster.clone() },

@@ -8,11 +8,11 @@ use api::hub::{BackupChunk, BackupRequest};
 use hub_client::Advertised;
 use hub_state::backup::{self, Addresses, Backup, Metadata, Source};
 use hub_state::{Permission, State};
+use identity::now_ms;
 use mesh::CollectTree as _;
 use tokio_stream::Stream;
 use tonic::{Request, Response, Status};
 
-use crate::environment::now_ms;
 use crate::hub_node::HubNode;
 use crate::node::Node;
 

@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::node::Node;
 
-/// Names the namespace of the profiles. Not a configuration key, because an older release would reject it.
+/// Names the namespace of the profiles.
 const NAMESPACE_VARIABLE: &str = "ISTHMUS_CLUSTER_PROFILES";
 const GROUP: &str = "multicluster.x-k8s.io";
 /// The preferred version first. The fields that the hub writes are the same in both.

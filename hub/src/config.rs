@@ -117,7 +117,10 @@ impl Config {
             lease_ttl: Duration::from_millis(raw.lease_ttl_ms.unwrap_or(LEASE_TTL_DEFAULT_MS)),
             snapshot_every: raw.snapshot_every.unwrap_or(Self::SNAPSHOT_EVERY),
             timing,
-            initial_feature_level: raw.initial_feature_level.map_or(FeatureLevel::LATEST, FeatureLevel::new),
+            initial_feature_level: raw
+                .initial_feature_level
+                .map_or(FeatureLevel::LATEST, FeatureLevel::new)
+                .max(FeatureLevel::FLOOR),
             joins: listed_clusters(&raw.joins)?,
         })
     }

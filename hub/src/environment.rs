@@ -1,7 +1,5 @@
 //! What consensus takes from the machine besides storage, network and tokio's clock. The simulation has its own.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use crate::disk::Disk;
 
 /// Wall clock, randomness and free space.
@@ -20,7 +18,7 @@ pub(crate) struct Machine(pub(crate) Disk);
 
 impl Environment for Machine {
     fn now_ms(&self) -> u64 {
-        now_ms()
+        identity::now_ms()
     }
 
     fn random(&self) -> u128 {
@@ -30,10 +28,4 @@ impl Environment for Machine {
     fn disk_full(&self) -> Option<String> {
         self.0.full_reason()
     }
-}
-
-/// The current time, in Unix milliseconds.
-pub(crate) fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }

@@ -53,9 +53,7 @@ impl fmt::Display for HubNode {
 }
 
 /// The form in which logs and snapshots contain a node, and nodes exchange it. It has no room for a third field, since
-/// postcard stores no names. The advertised addresses therefore follow in `join`, after commas: the only field that
-/// earlier builds never connect to. They print it in a token's line, where `--hub` takes such a list.
-/// From feature level 5, the location can follow as a fourth part.
+/// postcard stores no names. The advertised addresses therefore follow in `join`, after commas, and then the location.
 #[derive(Serialize, Deserialize)]
 struct StoredNode {
     api: String,

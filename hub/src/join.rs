@@ -14,13 +14,12 @@ use std::time::SystemTime;
 use api::hub::join_server::Join;
 use api::hub::{JoinRequest, JoinResponse};
 use hub_state::{Action, Lineage, PresentedToken, Refusal, SignedFact};
-use identity::{NOT_BEFORE_ALLOWANCE, TrustBundle, sha256, verify_proof, verify_signed};
+use identity::{NOT_BEFORE_ALLOWANCE, TrustBundle, now_ms, sha256, verify_proof, verify_signed};
 use mesh::model::{ClusterName, Scope, TrustDomain};
 use prost::Message as _;
 use tonic::{Request, Response, Status};
 
 use crate::api::negotiate;
-use crate::environment::now_ms;
 use crate::node::Node;
 use crate::signed_facts;
 use crate::trust::NodeTrust;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_state::{Action, Outcome};
+use hub_state::{Action, FeatureLevel, Outcome, State};
 use identity::Credentials;
 use mesh::model::MeshId;
 use tonic::Status;
@@ -47,12 +47,9 @@ impl Node {
         self.consensus().propose(actor, action).await
     }
 
-    /// The leader checks the feature level too, but one of an older release could not even read the action.
-    pub(crate) async fn propose_if_supported(&self, actor: String, action: Action) -> Result<Outcome, Status> {
-        self.barrier().await?;
-        let checked = self.replica().read(|state| state.check_before_proposing(&action));
-        checked.map_err(|refusal| crate::wire::refusal_status(&refusal))?;
-        self.propose(actor, action).await
+    /// The feature level that this node has applied. The hub's level is at least as high.
+    pub(crate) fn feature_level(&self) -> FeatureLevel {
+        self.replica().read(State::feature_level)
     }
 
     /// See [`Consensus::barrier`].

@@ -12,6 +12,6 @@ mod transport;
 pub(crate) use channel::PeerChannels;
 #[cfg(test)]
 pub(crate) use envelope::Envelope;
-pub(crate) use messages::{NameClaim, NodeRequest, NodeResponse, NodeStatus, Probe, SnapshotHeader};
+pub(crate) use messages::{NameClaim, NodeRequest, NodeResponse, NodeStatus, SnapshotHeader};
 pub(crate) use peers::Peers;
 pub(crate) use transport::{MESSAGE_MAX, PeerMessage, Transport};

@@ -50,7 +50,7 @@ pub(crate) fn of_root_holder(directory: &Path, like: &OperatorCredential) -> Res
 }
 
 /// A client for a command that works on the hub directory, even if its credential is revoked or has expired. The shared
-/// identity comes first, because older nodes do not know the root's holder.
+/// identity comes first, because it needs no root key.
 pub(crate) async fn client_or_root_holder(credential: &OperatorCredential, directory: &Path) -> Result<HubClient> {
     // The operator may keep the root's key elsewhere.
     let fresh = RootDirectory::new(directory, &credential.mesh_id).issue_operator(credential);

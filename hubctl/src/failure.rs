@@ -5,7 +5,7 @@ use std::path::Path;
 
 use admin_api::Failure;
 use hint::Hint;
-use hub_client::{Code, HubError};
+use hub_client::HubError;
 
 const ROTATED_ROOT_HINT: &str =
     "if the hub's root was rotated, create a new credential with `hubctl hub reissue` or `hubctl credential create`";
@@ -66,16 +66,6 @@ fn take_hint(text: &str, first_hint: &mut Option<String>) -> String {
 /// The error for a file that the user has named and that cannot be read.
 pub(crate) fn unreadable_file(path: &Path, error: &io::Error) -> anyhow::Error {
     Hint::error(format!("cannot read {}: {error}", path.display()), hint::UNREADABLE_FILE)
-}
-
-/// Explains the failure of a call that older nodes do not have.
-pub(crate) fn explain_old_node(error: HubError) -> anyhow::Error {
-    match error.code() {
-        Some(Code::Unimplemented) => {
-            Hint::error("a hub node is too old to support this command", "upgrade all nodes first")
-        }
-        _ => error.into(),
-    }
 }
 
 /// Why one hub node did not respond, on one line.

@@ -19,27 +19,28 @@ use crate::{Scenario, binaries, eventually};
 pub struct Released {
     /// The commit, as its directory is called.
     pub commit: &'static str,
-    /// The version that its binaries report.
-    pub version: &'static str,
     /// The feature level of its hub.
     pub feature_level: u32,
 }
 
 impl Released {
     /// The first release.
-    pub const FIRST: Self = Self { commit: "1db5370", version: "0.1.0", feature_level: 1 };
+    pub const FIRST: Self = Self { commit: "1db5370", feature_level: 1 };
     /// The first release that runs on Kubernetes.
-    pub const SECOND: Self = Self { commit: "8ce4727", version: "0.1.0", feature_level: 2 };
+    pub const SECOND: Self = Self { commit: "8ce4727", feature_level: 2 };
     /// The first release whose CRDs have strict schemas.
-    pub const THIRD: Self = Self { commit: "9a0535f1", version: "0.2.0", feature_level: 2 };
+    pub const THIRD: Self = Self { commit: "9a0535f1", feature_level: 2 };
     /// The last release at feature level 2.
-    pub const FOURTH: Self = Self { commit: "5d682314", version: "0.3.0", feature_level: 2 };
+    pub const FOURTH: Self = Self { commit: "5d682314", feature_level: 2 };
     /// The only release at feature level 3.
-    pub const FIFTH: Self = Self { commit: "41017ec5", version: "0.4.0", feature_level: 3 };
-    /// The latest release. Upgrade tests start from it.
-    pub const LATEST: Self = Self { commit: "ed6c70d3", version: "0.5.0", feature_level: 4 };
+    pub const FIFTH: Self = Self { commit: "41017ec5", feature_level: 3 };
+    /// The only release at feature level 4.
+    pub const SIXTH: Self = Self { commit: "ed6c70d3", feature_level: 4 };
+    /// The latest release, and the only one whose programs and interfaces are supported. Upgrade tests start from it.
+    pub const LATEST: Self = Self { commit: "677123b2", feature_level: 5 };
     /// All releases, oldest first.
-    pub const ALL: [Self; 6] = [Self::FIRST, Self::SECOND, Self::THIRD, Self::FOURTH, Self::FIFTH, Self::LATEST];
+    pub const ALL: [Self; 7] =
+        [Self::FIRST, Self::SECOND, Self::THIRD, Self::FOURTH, Self::FIFTH, Self::SIXTH, Self::LATEST];
 
     /// Unpacks the fleet and claims the addresses that its data name. Nothing runs yet.
     pub async fn open(self) -> Scenario {

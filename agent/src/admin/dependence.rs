@@ -20,7 +20,7 @@ pub(super) fn describe(snapshot: &Snapshot, inventory: &SharedInventory, cluster
 
     let drained = view.clusters.values().filter(|it| it.share_percent < 100).map(|it| it.name.to_string()).collect();
     let relay_clients = view.clusters.values().filter(|it| it.peering.is_relay_client);
-    let relay_for = Some(relay_clients.map(|it| it.name.to_string()).collect());
+    let relay_for = relay_clients.map(|it| it.name.to_string()).collect();
     let mut document = Dependence { drained, relay_for, ..Dependence::default() };
 
     let policies = Policies::of(inventory);

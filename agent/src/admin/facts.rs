@@ -65,7 +65,7 @@ pub(super) fn imports(facts: &RemoteFacts, acceptance: Acceptance) -> Imports {
                 .hub_facts
                 .draining
                 .get(cluster)
-                .and_then(|it| it.share(false, crate::facts::now_ms()))
+                .and_then(|it| it.share(false, identity::now_ms()))
                 .unwrap_or(100),
         }
     });

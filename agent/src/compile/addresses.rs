@@ -59,7 +59,7 @@ impl AddressIndex {
             owners.sort_by(|(one, _), (other, _)| one.cmp(other));
             let services: BTreeSet<_> = owners.iter().map(|(name, _)| name.clone()).collect_tree();
             let pod = meshed_pod(inputs, address).or_else(|| owners.iter().find_map(|(_, pod)| pod.clone()));
-            // Sidecars of earlier releases do not read `plain_ports`, and would use mTLS if they knew the pod.
+            // Sidecars call an unknown address in plain text, so a pod without an mTLS port needs no entry.
             let needs_mtls = |pod: &Pod| !pod.plain_ports.by_default || !pod.plain_ports.exceptions.is_empty();
             if services.is_empty() && !pod.as_ref().is_some_and(needs_mtls) {
                 snapshot.remove(Kind::Address, &address.to_string());

@@ -44,8 +44,8 @@ pub(super) fn drop_revoked_servers(service: &mut Service, sources: &Sources) {
     }
 }
 
-/// The revoked identities as a DENY policy, which proxies enforce that know no revocations. It is part of every workload,
-/// so it has only this cluster's own list: another member must not decide how large they all are.
+/// The revoked identities as a DENY policy, so that authorization decisions report them too. It is part of every
+/// workload, so it has only this cluster's own list: another member must not decide how large they all are.
 pub(super) fn deny_policy(sources: &Sources) -> Option<Arc<AuthorizationRules>> {
     let principal = |id: &SpiffeId| format!("{}/ns/{}/sa/{}", id.trust_domain(), id.namespace(), id.account());
     let any: Vec<_> = sources.trust.revoked.ids().map(principal).map(StringMatch::Exact).collect();

@@ -7,6 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use api::hub::{ClusterQuota, TransactRequest};
 use hub_client::{HubClient, HubError, OwnInstance, Standing};
+use identity::now_ms;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, Connectivity, ServiceName};
 use rand::RngExt;
@@ -22,7 +23,7 @@ use super::refused::RefusedExports;
 use super::saver::Saver;
 use super::signed_exports::{SignedExports, SignedExportsError};
 use super::{ExportChange, ExportedConfigs, name_of, plan_exports, relay_request};
-use crate::facts::{HubMirror, now_ms};
+use crate::facts::HubMirror;
 use crate::hub::{BACKOFF, wait_for_retry};
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;

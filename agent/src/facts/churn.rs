@@ -25,7 +25,7 @@ struct Pair {
     signed: SignedExports,
     hub: HubMirror,
     facts: RemoteFacts,
-    /// Whether the exporter signs export floors. An exporter of 0.5.0 does not.
+    /// Whether the exporter signs export floors.
     signs_floors: bool,
 }
 

@@ -1,7 +1,6 @@
 //! Drains: each cluster lowers the share, and ends a drill, by a clock of its own.
 
 use std::collections::BTreeMap;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use api::hub::{Drain, Resource};
 use mesh::model::ClusterName;
@@ -51,7 +50,7 @@ pub(super) fn draining(
     let cluster: ClusterName = drain.cluster.parse().ok()?;
     let before = known.get(&cluster);
     let share_before = |is_own| before.and_then(|it| it.share(is_own, now_ms));
-    // An older agent stores a drain without its options.
+    // A stored drain may lack its options.
     let same = before.filter(|it| it.requested_at_ms == drain.started_at_ms);
     let has_options = drain.all || drain.for_ms.is_some();
     let own_ceiling = same.map_or_else(|| share_before(true), |it| it.own_ceiling_percent);
@@ -66,12 +65,6 @@ pub(super) fn draining(
     };
     progress.share_percent = progress.share(false, now_ms).unwrap_or(100);
     Some((cluster, progress))
-}
-
-/// The local clock, in Unix milliseconds.
-pub(crate) fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

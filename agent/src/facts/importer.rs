@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use identity::now_ms;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, TrustDomain};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use super::draining::now_ms;
 use super::versions::Versions;
 use super::{HubMirror, RefusedFact, RemoteFacts, drains, import, load, paths, save};
 use crate::config::Acceptance;
@@ -209,7 +209,7 @@ fn digests(directory: &Path, suffix: &str) -> BTreeMap<ClusterName, String> {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
     let read = |entry: std::fs::DirEntry| {
         let cluster: ClusterName = entry.file_name().to_str()?.strip_suffix(suffix)?.parse().ok()?;
-        Some((cluster, std::fs::read_to_string(entry.path()).ok()?.trim().to_ascii_lowercase()))
+        Some((cluster, text_file::read(entry.path()).ok()?.trim().to_ascii_lowercase()))
     };
     entries.filter_map(read).collect_tree()
 }

@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::hub::{HubRoots, SyncRootsRequest};
-use hub_client::{HubClient, HubError, MemberFile, MemberFileError, OwnInstance, unix_ms};
-use identity::{Svid, TrustBundles, root_hash};
+use hub_client::{HubClient, HubError, MemberFile, MemberFileError, OwnInstance};
+use identity::{Svid, TrustBundles, root_hash, unix_ms};
 use tokio::sync::watch;
 use tokio::time::timeout;
 

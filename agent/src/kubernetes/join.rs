@@ -21,7 +21,7 @@ use serde_json::json;
 
 use super::replica::AgentReplica;
 use super::state::{SecretsError, StateSecrets};
-use crate::defaults::{self, Defaults};
+use crate::defaults;
 use crate::leadership::while_leading;
 use crate::state::StateError;
 
@@ -111,7 +111,6 @@ impl Joiner {
             }
         }
         retry(|| self.fetch_ca()).await;
-        retry(|| async { Ok(self.secrets.fetch(defaults::FILE).await?) }).await;
     }
 
     /// A member never makes a new CA: nobody would trust it.
@@ -137,7 +136,7 @@ impl Joiner {
         let (join, method) = self.prepare().await?;
         let created = self.secrets.keep_ca().await?;
         self.secrets.keep("join-request").await?;
-        tokio::task::block_in_place(|| Defaults::store_if_new(&self.data_dir))?;
+        tokio::task::block_in_place(|| defaults::store(&self.data_dir))?;
 
         let outcome = match method {
             Method::Token | Method::Credential => join.redeem().await,

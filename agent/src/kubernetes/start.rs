@@ -30,7 +30,7 @@ use super::trust::TrustObjects;
 use super::watch::{Newest, Objects, Signals, last_valid_files};
 use super::{accepted, properties, proxy_config, webhook};
 use crate::config::{Config, GatewayConfig};
-use crate::defaults::Defaults;
+use crate::defaults;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
 use crate::leadership::{Leadership, while_leading};
@@ -71,7 +71,6 @@ pub(crate) struct Cluster {
     /// Name of the agent's pod.
     name: String,
     instance: Instance,
-    defaults: Defaults,
     /// Ends with the agent, so that whatever is written before is stored.
     _state: Replicated,
     replica: AgentReplica,
@@ -130,12 +129,14 @@ impl Cluster {
 
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
         replica.health.send_modify(|health| health.phase = Phase::Starting(Instant::now()));
-        let defaults = Defaults::load(&config.data_dir).map_err(|error| ClusterError::State(error.into()))?;
+
+        let store_defaults = defaults::store_as_leader(config.data_dir.clone(), replica.leads.clone());
+        telemetry::spawn(stop.clone().run_until_cancelled_owned(store_defaults));
+
         Ok(joined.map(|()| Self {
             client,
             name,
             instance,
-            defaults,
             _state: state,
             replica,
             revoked,
@@ -200,7 +201,7 @@ impl Cluster {
         telemetry::spawn(stop.clone().run_until_cancelled_owned(keep));
         let (client, objects) = (self.client.clone(), self.objects.clone());
         let signals = Signals { away_since, last_valid: record, hurry: Arc::clone(&self.hurry) };
-        let follow = super::watch::run(client, objects, signals, self.defaults, metrics);
+        let follow = super::watch::run(client, objects, signals, metrics);
         telemetry::spawn(stop.clone().run_until_cancelled_owned(follow));
         let data_dir = config.data_dir.clone();
         let (client, ended) = (self.client.clone(), stop.clone());

@@ -37,7 +37,6 @@ use mesh::CollectTree as _;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
-use crate::defaults::Defaults;
 use crate::metrics::Metrics;
 use last_valid::LastValid;
 use observed::{Change, Content, Observed};
@@ -70,14 +69,12 @@ pub(crate) async fn run(
     client: Client,
     objects: watch::Sender<Arc<Objects>>,
     Signals { mut away_since, mut last_valid, hurry }: Signals,
-    defaults: Defaults,
     metrics: Metrics,
 ) {
     let (changes_tx, mut changes) = mpsc::channel(PENDING_CHANGES);
     let mut tasks = Tasks::new(client, changes_tx);
     let mut observed = Observed::default();
     let mut source = Source::default();
-    Arc::make_mut(&mut source.inventory).gateways_grant_as_istio = defaults.gateways_grant_as_istio;
     let mut pace = Pace::default();
     let mut age = tokio::time::interval(AGE_INTERVAL);
     tasks.reconcile(&source.wanted(&observed));

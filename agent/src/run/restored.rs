@@ -8,7 +8,7 @@ use mesh::model::{MeshId, TrustDomain};
 
 use super::error::RunError;
 use crate::config::{Config, Source};
-use crate::defaults::Defaults;
+use crate::defaults;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::{self, RemoteFacts};
 use crate::listeners::PortAllocator;
@@ -25,12 +25,13 @@ pub(super) struct RestoredState {
 
 impl RestoredState {
     pub(super) fn load(config: &Config, ca: &ClusterCa) -> Result<Self, RunError> {
+        defaults::warn_of_variable();
+
         let path = manifests_path(config);
         let mut restored = source::restore(&path)?;
         let files = match &config.source {
             Source::Directory(directory) => {
-                Defaults::store_if_new(&config.data_dir)?;
-                restored.defaults = Defaults::load(&config.data_dir)?;
+                defaults::store(&config.data_dir)?;
                 restored.allows_all_external_hosts = config.allows_all_external_hosts;
                 source::poll(directory, &path, &restored).unwrap_or(restored)
             }

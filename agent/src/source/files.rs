@@ -8,8 +8,6 @@ use federation_crds::{Manifest, ManifestError, Purpose, TlsTarget, decode, read_
 use mesh::CollectTree as _;
 use mesh::model::ObjectRef;
 
-use crate::defaults::Defaults;
-
 /// Stands for the content of a file that is too large to be read.
 pub(super) const TOO_LARGE: &[u8] = b"!file-too-large";
 
@@ -40,8 +38,6 @@ pub struct Files {
     directory_error: Option<String>,
     /// The record of the last good texts is damaged, and a file that cannot be read may have had one.
     pub(super) is_record_damaged: bool,
-    /// What applies where the files say nothing.
-    pub(crate) defaults: Defaults,
     /// Whether hosts may be exported without `isthmus.externalHosts`.
     pub(crate) allows_all_external_hosts: bool,
 }
@@ -124,7 +120,6 @@ impl Files {
         manifests.extend(unprotected.iter().enumerate().filter_map(|(number, it)| it.closing_policy(number)));
         Inventory {
             lost: self.lost(),
-            gateways_grant_as_istio: self.defaults.gateways_grant_as_istio,
             allows_all_external_hosts: self.allows_all_external_hosts,
             ..Inventory::from_manifests(manifests)
         }
@@ -133,7 +128,7 @@ impl Files {
     /// The backends for which only a rejected file demands TLS. They get no traffic, instead of plain text.
     pub(super) fn unprotected_backends(&self) -> BTreeSet<TlsTarget> {
         let rejected = self.files.values().filter(|file| file.error.is_some()).flat_map(|file| &file.last_read);
-        let texts = rejected.map(|bytes| decode(bytes, "").unwrap_or_else(|_| String::from_utf8_lossy(bytes).into()));
+        let texts = rejected.map(|bytes| text_file::decode_lossy(bytes).replace('\r', "\n"));
         let mut targets: BTreeSet<_> = texts.flat_map(|text| TlsTarget::all_in(&text)).collect_tree();
         if !targets.is_empty() {
             let protected: BTreeSet<_> = self.manifests().iter().flat_map(TlsTarget::of_manifest).collect_tree();

@@ -42,9 +42,8 @@ mod tests {
         let interval = Duration::from_secs(5);
         let mut reach = GatewayReach::default();
         for (gateway, tenure, expected) in [("a", Some(9), 9), ("b", Some(9), 9), ("b", Some(7), 9), ("a", None, 7)] {
-            let reached = tenure.map(|tenure| ("west".to_owned(), Reached { tenure, ..Reached::default() }));
-            let report =
-                Reach { gateway: gateway.to_owned(), reached: reached.into_iter().collect(), ..Reach::default() };
+            let reached = tenure.map(|tenure| ("west".to_owned(), Reached { tenure }));
+            let report = Reach { gateway: gateway.to_owned(), reached: reached.into_iter().collect() };
             reach.handle_report(report, interval, now);
             assert_eq!(reach.reached(now + 2 * interval)["west"].tenure, expected);
         }

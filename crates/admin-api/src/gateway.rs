@@ -37,11 +37,11 @@ route! {
     GetReverseConnections, "/debug/reverse-connections", Vec<ReverseRow>
 }
 route! {
-    /// The clusters between which this gateway relays a tunnel now. Gateways before 0.6.0 lack this route.
+    /// The clusters between which this gateway relays a tunnel now.
     GetRelayedTunnels, "/debug/relayed-tunnels", Vec<RelayedRow>
 }
 route! {
-    /// Connects to the exported hosts, which can take two seconds. Gateways before 0.6.0 lack this route.
+    /// Connects to the exported hosts, which can take two seconds.
     GetExportedHosts, "/debug/exported-hosts", Vec<HostRow>
 }
 route! {

@@ -31,7 +31,7 @@ route! {
     GetPools, "/debug/pools", Vec<PoolEntry>
 }
 route! {
-    /// The WebSockets, gRPC calls and streamed responses that are open. Proxies before 0.6.0 lack this route.
+    /// The WebSockets, gRPC calls and streamed responses that are open.
     GetStreams, "/debug/streams", Vec<StreamRow>
 }
 

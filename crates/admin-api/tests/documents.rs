@@ -162,7 +162,7 @@ fn a_recorded_view_is_read_with_its_configuration() {
 }
 
 #[test]
-fn fields_that_the_first_release_lacks_have_defaults() {
+fn missing_fields_have_defaults() {
     let clients = read::<agent::GetClients>(&json!({"clients": [{"node": "a", "kinds": {"Mesh": {"refused": null}}}]}));
     assert_eq!((clients.level, clients.clients[0].level), (None, None));
     let exports = read::<agent::GetExports>(&json!({"exports": [{"service": "a/b", "serial": 1, "ports": [80]}]}));

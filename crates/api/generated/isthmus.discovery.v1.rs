@@ -64,7 +64,7 @@ pub struct Service {
     #[prost(btree_map = "uint32, uint32", tag = "14")]
     pub filtered_listeners: ::prost::alloc::collections::BTreeMap<u32, u32>,
 }
-/// Sent in place of a Service or an Entry, under its name, to a client of level 3 that already has the other fields.
+/// Sent in place of a Service or an Entry, under its name, to a client that already has the other fields.
 /// Replaces the `endpoints` and `imports` fields of that resource.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Endpoints {
@@ -241,7 +241,7 @@ pub struct Workload {
     #[prost(uint32, tag = "9")]
     pub global_number: u32,
 }
-/// Sent in place of a Workload, under its name, to a client of level 5 that has an earlier version of it.
+/// Sent in place of a Workload, under its name, to a client that has an earlier version of it.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RouteChanges {
     /// The version of the Workload that the changes apply to.
@@ -289,7 +289,7 @@ pub struct WorkloadPort {
     /// Exported service ports that map to it: the only ones that peers of remote clusters may connect to.
     #[prost(btree_map = "uint32, message", tag = "5")]
     pub exports: ::prost::alloc::collections::BTreeMap<u32, ExportPolicy>,
-    /// The Services that send traffic to it, as `<namespace>/<name>`. Older agents send none.
+    /// The Services that send traffic to it, as `<namespace>/<name>`.
     #[prost(string, repeated, tag = "6")]
     pub services: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// The clusters whose gateways may name the pod of an unmeshed client, besides the local one; absent = no cluster's.

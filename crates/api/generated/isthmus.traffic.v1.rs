@@ -18,21 +18,12 @@ pub struct Reach {
         ::prost::alloc::string::String,
         Reached,
     >,
-    /// The low half of the gateway's random number. An agent of 0.5.0 needs it to recognise its own gateways.
-    #[prost(fixed32, tag = "3")]
-    pub process: u32,
-    /// Only 0.5.0 sends and reads it.
-    #[prost(uint64, tag = "4")]
-    pub passed_over_tenure: u64,
 }
 /// The instance of a cluster with the newest holder epoch.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Reached {
     #[prost(uint64, tag = "1")]
     pub tenure: u64,
-    /// Only 0.5.0 sends and reads it.
-    #[prost(fixed32, repeated, tag = "2")]
-    pub processes: ::prost::alloc::vec::Vec<u32>,
 }
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReportResponse {

@@ -52,7 +52,7 @@ pub struct GatewaySet {
     pub serial: u64,
     #[prost(message, repeated, tag = "3")]
     pub gateways: ::prost::alloc::vec::Vec<Gateway>,
-    /// The cluster accepts no connections. `gateways` is then empty, because older agents reject a gateway without an address.
+    /// The cluster accepts no connections. `gateways` is then empty, because agents reject a gateway without an address.
     #[prost(bool, tag = "4")]
     pub outbound_only: bool,
     /// The names of the gateways of an outbound-only cluster.

@@ -54,9 +54,8 @@ pub struct RelayTarget {
     pub gateway: ::prost::alloc::string::String,
 }
 /// On a reverse connection (ALPN `isthmus-reverse/1` or `isthmus-reverse-h2/1`), the gateway that was dialled opens the streams.
-/// It sends one byte on the first stream, and gets this message with a length prefix. Then it echoes each heartbeat of the
+/// It sends the byte 0 on the first stream, and gets this message with a length prefix. Then it echoes each heartbeat of the
 /// dialler: the byte 1 while earlier echoes are overdue, otherwise 0. The echo is 1 while another process has the dialler's name.
-/// The first byte is 0. Version 0.5.0 sends 1, and then reads the upper 7 bits of each heartbeat if `dial` is set.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReverseHello {
     /// The dialler's name.
@@ -70,16 +69,9 @@ pub struct ReverseHello {
     pub instance: u64,
     #[prost(uint64, optional, tag = "4")]
     pub tenure: ::core::option::Option<u64>,
-    /// Only 0.5.0 sends and reads this field, `dial` and `machine_uptime_ms`.
-    #[prost(uint64, optional, tag = "5")]
-    pub uptime_ms: ::core::option::Option<u64>,
     /// A digest of its boot id and network namespace, which a restart keeps.
     #[prost(fixed64, tag = "6")]
     pub place: u64,
-    #[prost(uint64, tag = "7")]
-    pub dial: u64,
-    #[prost(uint64, optional, tag = "8")]
-    pub machine_uptime_ms: ::core::option::Option<u64>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GroupSelector {

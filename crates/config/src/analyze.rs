@@ -18,6 +18,7 @@ mod excerpt;
 mod export_limits;
 mod exported_routing;
 mod findings;
+mod gateway_rules;
 mod gateways;
 mod hidden_hosts;
 mod hosts;

@@ -36,8 +36,6 @@ pub struct Inventory {
     pub lost: Vec<LostObject>,
     /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
     pub cluster_domain: Option<String>,
-    /// Whether the installation makes `istio` the default of `isthmus.gatewayPolicies`.
-    pub gateways_grant_as_istio: bool,
     /// Whether hosts may be exported without `isthmus.externalHosts`, because only the operator writes these objects.
     pub allows_all_external_hosts: bool,
     /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.

@@ -31,7 +31,7 @@ pub use settings::{MeshConfig, ROOT_NAMESPACE};
 pub use telemetry_settings::MeshTelemetry;
 pub(crate) use telemetry_settings::{DEFAULT_LOG_PROVIDER, LogFile, Provider, custom_tag, unsupported_operators};
 
-/// The agent's default for `isthmus.gatewayPolicies`. It is no key of its file, which an older agent would reject.
+/// The variable from which an agent of 0.6.0 takes its default for `isthmus.gatewayPolicies`.
 pub const GATEWAY_POLICIES_VARIABLE: &str = "ISTHMUS_GATEWAY_POLICIES";
 
 /// The name of the ConfigMap, and the key in it.

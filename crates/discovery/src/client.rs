@@ -320,7 +320,7 @@ async fn unsubscribe_idle(shared: Arc<Shared>, shutdown: CancellationToken) {
             () = shutdown.cancelled() => return,
             _ = timer.tick() => {}
         }
-        // The view may be newer than the standby copy, and older agents provide no copy.
+        // The view may be newer than the standby copy.
         if shared.disconnected_at.lock().is_some() {
             continue;
         }

@@ -17,8 +17,6 @@ use crate::types::version_of;
 
 /// The type URL of [`Endpoints`].
 pub(crate) const TYPE_URL: &str = "type.isthmus.dev/isthmus.discovery.v1.Endpoints";
-/// The [level](crate::types::LEVEL) from which clients take them.
-pub(crate) const LEVEL: u32 = 3;
 
 /// The version of a resource and its encoded [`Endpoints`]; `None` if its kind has none.
 pub(crate) fn split(kind: Kind, bytes: &[u8]) -> Option<(String, Vec<u8>)> {

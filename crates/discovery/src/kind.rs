@@ -14,8 +14,6 @@ use crate::types::{MESH_NAME, REVOCATIONS_NAME, Role, TYPE_URL_PREFIX};
 /// What client and server know of a kind.
 pub(crate) struct Declaration {
     type_url: &'static str,
-    /// The [level](crate::types::LEVEL) that introduced it. Older agents are not asked for it.
-    pub(crate) level: u32,
     /// Who subscribes to all of it.
     wildcard: &'static [Role],
     /// Who subscribes to it by name.
@@ -26,8 +24,6 @@ pub(crate) struct Declaration {
     pub(crate) remove: fn(&mut View, &str) -> Result<(), ResourceError>,
     /// Set if it is or contains a service, whose endpoints then travel apart.
     pub(crate) service: Option<ServicePart>,
-    /// Set if it is or contains a workload.
-    pub(crate) workload: Option<Edit<wire::Workload>>,
 }
 
 /// Where the service of a kind is.
@@ -46,15 +42,14 @@ macro_rules! optional {
 }
 
 /// Declares each `Kind(its message)`. `view` is its field there, and `name` the name of a message. A kind with a
-/// configuration document says where its model notes what is `not_understood`, and which part of its message has the
-/// document.
+/// configuration document says where its model notes what is `not_understood`. A kind with endpoints says which part of
+/// its message is the `service`.
 macro_rules! kinds {
     ($(#[$doc:meta] $kind:ident($message:ident) {
-        level: $level:literal, wildcard: [$($wildcard:ident),*], on_demand: [$($on_demand:ident),*], view: $field:ident,
+        wildcard: [$($wildcard:ident),*], on_demand: [$($on_demand:ident),*], view: $field:ident,
         name: $name:expr,
         $(not_understood: $not_understood:expr,)?
         $(service: $service:expr,)?
-        $(workload: $workload:expr,)?
     })+) => {
         /// What a resource is.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -70,7 +65,6 @@ macro_rules! kinds {
                 match self {
                     $(Self::$kind => Declaration {
                         type_url: concat!("type.isthmus.dev/isthmus.discovery.v1.", stringify!($message)),
-                        level: $level,
                         wildcard: &[$(Role::$wildcard),*],
                         on_demand: &[$(Role::$on_demand),*],
                         put: |view, name, bytes| {
@@ -82,9 +76,6 @@ macro_rules! kinds {
                             in_message: |bytes, change| resource::edit::<wire::$message, _>(bytes, change, $service),
                             in_view: |view| &mut view.$field,
                         })?),
-                        workload: optional!($(|bytes, change| {
-                            resource::edit::<wire::$message, _>(bytes, change, $workload)
-                        })?),
                     },)+
                 }
             }
@@ -95,70 +86,68 @@ macro_rules! kinds {
 kinds! {
     /// Who is cut off.
     Revocations(Revocations) {
-        level: 4, wildcard: [Sidecar, Edge, Gateway], on_demand: [], view: revocations,
+        wildcard: [Sidecar, Edge, Gateway], on_demand: [], view: revocations,
         name: |_| REVOCATIONS_NAME.to_owned(),
     }
     /// The roots of a trust domain outside the mesh.
     FederatedBundle(FederatedBundle) {
-        level: 4, wildcard: [Sidecar], on_demand: [], view: federated,
+        wildcard: [Sidecar], on_demand: [], view: federated,
         name: |bundle| bundle.trust_domain.clone(),
     }
     /// Another member cluster.
     Cluster(Cluster) {
-        level: 1, wildcard: [Sidecar, Edge, Gateway], on_demand: [], view: clusters,
+        wildcard: [Sidecar, Edge, Gateway], on_demand: [], view: clusters,
         name: |cluster| cluster.name.clone(),
     }
     /// An east-west gateway of the local cluster.
     LocalGateway(LocalGateway) {
-        level: 1, wildcard: [Sidecar, Edge, Gateway, Dns], on_demand: [], view: gateways,
+        wildcard: [Sidecar, Edge, Gateway, Dns], on_demand: [], view: gateways,
         name: |gateway| gateway.name.clone(),
     }
     /// TLS material of a workload's configuration.
     Secret(Secret) {
-        level: 1, wildcard: [Sidecar, Edge], on_demand: [], view: secrets,
+        wildcard: [Sidecar, Edge], on_demand: [], view: secrets,
         name: |secret| secret.name.clone(),
     }
     /// The client's own workload.
     Workload(Workload) {
-        level: 1, wildcard: [Sidecar, Edge], on_demand: [], view: workload,
+        wildcard: [Sidecar, Edge], on_demand: [], view: workload,
         name: |workload| qualified(&workload.namespace, &workload.name),
         not_understood: |workload| &workload.config.not_understood,
-        workload: |workload| Some(workload),
     }
     /// An unmeshed pod that gateways serve.
     UnmeshedWorkload(StandIn) {
-        level: 1, wildcard: [Gateway], on_demand: [], view: unmeshed_workloads,
+        wildcard: [Gateway], on_demand: [], view: unmeshed_workloads,
         name: |pod| pod.workload.iter().map(|workload| qualified(&workload.namespace, &workload.name)).collect(),
         not_understood: |pod| &pod.workload.config.not_understood,
-        workload: |pod| pod.workload.as_mut(),
     }
     /// A service with its endpoints and imports.
     Service(Service) {
-        level: 1, wildcard: [Gateway], on_demand: [Sidecar, Edge], view: services,
+        wildcard: [Gateway], on_demand: [Sidecar, Edge], view: services,
         name: |service| qualified(&service.namespace, &service.name),
         not_understood: |service| &service.config.not_understood,
         service: |service| Some(service),
     }
     /// Who has an address.
     Address(Address) {
-        level: 1, wildcard: [], on_demand: [Sidecar, Edge], view: addresses,
+        wildcard: [], on_demand: [Sidecar, Edge], view: addresses,
         name: |entry| entry.address.clone(),
     }
     /// A host that configuration adds to the registry.
     Entry(Entry) {
-        level: 1, wildcard: [Sidecar, Edge], on_demand: [], view: service_entries,
+        wildcard: [Sidecar, Edge], on_demand: [], view: service_entries,
         name: |entry| entry.service.iter().map(|service| qualified(&service.namespace, &service.name)).collect(),
         not_understood: |entry| &entry.config.not_understood,
         service: |entry| entry.service.as_mut(),
     }
     /// A host record for the DNS shim.
     HostEntry(HostEntry) {
-        level: 1, wildcard: [Dns], on_demand: [], view: hosts,
+        wildcard: [Dns], on_demand: [], view: hosts,
         name: |host| qualified(&host.namespace, &host.name),
     }
     /// The mesh and the local cluster. It comes last, so that a first view with `mesh` set is complete.
     Mesh(Mesh) {
-        level: 1, wildcard: [Sidecar, Edge, Gateway, Dns], on_demand: [], view: mesh,
+        wildcard: [Sidecar, Edge, Gateway, Dns], on_demand: [], view: mesh,
         name: |_| MESH_NAME.to_owned(),
     }
 }
@@ -209,10 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn level_1_has_the_released_kinds_and_the_mesh_comes_last() {
-        let released = Kind::ALL.iter().filter(|kind| kind.declaration().level == 1).map(Kind::to_string);
-        let expected = "Cluster LocalGateway Secret Workload StandIn Service Address Entry HostEntry Mesh";
-        assert_eq!(released.collect::<Vec<_>>().join(" "), expected);
+    fn the_mesh_comes_last() {
         assert_eq!(Kind::ALL.last(), Some(&Kind::Mesh));
     }
 }

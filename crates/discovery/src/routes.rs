@@ -13,8 +13,6 @@ pub(crate) use split::SplitWorkload;
 
 /// The type URL of [`api::discovery::RouteChanges`].
 pub(crate) const TYPE_URL: &str = "type.isthmus.dev/isthmus.discovery.v1.RouteChanges";
-/// The [level](crate::types::LEVEL) from which clients take them.
-pub(crate) const LEVEL: u32 = 5;
 
 /// Whether a resource consists of changes only.
 pub(crate) fn is_only_changes(resource: &Resource) -> bool {

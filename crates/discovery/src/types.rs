@@ -10,22 +10,14 @@ pub const TYPE_URL_PREFIX: &str = "type.isthmus.dev/isthmus.discovery.v1.";
 
 /// What this build understands of discovery. Both sides announce their level in [`LEVEL_HEADER`] when a stream opens.
 ///
-/// | level | a client | a server |
-/// |---|---|---|
-/// | 1, not announced | rejects resources with fields that it does not know | ends a stream that asks for a kind that it does not know |
-/// | 2 | keeps what it understands, and says in its ack what it does not | answers such a request with nothing |
-/// | 3 | takes [`api::discovery::Endpoints`] in place of a service that it has | sends them if nothing else changed |
-/// | 4 | rejects revoked peers, and knows federated trust domains | has both kinds |
-/// | 5 | takes [`api::discovery::RouteChanges`] in place of a workload that it has | sends them if the workload has routes |
-/// | 6 | enforces the scopes of members | sends them |
-/// | 7 | names the pods of unmeshed clients, or applies policies to them | looks these pods up |
+/// Each side rejects a level below [`admin_api::agent::DISCOVERY_LEVEL_MIN`].
 pub const LEVEL: u32 = 7;
 /// The gRPC header with the [`LEVEL`] of client and server.
 pub const LEVEL_HEADER: &str = "isthmus-discovery-level";
 
-/// The level that the other side announced.
+/// The level that the other side announced, or 0.
 pub(crate) fn announced_level(headers: &MetadataMap) -> u32 {
-    headers.get(LEVEL_HEADER).and_then(|level| level.to_str().ok()?.parse().ok()).unwrap_or(1)
+    headers.get(LEVEL_HEADER).and_then(|level| level.to_str().ok()?.parse().ok()).unwrap_or(0)
 }
 
 /// Announces the level of this build.

@@ -10,17 +10,14 @@ mod machine_lock;
 
 use std::fs::{File, OpenOptions};
 use std::io::Write;
-use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use hint::Hint;
 use serde::{Deserialize, Serialize};
-use tokio::net::TcpSocket;
 
 use crate::layout::Layout;
-use crate::plan::port;
 use crate::process::{PidRecord, processes_of_instance};
 
 /// Second octets that fleets use. 127.0 is in use elsewhere, by resolvers like 127.0.0.53.
@@ -97,7 +94,8 @@ fn claim_if_free(registry: &Path, directory: &Path, instance: &str, block: u8) -
         }
         std::fs::remove_file(&path).with_context(|| format!("cannot remove {}", path.display()))?;
     }
-    if !is_free(block) {
+    // A fleet of another registry may have the block.
+    if machine_lock::is_held(block) {
         return Ok(None);
     }
     let mut file = match OpenOptions::new().write(true).create_new(true).open(&path) {
@@ -134,25 +132,6 @@ fn load(path: &Path) -> Option<Claim> {
 fn is_stale(claim: &Claim) -> bool {
     let has_clusters = Layout::new(&claim.directory).kubeconfig().exists();
     !has_clusters && !claim.claimant.is_alive() && processes_of_instance(&claim.instance).is_empty()
-}
-
-/// A fleet of another registry may be there. That of an older release has no lock, and only its listeners show it.
-fn is_free(block: u8) -> bool {
-    let hub = (Ipv4Addr::new(127, block, 0, 1), port::HUB_API);
-    let agent = (Ipv4Addr::new(127, block, 1, 1), port::DISCOVERY);
-    !machine_lock::is_held(block) && can_listen_at(hub.into()) && can_listen_at(agent.into())
-}
-
-/// Whether a process could listen at an address.
-///
-/// The socket is bound with `SO_REUSEADDR` and never listens, so it conflicts only with a real listener. A trial listener
-/// would make the address look taken to anyone who checks it at the same time.
-fn can_listen_at(address: SocketAddr) -> bool {
-    let bound = TcpSocket::new_v4().and_then(|socket| {
-        socket.set_reuseaddr(true)?;
-        socket.bind(address)
-    });
-    bound.is_ok()
 }
 
 /// Opens the registry, which must be ours (its parent may be writable by everyone), and locks it.

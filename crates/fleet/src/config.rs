@@ -98,7 +98,6 @@ pub fn write_proxies(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Res
             },
             "drain_seconds": DRAIN_SECONDS,
         });
-        // Only keys that are set, so that a fleet can run the gateways of an earlier version.
         if cluster.dialling.outbound_only {
             config["tunnel"] = json!({"outbound_only": true, "connections": 1});
         }
@@ -252,7 +251,7 @@ fn register_proxy(
         service_account: enrolment.service_account.to_owned(),
         cluster: cluster.name.clone(),
         trust_domain: cluster.trust_domain.clone(),
-        roots_pem: std::fs::read_to_string(&roots).with_context(|| format!("cannot read {}", roots.display()))?,
+        roots_pem: text_file::read(&roots).with_context(|| format!("cannot read {}", roots.display()))?,
         ca_addresses: vec![address(cluster.agent, port::CA)],
         discovery_addresses: vec![address(cluster.agent, port::DISCOVERY)],
         labels: enrolment.labels,

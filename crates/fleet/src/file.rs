@@ -24,7 +24,7 @@ pub(crate) use wans::HUB;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FileError {
     /// It cannot be read.
-    #[error("{}", hint::join(&format!("cannot read the fleet file {path}: {why}"), hint::UNREADABLE_FILE))]
+    #[error("{}", hint::with_default(&format!("cannot read the fleet file {path}: {why}"), hint::UNREADABLE_FILE))]
     Read {
         /// The path of the fleet file.
         path: String,
@@ -52,7 +52,7 @@ fn list(problems: &[Problem]) -> String {
 impl FleetFile {
     /// Reads and validates a file.
     pub fn load(path: &Path) -> Result<Self, FileError> {
-        let text = std::fs::read_to_string(path)
+        let text = text_file::read(path)
             .map_err(|error| FileError::Read { path: path.display().to_string(), why: error.to_string() })?;
         Self::parse(&text)
     }

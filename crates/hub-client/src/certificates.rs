@@ -1,4 +1,4 @@
-//! The calls of the service `HubCertificates`. A node of the first release rejects them as unimplemented.
+//! The calls of the service `HubCertificates`.
 
 use api::hub as pb;
 use api::hub::hub_certificates_client::HubCertificatesClient as Rpc;

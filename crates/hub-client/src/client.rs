@@ -37,7 +37,7 @@ const DEADLINE: Duration = Duration::from_secs(10);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(4);
 /// Delays after every node was tried once.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(50), Duration::from_secs(1));
-/// A node of the first release sends the whole state in one message.
+/// The largest message that the client accepts.
 const MESSAGE_MAX: usize = 64 * 1024 * 1024;
 
 /// A client of the hub. Clones share connections and the known nodes.

@@ -1,4 +1,4 @@
-//! The calls of the service `HubCredentials`. Nodes before 0.4.0 reject them as unimplemented.
+//! The calls of the service `HubCredentials`.
 
 use api::hub as pb;
 use api::hub::hub_credentials_client::HubCredentialsClient as Rpc;

@@ -50,7 +50,7 @@ pub use join::{
     join_proof_message, join_with_credential,
 };
 pub use last_scope::LastScope;
-pub use lifetime::{Expiry, NODE_TTL, unix_ms};
+pub use lifetime::{Expiry, NODE_TTL};
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};
 pub use operator::{KubernetesHub, OperatorClientError, OperatorCredential, OperatorError};

@@ -34,12 +34,6 @@ impl Expiry {
     }
 }
 
-/// A time as the hub's API has it; 0 before 1970.
-pub fn unix_ms(time: SystemTime) -> u64 {
-    let since = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

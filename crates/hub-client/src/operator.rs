@@ -123,7 +123,7 @@ impl OperatorCredential {
     }
 
     /// Has the hub create a named credential with limits: `ceiling` is the widest scope of its tokens, and `sites`
-    /// limits the sites that it admits. An older hub node ignores both, so check the feature level first.
+    /// limits the sites that it admits.
     pub async fn create_limited(
         &self,
         name: &str,

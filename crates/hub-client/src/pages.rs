@@ -4,7 +4,7 @@ use api::hub::hub_client::HubClient as Rpc;
 use api::hub::{ReadRequest, ReadResponse, WatchResponse};
 use prost::Message as _;
 use tonic::transport::Channel;
-use tonic::{Code, Response, Status};
+use tonic::{Response, Status};
 
 /// Pages that never end must not take all memory.
 const TOTAL_BYTES_MAX: usize = 1024 * 1024 * 1024;
@@ -32,12 +32,9 @@ impl WatchPages {
     }
 }
 
-/// Reads all pages from one node; from a node of the first release, its single message.
+/// Reads all pages from one node.
 pub(crate) async fn read(mut rpc: Rpc<Channel>, request: ReadRequest) -> Result<Response<ReadResponse>, Status> {
-    let mut pages = match rpc.read_pages(request.clone()).await {
-        Err(status) if status.code() == Code::Unimplemented => return rpc.read(request).await,
-        answer => answer?.into_inner(),
-    };
+    let mut pages = rpc.read_pages(request).await?.into_inner();
     let (mut merged, mut bytes) = (ReadResponse::default(), 0);
     while let Some(mut page) = pages.message().await? {
         count(&mut bytes, page.encoded_len())?;

@@ -1,6 +1,6 @@
 //! A cluster's bundle as it travels, and the one rule by which the hub and other clusters let it follow the one they know.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
 use api::trust::{self, Bundle, Signed};
 use identity::{
@@ -74,6 +74,5 @@ pub fn sign_bundle(
 
 /// The serial after `last`. It is at least the time in Unix milliseconds, so it grows also after `last` was lost.
 pub fn next_serial(last: u64, now: SystemTime) -> u64 {
-    let now_ms = now.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-    u64::try_from(now_ms).unwrap_or(u64::MAX).max(last.saturating_add(1))
+    identity::unix_ms(now).max(last.saturating_add(1))
 }

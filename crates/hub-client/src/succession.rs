@@ -26,7 +26,7 @@ pub(crate) enum Origin {
 
 impl Succession {
     /// Records the history and revision of an answer, and returns where the answer comes from. An answer without a
-    /// history is taken as current, because nodes before 0.6.0 do not always name their history.
+    /// history is taken as current, because a hub at the initial feature level has none.
     ///
     /// The client returns to a history that it has left if that history is the later one, because it may have met the
     /// two in reverse order.

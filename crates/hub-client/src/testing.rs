@@ -190,7 +190,7 @@ macro_rules! fake {
             type ReadPagesStream = ReceiverStream<Result<ReadResponse, Status>>;
 
             async fn read_pages(&self, _: Request<ReadRequest>) -> Result<Response<Self::ReadPagesStream>, Status> {
-                Err(Status::unimplemented("as in the first release"))
+                Err(Status::unimplemented("no reads"))
             }
 
             async fn watch(&self, request: Request<WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {

@@ -1,4 +1,4 @@
-//! Waits for a time of the wall clock, which may jump: it is set, or the machine was suspended.
+//! Reads the wall clock, and waits for a time of it. The clock may jump: it is set, or the machine was suspended.
 //!
 //! One thread watches for that on behalf of the process, so an idle connection needs no timer that fires every second.
 
@@ -12,6 +12,17 @@ use tokio::sync::watch;
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How far the two clocks may drift apart before the difference counts as a jump.
 const TOLERANCE: Duration = Duration::from_millis(200);
+
+/// The local clock, in Unix milliseconds.
+pub fn now_ms() -> u64 {
+    unix_ms(SystemTime::now())
+}
+
+/// A time in Unix milliseconds; 0 before 1970.
+pub fn unix_ms(time: SystemTime) -> u64 {
+    let since = time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+}
 
 /// Changes after each jump. Closed if there is no thread to watch.
 static JUMPS: LazyLock<watch::Receiver<()>> = LazyLock::new(|| {

@@ -13,7 +13,7 @@ use crate::peer_error::PeerError;
 use crate::renewal_inbox::RenewalInbox;
 use crate::renewal_proof::RenewalError;
 
-/// In a rotation gateways replace their connections first, so that no new connection runs inside an old one.
+/// Gateways of 0.6.0 replace their connections in a rotation. They go first, so that no new connection runs inside an old one.
 const AFTER_GATEWAYS: Duration = Duration::from_secs(1);
 /// The pause before a proof of a renewal is verified. It bounds the work that a peer can cause with proofs.
 const PROOF_PAUSE: Duration = Duration::from_millis(100);

@@ -14,7 +14,6 @@ use base64::engine::general_purpose::STANDARD;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 
 use crate::crypto::{hex, random};
-use crate::pem_decoding::{decode_certificates, decode_private_key};
 #[cfg(unix)]
 pub use unix::{open_private, sync_directory};
 #[cfg(windows)]
@@ -47,10 +46,12 @@ impl FileError {
 
 /// A text has no usable PEM section of the kind that was looked for.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("there is no valid {wanted} in the PEM text")]
+#[error("there is no valid {wanted} in the PEM text: it {}", why.with_hint())]
 pub struct PemError {
     /// `certificate` or `private key`.
     pub wanted: &'static str,
+    /// What is wrong with the text.
+    pub why: pem_blocks::Error,
 }
 
 /// Creates a directory (and those above it) for its owner only, 0700. One that exists is left as it is.
@@ -86,19 +87,19 @@ pub fn write_private_new(path: &Path, bytes: &[u8]) -> Result<(), FileError> {
     sync_parent(path).map_err(failed)
 }
 
-/// Reads a whole text file.
+/// Reads a whole text file, in any encoding that `text_file` accepts.
 pub fn read_text(path: &Path) -> Result<String, FileError> {
-    fs::read_to_string(path).map_err(|source| FileError { action: "read", path: path.to_owned(), source })
+    text_file::read(path).map_err(|source| FileError { action: "read", path: path.to_owned(), source })
 }
 
 /// All certificates in a PEM text, in their order; at least one.
 pub fn certs_from_pem(pem: &str) -> Result<Vec<CertificateDer<'static>>, PemError> {
-    decode_certificates(pem.as_bytes()).map_err(|_| PemError { wanted: "certificate" })
+    pem_blocks::certificates(pem.as_bytes()).map_err(|why| PemError { wanted: "certificate", why })
 }
 
 /// The first private key in a PEM text.
 pub fn key_from_pem(pem: &str) -> Result<PrivateKeyDer<'static>, PemError> {
-    decode_private_key(pem.as_bytes()).map_err(|_| PemError { wanted: "private key" })
+    pem_blocks::private_key(pem.as_bytes()).map_err(|why| PemError { wanted: "private key", why })
 }
 
 /// Certificates as PEM text, in their order.
@@ -109,6 +110,15 @@ pub fn certs_to_pem<'a, C: AsRef<[u8]> + 'a>(certs: impl IntoIterator<Item = &'a
 /// A PKCS #8 private key as PEM text.
 pub(crate) fn key_to_pem(pkcs8: &[u8]) -> String {
     pem("PRIVATE KEY", pkcs8)
+}
+
+/// A private key of any format as PEM text.
+pub fn any_key_to_pem(key: &PrivateKeyDer<'_>) -> String {
+    match key {
+        PrivateKeyDer::Pkcs1(_) => pem("RSA PRIVATE KEY", key.secret_der()),
+        PrivateKeyDer::Sec1(_) => pem("EC PRIVATE KEY", key.secret_der()),
+        _ => key_to_pem(key.secret_der()),
+    }
 }
 
 /// One PEM section.

@@ -7,7 +7,6 @@ use rustls_pki_types::CertificateDer;
 use x509_parser::prelude::{FromDer, X509Certificate};
 
 use crate::crypto::provider;
-use crate::pem_decoding::{decode_certificates, decode_private_key};
 
 /// Why a certificate and a key cannot be presented.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
@@ -18,6 +17,14 @@ pub enum KeyPairError {
     /// The key is missing, or not PEM.
     #[error("it has no private key in PEM (tls.key)")]
     NoKey,
+    /// A file has an unusable block.
+    #[error("its {file} {}", why.with_hint())]
+    Pem {
+        /// `tls.crt` or `tls.key`.
+        file: &'static str,
+        /// What is wrong with the file.
+        why: pem_blocks::Error,
+    },
     /// The key is malformed, too short or of an unknown kind.
     #[error("its private key is not usable: {0}")]
     UnusableKey(rustls::Error),
@@ -35,12 +42,20 @@ pub enum KeyPairError {
     NotYetValid(String),
 }
 
+impl KeyPairError {
+    /// The error for a file, which is `absent` if the file has no block of the wanted kind.
+    fn of_pem(file: &'static str, why: pem_blocks::Error, absent: Self) -> Self {
+        if why.is_absence() { absent } else { Self::Pem { file, why } }
+    }
+}
+
 /// A chain and its key, from PEM. rustls' own check that they match rejects X.509 version 1, which `openssl x509 -req`
 /// makes of a request without extensions; a server may present such a certificate.
 pub fn load_key_pair(chain: &[u8], key: &[u8]) -> Result<CertifiedKey, KeyPairError> {
-    let chain = decode_certificates(chain).map_err(|_| KeyPairError::NoChain)?;
+    let chain =
+        pem_blocks::certificates(chain).map_err(|why| KeyPairError::of_pem("tls.crt", why, KeyPairError::NoChain))?;
     let certified = leaf(&chain)?.public_key().raw.to_vec();
-    let key = decode_private_key(key).map_err(|_| KeyPairError::NoKey)?;
+    let key = pem_blocks::private_key(key).map_err(|why| KeyPairError::of_pem("tls.key", why, KeyPairError::NoKey))?;
     let key = provider().key_provider.load_private_key(key).map_err(KeyPairError::UnusableKey)?;
     if key.public_key().is_none_or(|public| public.as_ref() != certified) {
         return Err(KeyPairError::OtherKey);

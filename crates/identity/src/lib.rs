@@ -14,8 +14,8 @@
 //!   side, and an [`ExpiringStream`] breaks when the peer's certificate expires or its bundle no longer validates it. With
 //!   [`Renewal`] a peer can present its next certificate on the open connection.
 //! * **Private keys stay where they were made.** No `Debug` or `Display` prints one, and files that hold one are 0600.
-//! * **Time is an argument** of everything that decides; the clock is read only by the handshakes (through rustls) and by
-//!   the loop in [`Credentials::wait_for_expiry`].
+//! * **Time is an argument** of everything that decides; the clock is read only by the handshakes (through rustls), by
+//!   the loop in [`Credentials::wait_for_expiry`], and for callers by [`now_ms`].
 //!
 //! Start reading at [`validate_chain`] (what makes a peer acceptable), then [`Credentials`] (how configurations stay
 //! live), then [`ClusterCa`] (where certificates come from).
@@ -42,7 +42,6 @@ mod handshake_limiter;
 mod key_pair;
 mod keyed_semaphore;
 mod peer_certificates;
-mod pem_decoding;
 mod pinned;
 mod renewal;
 mod renewal_inbox;
@@ -63,7 +62,7 @@ pub use ca::error::{CaError, IssueError, UnfitCa};
 pub use ca::provided::ProvidedCa;
 pub use ca::{ClusterCa, NOT_BEFORE_ALLOWANCE, ROOT_LIFETIME};
 pub use chain::{PeerIdentity, PeerUsage, peer_identity, validate_chain};
-pub use clock::wait_until_outside;
+pub use clock::{now_ms, unix_ms, wait_until_outside};
 pub use credentials::{Credentials, TlsConfigError};
 pub use crypto::{hex, install_crypto, provider, random, sha256};
 pub use expiring_stream::ExpiringStream;
@@ -73,7 +72,7 @@ pub use handshake_limiter::{HandshakeLimiter, HandshakeLimits, HandshakePermit, 
 pub use key_pair::{KeyPairError, check_key_pair, load_key_pair};
 pub use keyed_semaphore::KeyedSemaphore;
 pub use peer_error::PeerError;
-pub use pem_decoding::{decode_certificates, decode_revocation_lists};
+pub use pem_blocks::{certificates as decode_certificates, revocation_lists as decode_revocation_lists};
 pub use pinned::pinned_client_config;
 pub use policy::PeerPolicy;
 pub use renewal::{Renewal, RenewalOutbox};

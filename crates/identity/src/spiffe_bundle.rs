@@ -44,8 +44,8 @@ pub enum SpiffeBundleError {
     #[error("it is not a SPIFFE bundle: {0}")]
     Json(serde_json::Error),
     /// It is not PEM.
-    #[error("it is neither a SPIFFE bundle nor certificates in PEM")]
-    Pem,
+    #[error("it is neither a SPIFFE bundle nor certificates in PEM: it {}", .0.with_hint())]
+    Pem(pem_blocks::Error),
     /// A key has not exactly one certificate.
     #[error("keys[{0}].x5c must contain exactly one base64-encoded certificate")]
     Certificate(usize),
@@ -79,7 +79,8 @@ impl SpiffeBundle {
         if text.trim_start().starts_with('{') {
             return Self::parse(text.as_bytes());
         }
-        Self { roots: files::certs_from_pem(text).map_err(|_| SpiffeBundleError::Pem)?, ..Self::default() }.bounded()
+        let roots = files::certs_from_pem(text).map_err(|error| SpiffeBundleError::Pem(error.why))?;
+        Self { roots, ..Self::default() }.bounded()
     }
 
     fn bounded(self) -> Result<Self, SpiffeBundleError> {

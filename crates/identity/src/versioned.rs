@@ -1,7 +1,6 @@
 //! JSON files that older and newer releases read too.
 //!
-//! * A file without `version` has version 1, and 1 is not written: the first release rejects fields that it does not
-//!   know.
+//! * A file without `version` has version 1, and 1 is not written.
 //! * A release may add fields that an older one can do without. They are accepted here, and kept when the file is replaced.
 //!   The types therefore have no `deny_unknown_fields`.
 //! * Any other change raises `version`. Such a file is neither read nor replaced.
@@ -72,8 +71,9 @@ pub fn write<T: Serialize + DeserializeOwned>(path: &Path, value: &T) -> Result<
 
 /// Parses the content of a file.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FormatError> {
-    check_version(bytes)?;
-    Ok(serde_json::from_slice(bytes)?)
+    let text = text_file::decode(bytes).map_err(<serde_json::Error as serde::de::Error>::custom)?;
+    check_version(text.as_bytes())?;
+    Ok(serde_json::from_str(&text)?)
 }
 
 /// What replaces the content `previous`: the value, and each field that `T` does not know if the object that had it is
@@ -82,6 +82,9 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FormatError> {
 pub fn encode<T: Serialize + DeserializeOwned>(value: &T, previous: Option<&[u8]>) -> Result<Value, FormatError> {
     let mut next = serde_json::to_value(value)?;
     let Some(previous) = previous else { return Ok(next) };
+    let previous = text_file::decode_lossy(previous);
+    let previous = previous.as_bytes();
+
     check_version(previous)?;
     let unknown = unknown_fields::<T>(previous);
     if !unknown.is_empty() {
@@ -165,6 +168,20 @@ mod tests {
         stored.members.get_mut("east").unwrap().serial = Some(2);
         let next = encode(&stored, Some(previous.as_bytes())).unwrap();
         assert_eq!(next, json!({"later": [1], "members": {"east": {"serial": 2, "zone": "a"}}}));
+    }
+
+    #[test]
+    fn a_file_saved_on_windows_is_read_and_replaced_like_any_other() {
+        for file in text_file::testing::saved_forms("{\n\"serial\": 7, \"later\": 1}\n") {
+            let stored: Stored = decode(&file).unwrap();
+            assert_eq!(encode(&stored, Some(&file)).unwrap(), json!({"serial": 7, "later": 1}));
+        }
+        for file in text_file::testing::saved_forms(r#"{"version": 2}"#) {
+            assert!(matches!(encode(&Stored::default(), Some(&file)), Err(FormatError::Newer(2))));
+        }
+
+        let error = decode::<Stored>(b"{\"a\": \"\xfc\"}").unwrap_err();
+        assert_eq!(error.to_string(), "line 1 is not UTF-8\nhint: save the file as UTF-8");
     }
 
     #[test]

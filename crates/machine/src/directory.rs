@@ -136,3 +136,29 @@ fn free_network() -> Ipv4Addr {
         |it: &Ipv4Addr| TcpListener::bind((Ipv4Addr::from_bits(it.to_bits() + 2), mesh::model::MTLS_PORT)).is_ok();
     std::iter::repeat_with(draw).take(100).find(is_free).unwrap_or_else(draw)
 }
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn settings_are_read_however_they_were_saved() {
+        let temporary = tempfile::tempdir().unwrap();
+        let directory = Directory::new(temporary.path()).unwrap();
+        let member = json!({
+            "mesh_id": "demo", "cluster": "east", "trust_domain": "east.demo", "hub_trust_domain": "hub.demo",
+            "hub_roots_pem": "", "hub_addresses": [],
+        });
+        files::create_private_dir(&directory.agent()).unwrap();
+        std::fs::write(MemberFile::path(&directory.agent()), member.to_string()).unwrap();
+
+        let network = [127, 1, 2, 0].into();
+        let text = serde_json::to_string_pretty(&Settings::new(network)).unwrap();
+        for bytes in text_file::testing::saved_forms(&text) {
+            std::fs::write(temporary.path().join(SETTINGS), bytes).unwrap();
+            assert_eq!(directory.load().unwrap().1.network, network);
+        }
+    }
+}

@@ -111,8 +111,6 @@ impl Planner<'_> {
             "relays": self.settings.relays,
         });
 
-        // Set this key only when it is needed: an agent of 0.5.0 rejects it, and the agent's package may be upgraded
-        // later than `hubctl`.
         if self.settings.exports.iter().any(|export| export.host_name().is_some()) {
             config["allow_all_external_hosts"] = json!(true);
         }

@@ -20,5 +20,8 @@ pub mod transport;
 
 pub use collect::CollectTree;
 
+/// The previous release: the oldest version whose processes can run beside this one.
+pub const VERSION_MIN: &str = "0.6.0";
+
 #[cfg(test)]
 mod fixture;

@@ -1,53 +1,73 @@
-//! Finds certificates, keys and revocation lists in the PEM files (RFC 7468) that users bring. Pure.
+//! Reads certificates, keys and revocation lists from the PEM files (RFC 7468) that users bring, with `rustls_pki_types`. Pure.
 //!
 //! As in OpenSSL and Go, a reader takes the blocks of the kind that it needs and skips everything else, so one file can hold
-//! a key, its chain and DH parameters. The content of a block is not decoded.
+//! a key, its chain and DH parameters.
 //!
-//! **Invariant:** validation and the code that loads a file both use this crate, so they see the same blocks.
+//! **Invariants:**
+//!
+//! * Validation and the code that loads a file both use this crate, so they see the same blocks.
+//! * A certificate or revocation list that is not commented out is either returned or an error.
 
-mod block;
 mod error;
-mod scan;
+mod sections;
 
-pub use block::Block;
+use rustls_pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer};
+
 pub use error::Error;
-use scan::{Found, scan};
+use sections::{PemText, Section};
 
-/// The label of OpenSSL's format in which trust settings follow the certificate.
-pub const TRUSTED_CERTIFICATE: &str = "TRUSTED CERTIFICATE";
+const KEY_LABELS: [&str; 3] = ["PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY"];
+const TRUSTED_CERTIFICATE: &str = "TRUSTED CERTIFICATE";
 
 /// Returns all certificates, in their order. Fails if there is none.
-pub fn certificates(text: &[u8]) -> Result<Vec<Block>, Error> {
-    let labels = ["CERTIFICATE", "X509 CERTIFICATE", TRUSTED_CERTIFICATE];
-    select(text, "certificate", &labels)?.into_iter().map(Found::into_block).collect()
+pub fn certificates(file: &[u8]) -> Result<Vec<CertificateDer<'static>>, Error> {
+    let text = PemText::new(file)?;
+    if text.count_ends(TRUSTED_CERTIFICATE) > 0 || text.sections().any(|it| it.label == Some(TRUSTED_CERTIFICATE)) {
+        return Err(Error::TrustSettings);
+    }
+    text.decode_all("CERTIFICATE", "certificate")
 }
 
-/// The first private key that is not encrypted.
-pub fn private_key(text: &[u8]) -> Result<Block, Error> {
-    let labels = ["PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY", scan::ENCRYPTED_KEY];
-    let mut keys = select(text, "private key", &labels)?.into_iter().map(Found::into_block);
-    keys.find(|key| *key != Err(Error::Encrypted)).unwrap_or(Err(Error::Encrypted))
+/// Returns the first private key that is not encrypted.
+pub fn private_key(file: &[u8]) -> Result<PrivateKeyDer<'static>, Error> {
+    let text = PemText::new(file)?;
+    let is_usable = |it: &Section<'_>| it.label.is_some_and(|label| KEY_LABELS.contains(&label)) && !it.is_encrypted();
+
+    if let Some(key) = text.sections().find(is_usable) {
+        return key.decode();
+    }
+    let has_encrypted_key = text.sections().any(|section| section.is_encrypted());
+    Err(if has_encrypted_key { Error::Encrypted } else { text.absence("private key") })
 }
 
 /// Returns all revocation lists. Fails if there is none.
-pub fn revocation_lists(text: &[u8]) -> Result<Vec<Block>, Error> {
-    select(text, "revocation list", &["X509 CRL"])?.into_iter().map(Found::into_block).collect()
+pub fn revocation_lists(file: &[u8]) -> Result<Vec<CertificateRevocationListDer<'static>>, Error> {
+    PemText::new(file)?.decode_all("X509 CRL", "revocation list")
 }
 
-/// Returns the blocks that have one of `labels`. Fails if there is none; `wanted` names the kind in that error.
-fn select(text: &[u8], wanted: &'static str, labels: &[&str]) -> Result<Vec<Found>, Error> {
-    let all = scan(&String::from_utf8_lossy(text));
-    if all.is_empty() {
-        return Err(if str::from_utf8(text).is_ok() { Error::NoBlock } else { Error::Binary });
+/// Removes the private keys from a file. An invalid file stays invalid, and a file that has content never becomes empty.
+pub fn without_keys(file: Vec<u8>) -> Vec<u8> {
+    // Keys cannot be located in a binary file, so nothing of it is kept.
+    let Ok(text) = PemText::new(&file) else { return vec![0] };
+    if !text.sections().any(|section| section.is_key()) {
+        return file;
     }
 
-    let (selected, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| labels.contains(&it.label.as_str()));
-    if selected.is_empty() {
-        let mut found: Vec<_> = others.into_iter().map(|it| it.label).collect();
-        found.dedup();
-        return Err(Error::OtherBlocks { wanted, found: found.join(", ") });
+    let rest: String = text.sections().map(|section| public_part(&section)).collect();
+    if rest.contains("-----BEGIN ") {
+        return rest.into_bytes();
     }
-    Ok(selected)
+    // An empty block lets readers still report what the file had in place of a certificate.
+    b"-----BEGIN PRIVATE KEY-----\n-----END PRIVATE KEY-----\n".to_vec()
+}
+
+/// The whole section, or for a key only the lines after its END line.
+fn public_part<'a>(section: &Section<'a>) -> &'a str {
+    if !section.is_key() {
+        return section.text;
+    }
+    let after_end = section.text.split_once("-----END ").and_then(|(_, end)| end.split_once('\n'));
+    after_end.map_or("", |(_, rest)| rest)
 }
 
 #[cfg(test)]

@@ -1,7 +1,13 @@
+use text_file::testing::{saved_forms, utf16};
+
 use super::*;
 
+/// The bytes that `Leaf` and `Root` are in base64.
+const LEAF: &[u8] = b"\x2d\xe6\x9f";
+const ROOT: &[u8] = b"\x46\x8a\x2d";
+
 fn block(label: &str, base64: &str) -> String {
-    Block { label: label.to_owned(), base64: base64.to_owned() }.to_pem()
+    format!("-----BEGIN {label}-----\n{base64}\n-----END {label}-----\n")
 }
 
 fn key_with_legacy_encryption() -> String {
@@ -26,26 +32,28 @@ fn a_chain_is_found_however_it_was_saved() {
         ("indented, with trailing spaces", chain.replace('\n', " \n\t")),
         ("with spaces in the content", chain.replace("Leaf", "Le af")),
         ("joined without a newline", format!("{}{}", leaf.trim(), issuer.trim())),
-        ("with older labels", block("X509 CERTIFICATE", "Leaf") + &block(TRUSTED_CERTIFICATE, "Root")),
+        ("joined before a byte order mark", format!("{}\u{feff}{issuer}", leaf.trim())),
+        ("with an older label", block("X509 CERTIFICATE", "Leaf") + &issuer),
     ];
     let latin_1 = ("with a comment in Latin-1", [b"M\xfcller\n", chain.as_bytes()].concat());
+    let saved = saved_forms(&chain).map(|bytes| ("on Windows", bytes));
 
-    for (name, text) in cases.map(|(name, text)| (name, text.into_bytes())).into_iter().chain([latin_1]) {
+    for (name, text) in cases.map(|(name, text)| (name, text.into_bytes())).into_iter().chain([latin_1]).chain(saved) {
         let found = certificates(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
-        assert_eq!(Vec::from_iter(found.iter().map(|it| &it.base64)), ["Leaf", "Root"], "{name}");
+        assert_eq!(Vec::from_iter(found.iter().map(|it| &it[..])), [LEAF, ROOT], "{name}");
     }
 }
 
 #[test]
 fn the_first_usable_key_is_taken() {
-    let key = block("EC PRIVATE KEY", "Mine");
+    let key = block("EC PRIVATE KEY", "Leaf");
     for text in [
         block("EC PARAMETERS", "AAAA") + &key,
         block("CERTIFICATE", "AAAA") + &key,
         key.clone() + &block("PRIVATE KEY", "AAAA"),
         key_with_legacy_encryption() + &key,
     ] {
-        assert_eq!(private_key(text.as_bytes()).unwrap().to_pem(), key, "{text}");
+        assert_eq!(private_key(text.as_bytes()).unwrap().secret_der(), LEAF, "{text}");
     }
 }
 
@@ -62,13 +70,54 @@ fn an_unusable_file_gets_its_own_reason() {
         (of_chain(&format!("{certificate}-----BEGIN CERTIFICATE-----\nAA")), "without an END line"),
         (of_chain(&format!("-----BEGIN CERTIFICATE-----\nAA\n{certificate}")), "without an END line"),
         (of_chain(&certificate.replace("AAAA", "AA*A")), "not base64"),
-        (certificates(b"\x30\x82\xff").unwrap_err().to_string(), "is binary"),
+        (certificates(b"\x30\x82\xff\0").unwrap_err().to_string(), "is binary"),
         (of_key(&certificate), "contains no private key, only CERTIFICATE"),
         (of_key(&block("ENCRYPTED PRIVATE KEY", "AAAA")), "is encrypted"),
         (of_key(&key_with_legacy_encryption()), "is encrypted"),
-        (of_key(&key.replace('\n', " ")), "is not PEM"),
+        (of_key(&key.replace('\n', " ")), "without a BEGIN line"),
         (revocation_lists(certificate.as_bytes()).unwrap_err().to_string(), "contains no revocation list"),
     ] {
         assert!(reason.contains(expected) && !reason.contains("AAAA"), "{reason}: expected {expected}");
+    }
+}
+
+#[test]
+fn no_certificate_is_skipped_silently() {
+    let good = block("CERTIFICATE", "Leaf");
+    let other = block("CERTIFICATE", "Root");
+    let after_good = |text: String| (good.clone() + &text).into_bytes();
+    let wide = |text: &str| utf16(&format!("\u{feff}{text}"), u16::to_le_bytes);
+    let no_begin = || Error::NoBegin("CERTIFICATE".to_owned());
+
+    for (file, expected) in [
+        (after_good(block(TRUSTED_CERTIFICATE, "Root")), Error::TrustSettings),
+        (after_good(other.replace('\n', " ")), no_begin()),
+        (after_good(other.replace('\n', "\\n")), no_begin()),
+        (after_good(format!("\"{other}")), no_begin()),
+        (after_good(other[1..].to_owned()), no_begin()),
+        ([good.as_bytes(), &wide(&other)].concat(), Error::Binary),
+        ([&wide(&good), other.as_bytes()].concat(), Error::Binary),
+    ] {
+        assert_eq!(certificates(&file), Err(expected.clone()), "{}", file.escape_ascii());
+        assert!(expected.hint().is_some());
+    }
+}
+
+#[test]
+fn removing_keys_does_not_change_what_readers_report() {
+    let key = block("PRIVATE KEY", "Mine");
+    let root = block("CERTIFICATE", "Root");
+
+    for file in [
+        key.clone(),
+        format!("{key}{root}"),
+        format!("{root}{}", key.replace('\n', " ")),
+        format!("{root}{key}{}", &root[1..]),
+        format!("{key}{}", block(TRUSTED_CERTIFICATE, "Root")),
+        format!("{key}{root}\0"),
+    ] {
+        let public = without_keys(file.clone().into_bytes());
+        assert!(!public.is_empty() && !public.escape_ascii().to_string().contains("Mine"), "{file}");
+        assert_eq!(certificates(&public), certificates(file.as_bytes()), "{file}");
     }
 }

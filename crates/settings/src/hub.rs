@@ -20,7 +20,7 @@ pub const SNAPSHOT_EVERY: u64 = 5000;
 pub const HEARTBEAT_INTERVAL_MS: u64 = 150;
 const ELECTION_TIMEOUT_MAX_MS: u64 = 20_000;
 /// The hub's latest feature level. A test of the hub keeps it current.
-pub const FEATURE_LEVEL_MAX: u32 = 5;
+pub const FEATURE_LEVEL_MAX: u32 = 6;
 
 /// The whole file.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -52,7 +52,7 @@ pub struct File {
     /// intervals. Defaults to eight heartbeat intervals, or eight round trips to the farthest voter if that is longer.
     #[schemars(range(max = ELECTION_TIMEOUT_MAX_MS))]
     pub election_timeout_ms: Option<u64>,
-    /// Feature level of a new hub. Defaults to the highest level. Set it lower to allow nodes of older versions.
+    /// Feature level of a new hub. Defaults to the highest level. Any lower value selects the level of the previous release, to allow its nodes and a downgrade.
     #[schemars(range(min = 1, max = FEATURE_LEVEL_MAX))]
     pub initial_feature_level: Option<u32>,
     /// Clusters that may join without a secret, by proving their service account. Use the same list on every node.

@@ -31,7 +31,7 @@ pub use reference::{Key, keys_of_schema, reference, table};
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// It cannot be read.
-    #[error("{}: {why}\nhint: pass the configuration file with --config", path.display())]
+    #[error("{}: {}", path.display(), hint::with_default(&why.to_string(), "pass the configuration file with --config"))]
     Read {
         /// The path of the configuration file.
         path: PathBuf,
@@ -61,7 +61,7 @@ pub fn load<R: DeserializeOwned, C>(
     path: &Path,
     check: impl FnOnce(R) -> Result<C, InvalidField>,
 ) -> Result<C, ConfigError> {
-    let text = std::fs::read_to_string(path).map_err(|why| ConfigError::Read { path: path.to_owned(), why })?;
+    let text = text_file::read(path).map_err(|why| ConfigError::Read { path: path.to_owned(), why })?;
     parse(&text, path, check)
 }
 

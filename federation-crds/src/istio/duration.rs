@@ -2,57 +2,29 @@
 
 use std::time::Duration;
 
-/// Parses a duration as Go does: a sequence of numbers with units, or `0`.
+/// Go's durations end at 2^63 ns, some 292 years.
+const MAX: Duration = Duration::from_nanos(i64::MAX.unsigned_abs());
+/// The library computes in floating point, which is exact to the nanosecond up to here.
+const EXACT_MAX: Duration = Duration::from_secs(10 * 24 * 3600);
+
+/// Parses a duration as Go does, but without a sign: a sequence of numbers with units, or `0`.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("invalid duration {text:?}: expected a value such as 5s, 100ms or 1h1m");
-    if text == "0" {
-        return Ok(Duration::ZERO);
-    }
-    let mut rest = text;
-    let mut nanos: u128 = 0;
-    if rest.is_empty() {
-        return Err(wrong());
-    }
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or_else(wrong)?;
-        let (number, tail) = rest.split_at(digits);
-        let letters = tail.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(tail.len());
-        let (unit, tail) = tail.split_at(letters);
-        let part = unit_nanos(unit).and_then(|unit| scaled(number, unit)).ok_or_else(wrong)?;
-        nanos = nanos.checked_add(part).ok_or_else(wrong)?;
-        rest = tail;
-    }
-    // Go's durations end at 2^63 ns, some 292 years.
-    let nanos = i64::try_from(nanos).ok().and_then(|nanos| u64::try_from(nanos).ok()).ok_or_else(wrong)?;
-    Ok(Duration::from_nanos(nanos))
+    // The library also accepts a sign, an empty text, and a last `0` without a unit.
+    let is_well_formed = text == "0" || (!text.starts_with(['+', '-']) && text.ends_with(char::is_alphabetic));
+
+    let duration = text.parse::<kube::core::Duration>().ok().map(Duration::from);
+    let duration = duration.filter(|duration| is_well_formed && *duration <= MAX);
+    duration
+        .map(without_rounding_error)
+        .ok_or_else(|| format!("invalid duration {text:?}: expected a value such as 5s, 100ms or 1h1m"))
 }
 
-fn unit_nanos(unit: &str) -> Option<u128> {
-    Some(match unit {
-        "ns" => 1,
-        "us" | "µs" | "μs" => 1_000,
-        "ms" => 1_000_000,
-        "s" => 1_000_000_000,
-        "m" => 60 * 1_000_000_000,
-        "h" => 3600 * 1_000_000_000,
-        _ => return None,
-    })
-}
-
-/// `number × unit`, truncated to nanoseconds.
-fn scaled(number: &str, unit: u128) -> Option<u128> {
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    if (whole.is_empty() && fraction.is_empty()) || fraction.contains('.') || number.len() > 40 {
-        return None;
+/// Rounds a long duration to milliseconds, so that `9999999999ms` is a whole number of them, as validation requires.
+fn without_rounding_error(duration: Duration) -> Duration {
+    if duration <= EXACT_MAX {
+        return duration;
     }
-    let whole: u128 = if whole.is_empty() { 0 } else { whole.parse().ok()? };
-    let mut total = whole.checked_mul(unit)?;
-    let mut step = unit;
-    for digit in fraction.chars().filter_map(|digit| digit.to_digit(10)) {
-        step /= 10;
-        total = total.checked_add(step.checked_mul(u128::from(digit))?)?;
-    }
-    Some(total)
+    Duration::from_secs(duration.as_secs()) + Duration::from_millis(((duration.subsec_micros() + 500) / 1000).into())
 }
 
 #[cfg(test)]
@@ -70,11 +42,33 @@ mod tests {
             ("0", 0),
             ("2m30.25s", 150_250),
             (".5s", 500),
+            ("0.007s", 7),
+            ("1.1h", 3_960_000),
+            ("2000µs", 2),
+            ("863999999ms", 863_999_999),
+            ("9999999999ms", 9_999_999_999),
+            ("315576000.001s", 315_576_000_001),
         ];
         for (text, millis) in good {
             assert_eq!(parse_duration(text), Ok(Duration::from_millis(millis)), "{text}");
         }
-        for bad in ["", "5", "s", "5x", "-5s", "1..5s", "5 s", "9999999999h", ".s", "1d"] {
+        for bad in [
+            "",
+            "5",
+            "s",
+            "5x",
+            "-5s",
+            "1..5s",
+            "5 s",
+            "9999999999h",
+            ".s",
+            "1d",
+            "+5s",
+            "-0",
+            "1s0",
+            "1e3s",
+            "2562048h",
+        ] {
             assert!(parse_duration(bad).is_err(), "{bad}");
         }
     }

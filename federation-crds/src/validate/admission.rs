@@ -29,6 +29,7 @@ pub(super) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
         Manifest::AuthorizationPolicy(object) => security::authorization(&object.spec, errors),
         Manifest::RequestAuthentication(object) => security::tokens(&object.spec, errors),
         Manifest::ServiceExport(object) => service_export::check(object, errors),
+        Manifest::Secret(secret) => super::tls_secret::check_admission(secret, errors),
         _ => {}
     }
 }

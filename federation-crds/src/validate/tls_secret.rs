@@ -3,8 +3,7 @@
 use k8s_openapi::api::core::v1::Secret;
 use pem_blocks::{Error, certificates, private_key, revocation_lists};
 
-use super::rules::ValidationResult;
-use crate::error::{FieldErrors, ValidationError};
+use crate::error::FieldErrors;
 
 /// The type whose keys an apiserver requires.
 const TLS_TYPE: &str = "kubernetes.io/tls";
@@ -19,23 +18,40 @@ pub(super) fn check(secret: &Secret, errors: &mut FieldErrors) {
     if secret.type_.as_deref() != Some(TLS_TYPE) {
         return;
     }
-    let mut required = |name: &str, hint: &str, read: fn(&[u8]) -> Result<(), Error>| match value(secret, name) {
-        None => errors.add(format!("data[{name:?}]"), format!("is required when the type is {TLS_TYPE}"), hint),
-        Some(value) => errors.check(format!("data[{name:?}]"), checked(read(&value), hint)),
-    };
-    required("tls.crt", CHAIN, |text| certificates(text).map(drop));
-    required("tls.key", KEY, |text| private_key(text).map(drop));
-
-    if let Some(roots) = value(secret, "ca.crt").filter(|roots| !roots.is_empty()) {
-        errors.check("data[\"ca.crt\"]", checked(certificates(&roots), ROOTS));
+    for (name, hint) in [("tls.crt", CHAIN), ("tls.key", KEY)] {
+        if value(secret, name).is_none() {
+            errors.add(format!("data[{name:?}]"), format!("is required when the type is {TLS_TYPE}"), hint);
+        }
     }
-    if let Some(list) = value(secret, "ca.crl").filter(|list| !list.is_empty()) {
-        errors.check("data[\"ca.crl\"]", checked(revocation_lists(&list), LISTS));
+    check_values(secret, errors, |error| !is_admission_rule(error));
+}
+
+/// Checks the admission rules. A stored Secret that breaks one is reported where it is used, and takes no other object
+/// of its file out of effect.
+pub(super) fn check_admission(secret: &Secret, errors: &mut FieldErrors) {
+    if secret.type_.as_deref() == Some(TLS_TYPE) {
+        check_values(secret, errors, is_admission_rule);
     }
 }
 
-fn checked<T>(read: Result<T, Error>, hint: &str) -> ValidationResult {
-    read.map(drop).map_err(|error| ValidationError::new(error.to_string(), hint))
+fn is_admission_rule(error: &Error) -> bool {
+    matches!(error, Error::TrustSettings | Error::NoBegin(_))
+}
+
+fn check_values(secret: &Secret, errors: &mut FieldErrors, is_reported: fn(&Error) -> bool) {
+    let optional = |name| value(secret, name).filter(|value| !value.is_empty());
+    let faults = [
+        ("tls.crt", CHAIN, value(secret, "tls.crt").and_then(|file| certificates(&file).err())),
+        ("tls.key", KEY, value(secret, "tls.key").and_then(|file| private_key(&file).err())),
+        ("ca.crt", ROOTS, optional("ca.crt").and_then(|file| certificates(&file).err())),
+        ("ca.crl", LISTS, optional("ca.crl").and_then(|file| revocation_lists(&file).err())),
+    ];
+
+    for (name, hint, fault) in faults {
+        if let Some(error) = fault.filter(is_reported) {
+            errors.add(format!("data[{name:?}]"), error.to_string(), error.hint().unwrap_or(hint));
+        }
+    }
 }
 
 /// `stringData` wins over `data`, as when an apiserver stores it.

@@ -10,17 +10,19 @@ fn service(name: &str) -> String {
 
 #[test]
 fn encodings_with_a_mark_are_read_and_others_are_named() {
-    let (text, marked) = ("a: ü🦀\r\nb: 1", "\u{feff}a: ü🦀\r\n\u{feff}b: 1");
-    let little: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let big: Vec<u8> = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
-    for bytes in [marked.as_bytes(), &little, &big] {
-        assert_eq!(decode(bytes, "x").unwrap(), text);
+    let text = "a: ü🦀\nb: 1";
+    for bytes in text_file::testing::saved_forms(text) {
+        assert_eq!(decode(&bytes, "x").unwrap(), text);
     }
-    assert_eq!(decode(b"a\rb", "x").unwrap(), "a\nb");
+
     let large = vec![b' '; FILE_MAX + 1];
-    for (bytes, why) in
-        [(&little[..5], "UTF-16"), (b"a\0:\0", "without a byte-order mark"), (b"a\n\xfc", "line 2"), (&large, "16 MiB")]
-    {
+    for (bytes, why) in [
+        (b"\xff\xfea\0:".as_slice(), "UTF-16"),
+        (b"a\0:\0", "NUL character"),
+        (b"a\n\xfc", "line 2"),
+        (b"# a\rb: 1", "carriage return"),
+        (&large, "16 MiB"),
+    ] {
         assert!(decode(bytes, "x").unwrap_err().to_string().contains(why), "{why}");
     }
 }
@@ -99,4 +101,17 @@ fn what_templates_leave_behind_is_read() {
     assert!(parse_manifests(&format!("{empty}{deployment}"), "x").is_err(), "the Service must not vanish");
     let secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\ndata:\n  a: |\n    YWJj\n    YWJj\n";
     assert!(parse_manifests(secret, "x").is_ok());
+}
+
+#[test]
+fn a_secret_with_trust_settings_is_not_admitted_but_leaves_its_file_in_effect() {
+    let pem = |label: &str| format!("\"-----BEGIN {label}-----\\nMIIB\\n-----END {label}-----\\n\"");
+    let data = format!("tls.crt: {}, tls.key: {}", pem("TRUSTED CERTIFICATE"), pem("PRIVATE KEY"));
+    let text = format!(
+        "apiVersion: v1\nkind: Secret\nmetadata: {{name: a}}\ntype: kubernetes.io/tls\nstringData: {{{data}}}\n"
+    );
+
+    let error = parse_manifests(&text, "x").unwrap_err().to_string();
+    assert!(error.contains("TRUSTED CERTIFICATE") && error.contains("openssl x509"), "{error}");
+    assert_eq!(read_manifests(&text, "x", Purpose::Run).into_manifests().unwrap().len(), 1);
 }

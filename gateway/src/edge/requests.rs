@@ -8,7 +8,7 @@ use identity::PeerIdentity;
 use mesh::model::{Denial, Reason, View};
 use mesh::request::{
     Claims, Doubts, HeadRules, Home, InboundPeer, PortScope, client_scheme, edit_response_headers,
-    is_anonymous_at_home, is_anonymous_in_istio, parse_value,
+    is_anonymous_in_istio, parse_value,
 };
 use proxy::error::flag;
 use proxy::hbone::Incoming;
@@ -301,9 +301,8 @@ impl MeshConnection {
             return None;
         }
 
-        let at_home = |home| Arc::new(Home { peer_identity: is_anonymous_at_home(view, listener), ..Home::from(home) });
-        let peer_identity = is_anonymous_in_istio(view, listener, &peer.id);
-        let doubts = Doubts { peer_identity, home: report.home.map(at_home), ..Doubts::default() };
+        let home = report.home.map(|home| Arc::new(Home::from(home)));
+        let doubts = Doubts { peer_identity: is_anonymous_in_istio(listener), home, ..Doubts::default() };
         Some(ConnectionInfo { reported_sni: report.sni, doubts, ..self.at_port(port, peer) })
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use admin_api::Open;
 use admin_api::gateway::{ClusterRow, PathRow};
@@ -35,12 +35,6 @@ pub(crate) fn rows(view: &View, paths: &[PathRow], now_ms: u64) -> Vec<ClusterRo
         }
     };
     view.clusters.values().map(row).collect()
-}
-
-/// The local clock, in Unix milliseconds.
-pub(crate) fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -132,7 +126,7 @@ pub(crate) async fn follow(
     let mut known = BTreeMap::new();
     let mut outages = Outages::default();
     loop {
-        let rows = rows(&view.borrow().clone(), &paths.rows(), now_ms());
+        let rows = rows(&view.borrow().clone(), &paths.rows(), identity::now_ms());
         gauges.set(&rows, &mut known);
         report_outages(&mut outages, &rows, &paths);
         if ended.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_none() {

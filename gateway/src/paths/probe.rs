@@ -44,7 +44,7 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     }
 }
 
-/// Passes on the remote gateway's reports of unready pods and of its drain, until the stream ends. An older gateway ends it at once.
+/// Passes on the remote gateway's reports of unready pods and of its drain, until the stream ends.
 pub(super) async fn watch_pods(
     context: &PathsContext,
     target: &Target,

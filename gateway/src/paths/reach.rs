@@ -9,8 +9,7 @@ use mesh::model::HolderEpoch;
 use super::Paths;
 
 impl Paths {
-    /// `process` is the random number of this gateway.
-    pub(crate) fn reach(&self, process: u64) -> Reach {
+    pub(crate) fn reach(&self) -> Reach {
         let view = self.context.view.borrow().clone();
         let mut reached = BTreeMap::<String, Reached>::new();
         for peer in self.peers.matching(|_| true) {
@@ -27,6 +26,6 @@ impl Paths {
             }
         }
 
-        Reach { gateway: self.context.name.clone(), reached, process: process as u32, ..Reach::default() }
+        Reach { gateway: self.context.name.clone(), reached }
     }
 }

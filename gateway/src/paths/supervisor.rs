@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use tokio::time::{interval, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::connection::{ConnectionState, Origin};
+use super::connection::ConnectionState;
 use super::connection_slot::ConnectionSlot;
 use super::dial::establish;
 use super::drain::drain_connection;
@@ -137,8 +137,7 @@ impl Supervisor {
         let _ = timeout(delay, followed).await;
     }
 
-    /// Keeps the connection in use while both gateways renew their certificates on it, and has it replaced in a rotation,
-    /// because an older gateway would lose it when the old root is withdrawn. No such gateway is outbound-only.
+    /// Keeps the connection in use while both gateways renew their certificates on it, also in a CA rotation.
     fn follow_certificates(
         &self,
         connection: &Arc<Connection>,
@@ -150,12 +149,7 @@ impl Supervisor {
         telemetry::spawn(async move {
             let schedule_replacement = async {
                 let extend = |left| connection.set_renew_at(Instant::now() + left);
-                tokio::select! {
-                    () = credentials.wait_for_rotation(&peer), if matches!(connection.origin, Origin::Dialled) => {
-                        connection.set_renew_at(Instant::now());
-                    }
-                    () = credentials.follow_max_age(&peer, extend) => {}
-                }
+                credentials.follow_max_age(&peer, extend).await;
                 // The flows of a replaced connection still need its renewals.
                 std::future::pending().await
             };

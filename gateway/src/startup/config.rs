@@ -193,7 +193,7 @@ mod tests {
     /// What is logged while a file is read.
     fn log_of(text: &str) -> String {
         let file = tempfile::NamedTempFile::new().unwrap();
-        let log = parking_lot::Mutex::new(file.reopen().unwrap());
+        let log = file.reopen().unwrap();
         let subscriber = tracing_subscriber::fmt().with_writer(log).with_ansi(false).finish();
         tracing::subscriber::with_default(subscriber, || load(text).unwrap());
         std::fs::read_to_string(file.path()).unwrap()

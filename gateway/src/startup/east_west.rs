@@ -320,8 +320,7 @@ impl RunningGateway {
             [paths.take(&context.name, &context.paths.rows()), live.take()].concat()
         };
         let paths = Arc::clone(&self.context.paths);
-        let process = self.context.instance;
-        client.report_traffic_and_reach(take, move || paths.reach(process))
+        client.report_traffic_and_reach(take, move || paths.reach())
     }
 
     /// Adds the gateway's debug pages.
@@ -358,7 +357,7 @@ impl RunningGateway {
             })
             .document(move |GetListeners| ready(listeners.rows()))
             .document(move |GetClusters| {
-                ready(cluster_states::rows(&context.current_view(), &context.paths.rows(), cluster_states::now_ms()))
+                ready(cluster_states::rows(&context.current_view(), &context.paths.rows(), identity::now_ms()))
             })
             .document(move |GetView| ready((&without_credentials(&view.current_view())).into()))
     }

@@ -182,7 +182,7 @@ async fn a_hop_moves_only_if_both_of_its_ends_want_it() {
         ([splicing, |_| {}], true, [1, 0, 0]),
         ([|_| {}, splicing], true, [1, 0, 0]),
         ([no_sidecar_lanes, splicing], true, [0, 1, 1]),
-        // A sidecar of an earlier version ignores the offer.
+        // A sidecar may ignore the offer.
         ([splicing; 2], false, [0, 1, 1]),
     ];
     for (changes, claims, expected) in cases {

@@ -1,7 +1,7 @@
 //! Changes of members. A cluster may drain and remove itself, which the state authorizes.
 
 use api::hub as pb;
-use hub_state::{Action, DrainOptions, Leave, LeaveStep, Permission};
+use hub_state::{Action, DrainOptions, DrainRequest, Leave, LeaveStep, Permission};
 use mesh::model::ClusterName;
 use tonic::{Request, Response, Status};
 
@@ -15,15 +15,14 @@ impl HubService {
     pub(super) async fn drain(&self, request: Request<pb::DrainClusterRequest>) -> MembershipResult {
         let caller = self.node.authorize(&request, Permission::WriteResources).await?;
         let pb::DrainClusterRequest { cluster, over_ms, options } = request.into_inner();
-        let role = caller.role.clone();
-        let action = match options {
-            None => Action::Drain { cluster: ClusterName::new(cluster).map_err(invalid)?, role, over_ms },
-            Some(pb::DrainOptions { cluster, all, for_ms }) => {
-                let cluster = ClusterName::new(cluster).map_err(invalid)?;
-                Action::DrainWithOptions { cluster, role, over_ms, options: DrainOptions { all, for_ms } }
-            }
+        let (cluster, options) = match options {
+            None => (cluster, DrainOptions::default()),
+            Some(pb::DrainOptions { cluster, all, for_ms }) => (cluster, DrainOptions { all, for_ms }),
         };
-        self.change(&caller, action).await
+
+        let cluster = ClusterName::new(cluster).map_err(invalid)?;
+        let drain = DrainRequest { cluster, role: caller.role.clone(), over_ms, options };
+        self.change(&caller, drain.into_action(self.node.feature_level())).await
     }
 
     pub(super) async fn undrain(&self, request: Request<pb::UndrainClusterRequest>) -> MembershipResult {
@@ -66,7 +65,7 @@ impl HubService {
     }
 
     async fn administer(&self, caller: &Caller, action: Action) -> MembershipResult {
-        let outcome = self.node.propose_if_supported(caller.id.to_string(), action).await?;
+        let outcome = self.node.propose(caller.id.to_string(), action).await?;
         Ok(Response::new(pb::MembershipChange { revision: outcome.revision }))
     }
 

@@ -3,7 +3,7 @@
 //! Raft changes members without the state, which therefore cannot reject a revoked caller. A barrier comes first.
 
 use api::hub as pb;
-use hub_state::{FeatureLevel, State};
+use hub_state::{FeatureLevel, Refusal, State};
 use tonic::Status;
 
 use super::HubService;
@@ -32,7 +32,7 @@ impl HubService {
             revision: digest.revision,
             members,
             state_digest: digest.sha256.to_vec(),
-            feature_level: self.node.replica().read(State::feature_level).get(),
+            feature_level: self.node.feature_level().get(),
             history_id: self.node.replica().read(State::history_id).map(|id| id.0.to_vec()).unwrap_or_default(),
             heartbeat_interval_ms: millis(self.node.consensus().timing().heartbeat_interval),
             highest_node_id,
@@ -49,10 +49,9 @@ impl HubService {
         let change = if request.learner { MemberChange::AddLearner } else { MemberChange::AddVoter };
         let (id, node) = wire::added_member(request)?;
         self.node.barrier_for(caller).await?;
-        if node.location.is_some() && self.node.replica().read(State::feature_level) < FeatureLevel::RECOVERY {
-            return Err(Status::failed_precondition(
-                "location: the hub's feature level is too low; hint: run `hubctl hub feature-level --raise`",
-            ));
+        let (needed, current) = (FeatureLevel::RECOVERY, self.node.feature_level());
+        if node.location.is_some() && current < needed {
+            return Err(wire::refusal_status(&Refusal::FeatureLevel { needed, current }));
         }
 
         self.node.consensus().change_member(caller.id.to_string(), id, change(node)).await?;
@@ -109,13 +108,12 @@ impl HubService {
     async fn probed_members(&self) -> Vec<pb::Member> {
         let answers = self.node.consensus().survey_members().await;
         let probed = |member: pb::Member| {
-            let Some(answer) = answers.get(&member.id) else { return member };
-            let status = answer.status().cloned().unwrap_or_default();
+            let Some(status) = answers.get(&member.id) else { return member };
             pb::Member {
                 reachable: true,
                 disk_full: status.disk_full,
-                version: status.version,
-                max_feature_level: answer.max_feature_level().get(),
+                version: status.version.clone(),
+                max_feature_level: status.max_feature_level.get(),
                 applied_index: status.applied_index,
                 rtt_ms: millis(self.node.consensus().peers.contacts().rtt(member.id).unwrap_or_default()),
                 ..member

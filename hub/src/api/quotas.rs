@@ -28,7 +28,7 @@ impl HubService {
         let cluster = ClusterName::new(cluster).map_err(invalid)?;
         let overrides = QuotaOverrides { exports, bytes, addresses };
         let action = Action::SetQuota { cluster: cluster.clone(), overrides, reset };
-        self.node.propose_if_supported(caller.id.to_string(), action).await?;
+        self.node.propose(caller.id.to_string(), action).await?;
         self.node.barrier().await?;
         Ok(self.node.replica().read(|state| to_quota(state, &cluster)))
     }

@@ -3,14 +3,13 @@
 use api::hub as pb;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use hub_state::{Action, FeatureLevel, NewToken};
-use identity::{hex, sha256};
+use hub_state::{NewToken, TokenRequest};
+use identity::{hex, now_ms, sha256};
 use mesh::model::{ClusterName, TrustDomain};
 use tonic::Status;
 
 use super::HubService;
 use crate::access::Caller;
-use crate::environment::now_ms;
 use crate::wire::{invalid, members};
 
 const TTL_DEFAULT_SECONDS: u64 = 15 * 60;
@@ -49,15 +48,9 @@ impl HubService {
             expires_at_ms,
         };
 
-        let reuses_name = request.reuse_name && self.reserves_names().await?;
-        let actor = caller.id.to_string();
-        match members::scope(request.scope.as_ref())? {
-            Some(scope) => {
-                self.node.propose_if_supported(actor, Action::CreateScopedToken { token, reuses_name, scope }).await?
-            }
-            None if reuses_name => self.node.propose(actor, Action::CreateTokenReusingName(token)).await?,
-            None => self.node.propose(actor, Action::CreateToken(token)).await?,
-        };
+        let scope = members::scope(request.scope.as_ref())?;
+        let token = TokenRequest { token, reuses_name: request.reuse_name, scope };
+        self.node.propose(caller.id.to_string(), token.into_action(self.node.feature_level())).await?;
 
         // Only the state knows what a ceiling has made of the scope.
         self.node.barrier().await?;
@@ -72,12 +65,6 @@ impl HubService {
             join_addresses: self.node.join_addresses(),
             trust_domain: trust_domain.to_string(),
         })
-    }
-
-    /// Whether the names of clusters that left are reserved at all.
-    async fn reserves_names(&self) -> Result<bool, Status> {
-        self.node.barrier().await?;
-        Ok(self.node.replica().read(|state| state.feature_level() >= FeatureLevel::VERSIONED))
     }
 
     pub(super) fn tokens(&self) -> Vec<pb::TokenInfo> {

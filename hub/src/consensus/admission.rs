@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::peer::Probe;
+use crate::peer::NodeStatus;
 use crate::raft_types::{LogId, NO_LEADER, NodeId};
 
 /// How long empty nodes that are a majority wait for the rest, which might have data, before they form a new hub.
@@ -19,7 +19,7 @@ pub(super) struct Inquiry<'a> {
     /// The members in its configuration.
     pub(super) configured: BTreeSet<NodeId>,
     /// The answers of the other nodes.
-    pub(super) answers: &'a BTreeMap<NodeId, Probe>,
+    pub(super) answers: &'a BTreeMap<NodeId, NodeStatus>,
     /// Since it began to ask.
     pub(super) waited: Duration,
 }
@@ -31,7 +31,7 @@ pub(super) enum Admission {
     Refused {
         witness: NodeId,
     },
-    /// Only nodes of the first release answer, which keep no record, and this one is configured as one of them.
+    /// A node that is older than [`mesh::VERSION_MIN`] answers. It may have data, and its word does not count.
     WaitForUpgrade,
     /// One of these may be the only node that has.
     WaitFor(BTreeSet<NodeId>),
@@ -39,20 +39,19 @@ pub(super) enum Admission {
 
 pub(super) fn decide(inquiry: &Inquiry<'_>) -> Admission {
     let Inquiry { id, configured, answers, waited } = inquiry;
-    let statuses = || answers.values().filter_map(Probe::status);
+    let statuses = || answers.values();
+    if statuses().any(NodeStatus::is_outdated) {
+        return Admission::WaitForUpgrade;
+    }
+
     let formed = || statuses().filter(|status| had_leader(status.last_log_id));
     let is_outside = statuses().any(|status| status.leads && !status.voters.contains(id));
-    let has_witnessed = |answer: &Probe| answer.status().is_some_and(|status| status.witnessed.contains(id));
-    if let Some((witness, _)) = answers.iter().find(|(_, answer)| has_witnessed(answer)) {
+    if let Some((witness, _)) = answers.iter().find(|(_, answer)| answer.witnessed.contains(id)) {
         return Admission::Refused { witness: *witness };
     }
     let newest = formed().max_by_key(|status| status.last_log_id);
     let mut silent = newest.map_or_else(|| configured.clone(), |status| status.voters.clone());
     silent.retain(|node| node != id && !answers.contains_key(node));
-    let is_old_hub = newest.is_none() && answers.values().any(|it| *it == Probe::FirstRelease { initialised: true });
-    if is_old_hub && configured.contains(id) {
-        return Admission::WaitForUpgrade;
-    }
     let is_new_hub = newest.is_none() && silent.len() * 2 < configured.len() && *waited >= FORMATION_DELAY;
     // Nothing has counted on a node that is not a voter, and it becomes one only when it has caught up.
     if silent.is_empty() || is_outside || is_new_hub { Admission::Admitted } else { Admission::WaitFor(silent) }
@@ -60,9 +59,9 @@ pub(super) fn decide(inquiry: &Inquiry<'_>) -> Admission {
 
 /// Returns the hint for a node that was refused admission. Replacing the node needs a quorum, so without one the hint
 /// is to restore the hub.
-pub(super) fn remedy(id: NodeId, answers: &BTreeMap<NodeId, Probe>) -> String {
-    let with_data = || answers.iter().filter(|(_, answer)| answer.status().is_none_or(|it| had_leader(it.last_log_id)));
-    let voters = with_data().filter_map(|(_, answer)| answer.status()).max_by_key(|status| status.last_log_id);
+pub(super) fn remedy(id: NodeId, answers: &BTreeMap<NodeId, NodeStatus>) -> String {
+    let with_data = || answers.iter().filter(|(_, answer)| had_leader(answer.last_log_id));
+    let voters = with_data().map(|(_, answer)| answer).max_by_key(|status| status.last_log_id);
     let voters = voters.map(|status| status.voters.clone()).unwrap_or_default();
 
     if with_data().filter(|(node, _)| voters.contains(node)).count() * 2 > voters.len() {
@@ -82,20 +81,25 @@ pub(crate) fn had_leader(last_log_id: Option<LogId>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::peer::NodeStatus;
+    use hub_state::FeatureLevel;
 
-    fn member(witnessed: &[NodeId], leads: bool) -> Probe {
-        Probe::Status(Box::new(NodeStatus {
+    use super::*;
+
+    fn empty() -> NodeStatus {
+        NodeStatus { max_feature_level: FeatureLevel::FLOOR, ..NodeStatus::default() }
+    }
+
+    fn member(witnessed: &[NodeId], leads: bool) -> NodeStatus {
+        NodeStatus {
             leads,
             witnessed: witnessed.iter().copied().collect(),
             voters: [1, 2, 3].into(),
             last_log_id: Some(openraft::testing::log_id(1, 1, 9)),
-            ..NodeStatus::default()
-        }))
+            ..empty()
+        }
     }
 
-    fn ask<const N: usize>(id: NodeId, seconds: u64, answers: [(NodeId, Probe); N]) -> Admission {
+    fn ask<const N: usize>(id: NodeId, seconds: u64, answers: [(NodeId, NodeStatus); N]) -> Admission {
         let waited = Duration::from_secs(seconds);
         decide(&Inquiry { id, configured: [1, 2, 3].into(), answers: &answers.into(), waited })
     }
@@ -109,10 +113,11 @@ mod tests {
 
     #[test]
     fn a_replacement_is_the_remedy_only_with_a_quorum() {
-        let needs_restore =
-            |answers: &[(NodeId, Probe)]| remedy(3, &answers.iter().cloned().collect()).contains("hubctl hub restore");
+        let needs_restore = |answers: &[(NodeId, NodeStatus)]| {
+            remedy(3, &answers.iter().cloned().collect()).contains("hubctl hub restore")
+        };
         assert!(!needs_restore(&[(1, member(&[3], false)), (2, member(&[3], false))]));
-        assert!(needs_restore(&[(1, member(&[3], false)), (2, Probe::Status(Box::default()))]));
+        assert!(needs_restore(&[(1, member(&[3], false)), (2, empty())]));
         assert!(needs_restore(&[(1, member(&[3], false))]));
     }
 
@@ -124,7 +129,6 @@ mod tests {
 
     #[test]
     fn an_empty_majority_forms_a_hub_after_waiting_for_the_rest() {
-        let empty = || Probe::Status(Box::default());
         assert_eq!(ask(1, 0, [(2, empty()), (3, empty())]), Admission::Admitted);
         assert_eq!(ask(1, 0, [(2, empty())]), Admission::WaitFor([3].into()));
         assert_eq!(ask(1, 3, [(2, empty())]), Admission::Admitted);
@@ -132,9 +136,9 @@ mod tests {
     }
 
     #[test]
-    fn among_nodes_of_the_first_release_the_configuration_decides() {
-        let old = || [1, 2].map(|id| (id, Probe::FirstRelease { initialised: true }));
-        assert_eq!(ask(3, 0, old()), Admission::WaitForUpgrade);
-        assert_eq!(ask(4, 3, old()), Admission::Admitted);
+    fn no_node_is_admitted_beside_an_outdated_one() {
+        let outdated = NodeStatus { max_feature_level: FeatureLevel::MEMBER_CONTROLS, ..member(&[], true) };
+        assert_eq!(ask(4, 60, [(1, outdated)]), Admission::WaitForUpgrade);
+        assert_eq!(ask(1, 60, [(2, empty()), (3, NodeStatus::default())]), Admission::WaitForUpgrade);
     }
 }

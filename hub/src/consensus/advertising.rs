@@ -11,7 +11,7 @@ use super::handle::Consensus;
 use crate::peer::NodeRequest;
 use crate::raft_types::{HubNode, NodeId};
 
-/// While there is no quorum, or a leader of an earlier build rejects.
+/// Delay between attempts while there is no quorum.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Ends when the membership has them.

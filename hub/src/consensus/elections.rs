@@ -11,7 +11,7 @@ use tokio::time::Instant;
 
 use super::handle::Consensus;
 use super::leadership::leadership;
-use crate::peer::Probe;
+use crate::peer::NodeStatus;
 use crate::raft_types::{LogId, Vote, is_quorum};
 
 /// A node with a full disk waits this much longer: it leads only if no other does, and can then serve reads.
@@ -92,7 +92,6 @@ impl Consensus {
     }
 }
 
-/// A node of the first release does not say, and is asked for its vote.
-fn would_vote(voter: &Probe, candidate_log: Option<LogId>) -> bool {
-    voter.status().is_none_or(|voter| voter.admitted && !voter.hears_leader && voter.last_log_id <= candidate_log)
+fn would_vote(voter: &NodeStatus, candidate_log: Option<LogId>) -> bool {
+    !voter.is_outdated() && voter.admitted && !voter.hears_leader && voter.last_log_id <= candidate_log
 }

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::admission::{Admission, Inquiry, decide, remedy};
 use super::handle::Consensus;
-use crate::peer::Probe;
+use crate::peer::NodeStatus;
 use crate::raft_types::NodeId;
 
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
@@ -25,17 +25,16 @@ impl Consensus {
             let mut answers = self.survey(addresses.clone()).await;
             // What the hub before a restore has seen does not count.
             if let Some(restored) = self.replica.read(State::history_id) {
-                answers.retain(|_, answer| answer.status().and_then(|status| status.history_id) == Some(restored));
+                answers.retain(|_, answer| answer.history_id == Some(restored));
             }
 
             let configured = self.settings.members.keys().copied().collect_tree();
             let admission = decide(&Inquiry { id, configured, answers: &answers, waited: began.elapsed() });
             match &admission {
                 Admission::Admitted => {
-                    let among_new_nodes = answers.values().all(|answer| answer.status().is_some());
                     let admit = self.peers.change_participation(|participation| {
                         participation.admitted = true;
-                        participation.among_new_nodes = among_new_nodes;
+                        participation.began_empty = true;
                     });
                     return Ok(admit.await?);
                 }
@@ -52,14 +51,13 @@ impl Consensus {
                          hint: if those nodes are gone, list the current nodes in `members`"
                     );
                 }
-                Admission::WaitForUpgrade => tracing::warn!(
-                    "this node has no data, and the other nodes run a version that cannot confirm that its ID is \
-                     new; hint: upgrade them or, if this node is new, omit it from its own `members`"
-                ),
+                Admission::WaitForUpgrade => {
+                    tracing::warn!("this node has no data, and is waiting until the outdated nodes are upgraded");
+                }
             }
 
             reported = Some(admission);
-            for status in answers.values().filter_map(Probe::status) {
+            for status in answers.values() {
                 if status.location.as_deref() == self.settings.location() {
                     addresses.extend(status.members.clone());
                 } else {
@@ -81,12 +79,12 @@ impl Consensus {
         let members = &self.settings.members;
         while members.keys().next() == Some(&self.id()) && !self.raft.is_initialized().await? {
             let answers = self.survey(self.other_configured_members()).await;
-            if answers.values().any(is_initialised) {
+            if answers.values().any(|status| status.last_log_id.is_some()) {
                 tracing::warn!("this node has no data but the other hub nodes do; waiting to be added as a member");
                 break;
             }
-            let ready = answers.values().filter(|answer| answer.status().is_none_or(|status| status.admitted));
-            if (ready.count() + 1) * 2 > members.len() {
+            let ready = answers.values().filter(|status| status.admitted);
+            if (ready.count() + 1) * 2 > members.len() && !answers.values().any(NodeStatus::is_outdated) {
                 self.raft.initialize(members.clone()).await?;
                 tracing::info!(members = members.len(), "a new hub was initialised");
                 break;
@@ -99,12 +97,5 @@ impl Consensus {
     fn other_configured_members(&self) -> BTreeMap<NodeId, String> {
         let others = self.settings.members.iter().filter(|(id, _)| **id != self.id());
         others.map(|(id, node)| (*id, node.api_from(self.settings.location()).clone())).collect_tree()
-    }
-}
-
-fn is_initialised(answer: &Probe) -> bool {
-    match answer {
-        Probe::Status(status) => status.last_log_id.is_some(),
-        Probe::FirstRelease { initialised } => *initialised,
     }
 }

@@ -16,7 +16,7 @@ use super::proposer::Proposer;
 use super::read_index::ReadIndex;
 use crate::environment::Environment;
 use crate::metrics::Metrics;
-use crate::peer::{NodeStatus, Peers, Probe};
+use crate::peer::{NodeStatus, Peers};
 use crate::raft_types::{HubNode, NodeId, Raft, StoredMembership, Vote, is_quorum};
 use crate::storage::{Closer, Replica};
 use crate::timing::{Timing, TimingConfig};
@@ -116,8 +116,8 @@ impl Consensus {
     }
 
     /// The answers of the nodes at these addresses that come soon; this node answers for itself.
-    pub(super) async fn survey(&self, mut nodes: BTreeMap<NodeId, String>) -> BTreeMap<NodeId, Probe> {
-        let own = nodes.remove(&self.id()).map(|_| (self.id(), Probe::Status(Box::new(self.status()))));
+    pub(super) async fn survey(&self, mut nodes: BTreeMap<NodeId, String>) -> BTreeMap<NodeId, NodeStatus> {
+        let own = nodes.remove(&self.id()).map(|_| (self.id(), self.status()));
         let mut answers: BTreeMap<_, _> = own.into_iter().collect_tree();
         let mut probes = self.peers.probe_all(nodes);
         let deadline = Instant::now() + self.timing().election_timeout * 3 / 2;
@@ -130,7 +130,7 @@ impl Consensus {
     }
 
     /// The answers of the members that are up.
-    pub(crate) async fn survey_members(&self) -> BTreeMap<NodeId, Probe> {
+    pub(crate) async fn survey_members(&self) -> BTreeMap<NodeId, NodeStatus> {
         self.survey(self.addresses()).await
     }
 

@@ -40,6 +40,7 @@ impl Consensus {
     }
 
     async fn take_part(&self, sender: Vote) -> Result<(), Status> {
+        self.peers.check_supported(sender.leader_id.node_id)?;
         if !self.peers.participation().admitted {
             return Err(Status::unavailable(
                 "this node has no data and is still checking with the other nodes that its ID is new",

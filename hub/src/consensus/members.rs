@@ -141,7 +141,7 @@ impl Consensus {
             others.retain(|node, _| self.reaches(*node));
         }
         let answers = self.survey(others).await;
-        let is_up = |voter: &NodeId| *voter == self.id() || answers.contains_key(voter);
+        let is_up = |voter: &NodeId| *voter == self.id() || answers.get(voter).is_some_and(|it| !it.is_outdated());
         let (up, down): (Vec<NodeId>, Vec<NodeId>) =
             self.members().voter_ids().filter(|voter| *voter != id).partition(is_up);
         if up.len() <= down.len() {

@@ -96,7 +96,7 @@ impl BatchWriter {
     async fn set_level_of_new_hub(&self) -> Option<()> {
         let level = self.initial_feature_level;
         let is_new = self.replica.read(|state| state.revision() == 0 && state.feature_level() < level);
-        if !is_new || !self.peers.participation().among_new_nodes {
+        if !is_new || !self.peers.participation().began_empty {
             return Some(());
         }
         let history_id = HistoryId(self.environment.random().to_be_bytes());

@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use super::handle::Consensus;
 use super::leadership::leadership;
-use crate::peer::Probe;
 use crate::raft_types::is_quorum;
 use crate::timing::Timing;
 
@@ -65,10 +64,8 @@ impl Consensus {
             for (id, address) in self.addresses().into_iter().filter(|(id, _)| *id != self.id()) {
                 let peers = Arc::clone(&self.peers);
                 pending.spawn(async move {
-                    let takes_part = match peers.probe(id, &address).await? {
-                        Probe::Status(status) => status.admitted && status.history_id == peers.envelope(id).history_id,
-                        Probe::FirstRelease { initialised } => initialised,
-                    };
+                    let status = peers.probe(id, &address).await?;
+                    let takes_part = status.admitted && status.history_id == peers.envelope(id).history_id;
                     if takes_part { peers.witness(id).await } else { Ok(()) }
                 });
             }

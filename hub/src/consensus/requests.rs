@@ -18,6 +18,13 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(30);
 impl Consensus {
     /// Executes a command on the leader. Safe to retry, because every command is.
     pub(crate) async fn propose(&self, actor: String, action: Action) -> Result<Outcome, Status> {
+        // The leader checks the feature level too, but a leader of the previous release could not even read the action.
+        let check_level = || self.replica.read(|state| state.check_feature_level(&action));
+        if check_level().is_err() {
+            Box::pin(self.barrier()).await?;
+            check_level().map_err(|refusal| refusal_status(&refusal))?;
+        }
+
         match self.execute(NodeRequest::Propose { actor, action: Box::new(action) }).await? {
             NodeResponse::Proposed(result) => result.map_err(|refusal| refusal_status(&refusal)),
             other => Err(Status::internal(format!("the leader sent an unexpected response: {other:?}"))),

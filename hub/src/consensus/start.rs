@@ -88,6 +88,7 @@ impl Consensus {
         tasks.spawn(Arc::clone(self).stand_for_elections());
         tasks.spawn(Arc::clone(self).expire_leases());
         tasks.spawn(Arc::clone(self).finish_member_changes());
+        tasks.spawn(Arc::clone(self).raise_to_floor());
         tasks.spawn(advertise(Arc::clone(self)));
         let enter = async {
             self.seek_admission().await?;

@@ -3,7 +3,7 @@
 use api::hub::{JoinRequest, JoinResponse};
 use hub_client::{UNATTENDED_TOKEN_ID, join_audience};
 use hub_state::{Action, UnattendedJoin};
-use identity::hex;
+use identity::{hex, now_ms};
 use mesh::model::{Scope, TrustDomain};
 use tonic::Status;
 
@@ -11,7 +11,6 @@ use super::service_account::{self, Expected};
 use super::{Claim, JoinService, last_scope, lineage, verify_join_request};
 use crate::access::Caller;
 use crate::api::negotiate;
-use crate::environment::now_ms;
 use crate::wire::invalid;
 
 impl JoinService {
@@ -106,7 +105,7 @@ impl JoinService {
         let revision = match judged.map_err(|refusal| self.refuse(&actor, &refusal))? {
             (UnattendedJoin::Repeated, revision) => revision,
             (UnattendedJoin::New(_), _) => {
-                self.node.propose_if_supported(actor, Action::JoinUnattended { join, scope }).await?.revision
+                self.node.propose(actor, Action::JoinUnattended { join, scope }).await?.revision
             }
         };
         Ok(self.response(revision, version))

@@ -22,6 +22,8 @@ struct Contact {
     higher_vote: Option<Vote>,
     rtts: VecDeque<Duration>,
     disk_full: bool,
+    /// Its last probe showed a version that is not supported.
+    is_outdated: bool,
     /// When a heartbeat was last sent beside a long call.
     extra_heartbeat: Option<Instant>,
 }
@@ -52,6 +54,15 @@ impl Contacts {
         contact.disk_full = disk_full;
         contact.rtts.push_front(rtt);
         contact.rtts.truncate(RTT_SAMPLES);
+    }
+
+    /// Returns whether the node was outdated before.
+    pub(super) fn record_outdated(&mut self, node: NodeId, is_outdated: bool) -> bool {
+        std::mem::replace(&mut self.0.entry(node).or_default().is_outdated, is_outdated)
+    }
+
+    pub(super) fn is_outdated(&self, node: NodeId) -> bool {
+        self.0.get(&node).is_some_and(|contact| contact.is_outdated)
     }
 
     /// True once in the interval, however many calls to the node are waiting.

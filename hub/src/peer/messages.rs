@@ -39,7 +39,7 @@ pub(crate) enum NodeRequest {
     },
     /// Whether the node belongs to an initialised hub. Any node answers it.
     IsInitialised,
-    /// The node's [`NodeStatus`]. Any node answers it, except those of the first release.
+    /// The node's [`NodeStatus`]. Any node answers it.
     Probe,
     /// Add a node that does not vote, or change the advertised addresses of a member.
     AddLearner {
@@ -65,7 +65,7 @@ pub(crate) struct NameClaim {
     pub(crate) retired_process: Retired<AgentProcess>,
 }
 
-/// The encoding of what 0.5.0 says about the process of an agent.
+/// The encoding of a retired description of the process of an agent.
 type AgentProcess = (u64, bool, u64, bool, bool, Vec<u32>);
 
 /// The answer to a [`NodeRequest`].
@@ -131,25 +131,9 @@ pub(crate) struct NodeStatus {
     pub(crate) voters: BTreeSet<NodeId>,
 }
 
-/// The answer to a probe.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Probe {
-    Status(Box<NodeStatus>),
-    /// A node of the first release, which tells only whether it has Raft state.
-    FirstRelease {
-        initialised: bool,
-    },
-}
-
-impl Probe {
-    pub(crate) fn status(&self) -> Option<&NodeStatus> {
-        match self {
-            Self::Status(status) => Some(status),
-            Self::FirstRelease { .. } => None,
-        }
-    }
-
-    pub(crate) fn max_feature_level(&self) -> FeatureLevel {
-        self.status().map_or(FeatureLevel::INITIAL, |status| status.max_feature_level)
+impl NodeStatus {
+    /// Whether the node is older than [`mesh::VERSION_MIN`]. Such a node is only probed.
+    pub(crate) fn is_outdated(&self) -> bool {
+        self.max_feature_level < FeatureLevel::FLOOR
     }
 }

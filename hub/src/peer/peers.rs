@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use hub_state::{FeatureLevel, format};
+use mesh::VERSION_MIN;
 use parking_lot::{Mutex, MutexGuard};
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
@@ -13,7 +14,7 @@ use tonic::{Code, Status};
 
 use super::contacts::Contacts;
 use super::envelope::{Envelope, undecodable};
-use super::messages::{NodeRequest, NodeResponse, NodeStatus, Probe};
+use super::messages::{NodeRequest, NodeResponse, NodeStatus};
 use super::transport::{PeerMessage, Transport};
 use crate::raft_types::NodeId;
 use crate::storage::{LogStore, Participation, Replica, StoreError};
@@ -139,7 +140,7 @@ impl Peers {
     pub(crate) fn probe_all(
         self: &Arc<Self>,
         nodes: impl IntoIterator<Item = (NodeId, String)>,
-    ) -> JoinSet<(NodeId, Result<Probe, Status>)> {
+    ) -> JoinSet<(NodeId, Result<NodeStatus, Status>)> {
         let probe = |(node, address): (NodeId, String)| {
             let peers = Arc::clone(self);
             async move { (node, peers.probe(node, &address).await) }
@@ -148,36 +149,43 @@ impl Peers {
     }
 
     /// Asks a node for its status, in the format that every version reads.
-    pub(crate) async fn probe(&self, node: NodeId, address: &str) -> Result<Probe, Status> {
+    pub(crate) async fn probe(&self, node: NodeId, address: &str) -> Result<NodeStatus, Status> {
         let envelope = Envelope { level: FeatureLevel::INITIAL, ..self.envelope(node) };
-        let message = |request| PeerMessage::Forward(envelope.wrap(&request));
 
         let sent = Instant::now();
-        let answer = self.exchange(address, message(NodeRequest::Probe)).await;
+        let answer = self.exchange(address, PeerMessage::Forward(envelope.wrap(&NodeRequest::Probe))).await;
         let rtt = sent.elapsed();
 
-        let probe = match answer {
-            Ok(json) => {
-                let status: NodeStatus =
-                    serde_json::from_slice(&json).map_err(|error| Status::internal(error.to_string()))?;
-                if self.replica.read(|state| supersedes(&status, state.history_id(), state.revision())) {
-                    self.superseded.send_replace(Some(Superseded { successor: node }));
-                }
-                envelope.check_history(status.history_id)?;
-                self.contacts().record_answer(node);
-                Probe::Status(Box::new(status))
-            }
-            Err(status) if status.code() == Code::InvalidArgument => {
-                match self.call(node, address, message(NodeRequest::IsInitialised)).await? {
-                    NodeResponse::Initialised(initialised) => Probe::FirstRelease { initialised },
-                    _ => return Err(Status::unavailable("the node is stopping")),
-                }
-            }
+        let status: NodeStatus = match answer {
+            Ok(json) => serde_json::from_slice(&json).map_err(|error| Status::internal(error.to_string()))?,
+            // The node is so old that it cannot read a probe.
+            Err(status) if status.code() == Code::InvalidArgument => NodeStatus::default(),
             Err(status) => return Err(status),
         };
+        if self.replica.read(|state| supersedes(&status, state.history_id(), state.revision())) {
+            self.superseded.send_replace(Some(Superseded { successor: node }));
+        }
+        envelope.check_history(status.history_id)?;
 
-        self.contacts().record_probe(node, rtt, probe.status().is_some_and(|status| status.disk_full));
-        Ok(probe)
+        let was_outdated = self.contacts().record_outdated(node, status.is_outdated());
+        match self.check_supported(node) {
+            Ok(()) => self.contacts().record_answer(node),
+            Err(refusal) if !was_outdated => tracing::error!("{}", refusal.message()),
+            Err(_) => {}
+        }
+        self.contacts().record_probe(node, rtt, status.disk_full);
+        Ok(status)
+    }
+
+    /// Rejects a node that is older than [`VERSION_MIN`], until a probe shows that it was upgraded.
+    pub(crate) fn check_supported(&self, node: NodeId) -> Result<(), Status> {
+        if self.contacts().is_outdated(node) {
+            return Err(Status::permission_denied(format!(
+                "hub node {node} is older than {VERSION_MIN}, so this node does not work with it; hint: upgrade every \
+                 hub node to {VERSION_MIN} first"
+            )));
+        }
+        Ok(())
     }
 
     pub(super) async fn call<A: DeserializeOwned>(
@@ -186,6 +194,7 @@ impl Peers {
         address: &str,
         message: PeerMessage,
     ) -> Result<A, Status> {
+        self.check_supported(node)?;
         let answer = self.exchange(address, message).await?;
         self.contacts().record_answer(node);
         format::decode(&answer).map_err(undecodable)

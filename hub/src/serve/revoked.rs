@@ -6,11 +6,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hub_state::{AccessDenied, Operator, Permission};
-use identity::PeerIdentity;
+use identity::{PeerIdentity, now_ms};
 use tokio::sync::Semaphore;
 use tokio::time::sleep;
 
-use crate::environment::now_ms;
 use crate::node::Node;
 
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);

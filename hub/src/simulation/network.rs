@@ -10,7 +10,7 @@ use tonic::Status;
 
 use super::dice::Dice;
 use crate::consensus::Consensus;
-use crate::peer::{NodeRequest, PeerMessage, Transport};
+use crate::peer::{NodeRequest, NodeStatus, PeerMessage, Transport};
 use crate::raft_types::NodeId;
 
 /// The state of all links.
@@ -24,10 +24,25 @@ pub(super) struct Links {
     pub(super) bytes_per_ms: Option<u64>,
     /// From, to.
     pub(super) cut: BTreeSet<(NodeId, NodeId)>,
-    /// Nodes that stand for the first release: they get no request that it lacks, and must meet no newer format.
-    pub(super) first_release: BTreeSet<NodeId>,
+    /// Nodes that stand for the previous release: they report its level, and must meet no newer format.
+    pub(super) previous_release: BTreeSet<NodeId>,
+    /// Nodes that report a level below the floor.
+    pub(super) outdated: BTreeSet<NodeId>,
     pub(super) listeners: BTreeMap<NodeId, Listener>,
     pub(super) snapshots_installed: u64,
+}
+
+impl Links {
+    /// The highest feature level that a node reports.
+    fn level_of(&self, id: NodeId) -> FeatureLevel {
+        if self.outdated.contains(&id) {
+            FeatureLevel::MEMBER_CONTROLS
+        } else if self.previous_release.contains(&id) {
+            FeatureLevel::FLOOR
+        } else {
+            FeatureLevel::LATEST
+        }
+    }
 }
 
 /// A node that has started.
@@ -86,28 +101,35 @@ impl Network {
 
     async fn deliver(&self, to: NodeId, message: PeerMessage) -> Result<Vec<u8>, Status> {
         let listener = self.connect(to)?;
-        if self.links().first_release.contains(&to) {
-            read_as_first_release(&message)?;
+        let level = self.links().level_of(to);
+        if level == FeatureLevel::FLOOR {
+            assert!(level_of(&message) <= level, "a node of the previous release got a newer format");
         }
+
         let is_snapshot = matches!(message, PeerMessage::InstallSnapshot { .. });
+        let is_probe = is_probe(&message);
         let answer = listener.serve(listener.node.handle_message(message)).await?;
         self.links().snapshots_installed += u64::from(is_snapshot);
-        Ok(answer)
+        if !is_probe {
+            return Ok(answer);
+        }
+
+        let status = NodeStatus { max_feature_level: level, ..serde_json::from_slice(&answer).unwrap() };
+        Ok(serde_json::to_vec(&status).unwrap())
     }
 }
 
-fn read_as_first_release(message: &PeerMessage) -> Result<(), Status> {
+fn level_of(message: &PeerMessage) -> FeatureLevel {
     let (PeerMessage::Append(data)
     | PeerMessage::Vote(data)
     | PeerMessage::Forward(data)
     | PeerMessage::InstallSnapshot { header: data, .. }) = message;
-    assert_eq!(format::level_of(data), Ok(FeatureLevel::INITIAL), "a node of the first release got a newer format");
-    match (message, format::decode::<(NodeId, NodeRequest)>(data)) {
-        (PeerMessage::Forward(_), Ok((_, NodeRequest::Probe | NodeRequest::AddLearner { .. }))) => {
-            Err(Status::invalid_argument("the message does not decode in this version"))
-        }
-        _ => Ok(()),
-    }
+    format::level_of(data).unwrap()
+}
+
+fn is_probe(message: &PeerMessage) -> bool {
+    let PeerMessage::Forward(data) = message else { return false };
+    matches!(format::decode::<(NodeId, NodeRequest)>(data), Ok((_, NodeRequest::Probe)))
 }
 
 /// The network as one process uses it. A node's address is its id.

@@ -30,7 +30,7 @@ impl Operator {
         while !world.has_converged() {
             dice.pause(100..200).await;
         }
-        if world.setup.level == FeatureLevel::INITIAL {
+        if world.setup.level < FeatureLevel::LATEST {
             self.upgrade().await;
         }
         let pause = dice.pick(&[2000, 15_000, 100_000]);
@@ -60,19 +60,19 @@ impl Operator {
     /// Node by node, sometimes back, with attempts to raise the level too early.
     async fn upgrade(&self) {
         let (world, dice) = (&self.world, &self.world.dice);
-        world.network.links().first_release = self.voters.iter().copied().collect();
+        world.network.links().previous_release = self.voters.iter().copied().collect();
         let back = dice.pick(&self.voters);
         let steps = [(back, true), (back, false)].into_iter().chain(self.voters.iter().map(|id| (*id, true)));
         for (id, forwards) in steps {
             world.note(("upgraded", id, forwards));
             world.process(id).kill();
             match forwards {
-                true => world.network.links().first_release.remove(&id),
-                false => world.network.links().first_release.insert(id),
+                true => world.network.links().previous_release.remove(&id),
+                false => world.network.links().previous_release.insert(id),
             };
             world.start(id);
             dice.pause(0..2000).await;
-            if forwards && !world.network.links().first_release.is_empty() && dice.percent(30) {
+            if forwards && !world.network.links().previous_release.is_empty() && dice.percent(30) {
                 self.raise_at(id).await.expect_err("a node is not upgraded");
             }
         }

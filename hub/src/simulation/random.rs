@@ -34,7 +34,7 @@ fn run(seed: u64) -> Summary {
     let setup = Setup {
         voters: dice.pick(&[1, 3, 3, 3, 5]),
         snapshot_every: dice.pick(&[3, 10, 40]),
-        level: dice.pick(&[FeatureLevel::INITIAL, FeatureLevel::LATEST, FeatureLevel::LATEST]),
+        level: dice.pick(&[FeatureLevel::INITIAL, FeatureLevel::FLOOR, FeatureLevel::LATEST]),
         rtt_ms: dice.pick(&[0, 0, 20, 150, 300]),
     };
     simulate(seed, setup, story)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use hub_state::{FeatureLevel, Key, Standing, Value};
+use hub_state::{FeatureLevel, Key, Standing, State, Value};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::Code;
 
@@ -332,4 +332,39 @@ fn a_second_join_with_another_trust_domain_is_refused_at_every_level() {
             world.ids().into_iter().for_each(|id| world.process(id).kill());
         });
     }
+}
+
+#[test]
+fn a_hub_raises_itself_to_the_floor_once_every_node_answers_and_no_further() {
+    simulate(1, Setup { level: FeatureLevel::INITIAL, ..THREE }, async |world| {
+        let level = |id| world.node(id).unwrap().replica.read(State::feature_level);
+
+        world.partition(&[3]);
+        world.in_time("a join", Agent::join(world, "east")).await;
+        sleep(seconds(30)).await;
+        assert_eq!(level(1), FeatureLevel::INITIAL);
+
+        world.heal();
+        world.until("the raise", || [1, 2, 3].map(level) == [FeatureLevel::FLOOR; 3]).await;
+        sleep(seconds(30)).await;
+        assert_eq!(level(1), FeatureLevel::FLOOR);
+    });
+}
+
+#[test]
+fn an_outdated_node_gets_no_entries_until_it_is_upgraded() {
+    scenario(THREE, async |world, east| {
+        let revision = |id| world.node(id).unwrap().replica.read(State::revision);
+        let refusal = || world.node(1).unwrap().peers.check_supported(3).err();
+
+        world.network.links().outdated.insert(3);
+        world.until("the probe", || refusal().is_some()).await;
+        assert!(refusal().unwrap().message().contains("older than 0.6.0"));
+
+        east.write_at(1).await.unwrap();
+        sleep(seconds(10)).await;
+        assert!(revision(3) < revision(1));
+
+        world.network.links().outdated.clear();
+    });
 }

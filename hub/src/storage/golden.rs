@@ -56,7 +56,7 @@ fn stored(level: FeatureLevel) -> Samples {
     let meta = snapshot(level).meta;
     let checkpoint =
         RowsCheckpoint { applied: meta.last_log_id, membership: meta.last_membership, ..Default::default() };
-    let participation = Participation { admitted: true, among_new_nodes: false, witnessed: [2, 3].into() };
+    let participation = Participation { admitted: true, began_empty: false, witnessed: [2, 3].into() };
     let mut samples = vec![
         ("vote", encode(level, &vote())),
         ("committed", encode(level, &meta.last_log_id)),

@@ -23,14 +23,14 @@ pub(super) const PARTICIPATION: &[u8] = b"participation";
 pub(crate) struct Participation {
     /// The others confirmed that this node's id was not in use before. Until then it neither votes nor takes entries.
     pub(crate) admitted: bool,
-    /// It was admitted among nodes that all know feature levels, so no upgrade is under way that could be undone.
-    pub(crate) among_new_nodes: bool,
+    /// The node began without data and was admitted, instead of finding data that has no such record.
+    pub(crate) began_empty: bool,
     /// The nodes whose votes or acknowledgements this one may have counted.
     pub(crate) witnessed: BTreeSet<NodeId>,
 }
 
 impl Participation {
-    /// Versioned at every feature level: builds without levels never read this key.
+    /// The record has the same form at every feature level.
     pub(super) fn put(&self, batch: &mut WriteBatch) {
         batch.put(PARTICIPATION, encode(FeatureLevel::VERSIONED, self));
     }

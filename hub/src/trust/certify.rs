@@ -2,7 +2,7 @@
 
 use std::time::{Duration, SystemTime};
 
-use hub_client::unix_ms;
+use identity::unix_ms;
 use mesh::model::SpiffeId;
 use tonic::Status;
 

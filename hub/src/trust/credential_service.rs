@@ -7,16 +7,15 @@ use api::hub as pb;
 use api::hub::hub_credentials_server::{HubCredentials, HubCredentialsServer};
 use hub_client::NODE_TTL;
 use hub_state::{
-    Action, CredentialState, IssuedCredential, Operator, OperatorRole, OwnNamespace, Permission, SHARED_CREDENTIAL,
-    SiteLimits, State,
+    Action, Ceiling, CredentialRequest, CredentialState, IssuedCredential, Operator, OperatorRole, OwnNamespace,
+    Permission, SHARED_CREDENTIAL, SiteLimits, State,
 };
-use identity::root_hash;
+use identity::{now_ms, root_hash};
 use mesh::model::CredentialName;
 use tonic::{Request, Response, Status};
 
 use super::certify::{Certified, certify};
 use super::node_trust::NodeTrust;
-use crate::environment::now_ms;
 use crate::join::JoinService;
 use crate::node::Node;
 use crate::wire::{invalid, members};
@@ -59,14 +58,12 @@ impl HubCredentials for CredentialService {
         let Certified { chain, key_sha256, expires_at_ms } = certify(&roots, &caller, &request.csr, &id, ttl)?;
         let credential = IssuedCredential { name, role, key_sha256, root: root_hash(&roots.issuer), expires_at_ms };
 
-        let roots = roots.hashes();
-        let action = match (members::scope(request.ceiling.as_ref())?, request.sites.map(site_limits).transpose()?) {
-            (Some(ceiling), Some(limits)) => Action::CreateSiteCredential { credential, roots, ceiling, limits },
+        let ceiling = match (members::scope(request.ceiling.as_ref())?, request.sites.map(site_limits).transpose()?) {
             (None, Some(_)) => return Err(invalid("sites: they need a ceiling\nhint: pass the scope of the sites")),
-            (Some(ceiling), None) => Action::CreateCredentialWithCeiling { credential, roots, ceiling },
-            (None, None) => Action::CreateCredential { credential, roots },
+            (scope, sites) => scope.map(|scope| Ceiling { scope, sites }),
         };
-        self.node.propose_if_supported(caller.id.to_string(), action).await?;
+        let credential = CredentialRequest { credential, roots: roots.hashes(), ceiling };
+        self.node.propose(caller.id.to_string(), credential.into_action(self.node.feature_level())).await?;
         Ok(Response::new(pb::CreateCredentialResponse { chain }))
     }
 
@@ -88,7 +85,7 @@ impl HubCredentials for CredentialService {
         let caller = self.node.authorize(&request, Permission::Administer).await?;
         let name = CredentialName::new(request.into_inner().name).map_err(invalid)?;
         let action = Action::RevokeCredential { name, roots: self.trust.identity().roots.hashes() };
-        self.node.propose_if_supported(caller.id.to_string(), action).await?;
+        self.node.propose(caller.id.to_string(), action).await?;
         Ok(Response::new(pb::RevokeCredentialResponse {}))
     }
 

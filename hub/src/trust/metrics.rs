@@ -3,7 +3,8 @@
 use std::sync::atomic::AtomicU64;
 use std::time::SystemTime;
 
-use hub_client::{Expiry, unix_ms};
+use hub_client::Expiry;
+use identity::unix_ms;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;

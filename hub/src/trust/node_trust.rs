@@ -6,9 +6,9 @@ use std::time::{Duration, SystemTime};
 
 use api::hub as pb;
 use grpc_listener::ClientIdentity;
-use hub_client::{OPERATOR_ACCOUNT, unix_ms};
+use hub_client::OPERATOR_ACCOUNT;
 use hub_state::State;
-use identity::{Credentials, Svid, TrustBundle, TrustBundles, root_hash};
+use identity::{Credentials, Svid, TrustBundle, TrustBundles, root_hash, unix_ms};
 use mesh::model::{ClusterName, TrustDomain};
 use parking_lot::{Mutex, MutexGuard};
 use telemetry::Registry;

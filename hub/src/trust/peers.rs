@@ -10,7 +10,6 @@ use mesh::CollectTree as _;
 use mesh::model::TrustDomain;
 use parking_lot::Mutex;
 use tokio::task::JoinSet;
-use tonic::Code;
 
 use super::roots::Roots;
 use crate::node::Node;
@@ -89,7 +88,6 @@ async fn ask(id: u64, client: Result<HubClient, HubError>, request: pb::ReportCe
             PeerReport { id, answer: Ok(answer), client: Some(client) }
         }
         Ok(_) => failed("a different node responded at its address".to_owned()),
-        Err(HubError::Refused { code: Code::Unimplemented, .. }) => failed("it must be upgraded".to_owned()),
         Err(HubError::Unreachable { source, .. }) => failed(format!("unreachable: {}", source.message())),
         Err(error) => failed(error.to_string()),
     }

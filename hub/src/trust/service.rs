@@ -5,9 +5,9 @@ use std::time::SystemTime;
 
 use api::hub as pb;
 use api::hub::hub_certificates_server::{HubCertificates, HubCertificatesServer};
-use hub_client::{NODE_TTL, unix_ms};
+use hub_client::NODE_TTL;
 use hub_state::{Action, Kind, Operator, Permission, State, TokenState};
-use identity::root_hash;
+use identity::{root_hash, unix_ms};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
@@ -152,7 +152,7 @@ impl HubCertificates for CertificateService {
 
 /// The roots have changed already, so a hub that cannot record this must not fail or delay the call.
 async fn record_rotation(node: Node, actor: String, root: String) {
-    if let Err(status) = node.propose_if_supported(actor, Action::RecordRootRotation { root }).await {
+    if let Err(status) = node.propose(actor, Action::RecordRootRotation { root }).await {
         tracing::warn!(why = status.message(), "the rotation of the root is not in the audit log");
     }
 }

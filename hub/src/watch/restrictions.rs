@@ -17,8 +17,8 @@ pub(super) async fn check(node: &Node, caller: &Caller, request: &pb::WatchReque
             node.barrier().await
         }
         RestrictionCheck::Unconfirmed => Err(Status::failed_precondition(
-            "the hub was restored from a backup that lacks the scope of a member; hint: run `hubctl hub feature-level \
-             --raise` if it is below 4, then set the scope of each member with `hubctl cluster scope`",
+            "the hub was restored from a backup that lacks the scope of a member; hint: set the scope of each member \
+             with `hubctl cluster scope`",
         )),
     }
 }

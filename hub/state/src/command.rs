@@ -12,9 +12,11 @@ use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
 use crate::refusal::Refusal;
+use crate::requests::{CredentialRequest, DrainRequest, TokenRequest};
 use crate::resource::{Resource, SignedFact};
 use crate::retired::Retired;
 use crate::sites::SiteLimits;
+use crate::tagged::Tagged;
 
 /// One requested change. `actor` and `now_ms` are stamped by the leader before the command is logged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,7 +29,7 @@ pub struct Command {
     pub action: Action,
 }
 
-/// A requested action. New variants go at the end; see [`crate::format`].
+/// A requested action. New variants go at the end, and have a [`Tagged`] payload; see [`crate::format`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// Compare, then put and delete; all or nothing.
@@ -201,7 +203,7 @@ pub enum Action {
         cluster: ClusterName,
         /// The instance's id.
         instance: String,
-        /// Unused. Version 0.5.0 stores the uptime of the agent here.
+        /// Unused.
         retired: Retired<Option<(u64, u64)>>,
         /// What the agent asks for.
         action: Box<Self>,
@@ -214,7 +216,7 @@ pub enum Action {
         instance: String,
         /// Ignored unless it is later than the known one.
         checkpoint: Checkpoint,
-        /// Unused. Version 0.5.0 stores the start of the agent here.
+        /// Unused.
         retired: Retired<(u64, u64)>,
     },
     /// A member knows of more restrictions than the backup from which the hub was restored.
@@ -247,6 +249,12 @@ pub enum Action {
         /// The scope of a listed cluster. A site gets the scope of the actor's credential instead.
         scope: Option<Scope>,
     },
+    /// Stores a token. Succeeds the three variants that create one.
+    IssueToken(Tagged<TokenRequest>),
+    /// Stores a credential. Succeeds the three variants that create one.
+    IssueCredential(Tagged<CredentialRequest>),
+    /// Starts a drain. Succeeds the two variants that start one.
+    StartDrain(Tagged<DrainRequest>),
 }
 
 impl Action {
@@ -284,11 +292,12 @@ impl Action {
             | Self::NoteStoppedInstance { .. }
             | Self::NoteCheckpoint { .. }
             | Self::DoubtScopes { .. }
-            | Self::HandOver { .. }
-            | Self::OfInstance { .. } => FeatureLevel::MEMBER_CONTROLS,
+            | Self::HandOver { .. } => FeatureLevel::MEMBER_CONTROLS,
+            Self::OfInstance { action, .. } => action.feature_level().max(FeatureLevel::MEMBER_CONTROLS),
             Self::ClaimPodRange { .. } | Self::CreateSiteCredential { .. } | Self::JoinUnattended { .. } => {
                 FeatureLevel::RECOVERY
             }
+            Self::IssueToken(_) | Self::IssueCredential(_) | Self::StartDrain(_) => FeatureLevel::TAGGED,
         }
     }
 
@@ -296,12 +305,12 @@ impl Action {
     pub fn name(&self) -> &'static str {
         match self {
             Self::Transact { .. } => "transact",
-            Self::CreateToken(_) | Self::CreateScopedToken { .. } => "create-token",
+            Self::CreateToken(_) | Self::CreateScopedToken { .. } | Self::IssueToken(_) => "create-token",
             Self::RevokeToken { .. } => "revoke-token",
             Self::Join(_) | Self::JoinUnattended { .. } => "join",
             Self::ExpireLease { .. } => "expire-lease",
             Self::ReviveLease { .. } => "revive-lease",
-            Self::Drain { .. } | Self::DrainWithOptions { .. } => "drain",
+            Self::Drain { .. } | Self::DrainWithOptions { .. } | Self::StartDrain(_) => "drain",
             Self::EndDrill { .. } => "end-drill",
             Self::Undrain { .. } => "undrain",
             Self::Leave(_) => "leave",
@@ -310,7 +319,9 @@ impl Action {
             Self::SetQuota { .. } => "set-quota",
             Self::SweepAddresses { .. } => "sweep-addresses",
             Self::CreateTokenReusingName(_) => "create-token-reusing-name",
-            Self::CreateCredential { .. } | Self::CreateCredentialWithCeiling { .. } => "create-credential",
+            Self::CreateCredential { .. } | Self::CreateCredentialWithCeiling { .. } | Self::IssueCredential(_) => {
+                "create-credential"
+            }
             Self::RevokeCredential { .. } => "revoke-credential",
             Self::RecordRootRotation { .. } => "record-root-rotation",
             Self::SetScope { .. } => "set-scope",

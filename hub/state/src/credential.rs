@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub const SHARED_CREDENTIAL: &str = "operator";
 /// The system account of whoever has the root's key. Nodes never issue it.
 pub const ROOT_HOLDER: &str = "root";
-/// The namespace in the identities of named credentials. Older nodes give it no role.
+/// The namespace in the identities of named credentials.
 pub(crate) const OPERATORS_NAMESPACE: &str = "isthmus-operators";
 
 /// Which credential an operator presents.

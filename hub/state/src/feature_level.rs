@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub struct FeatureLevel(u32);
 
 impl FeatureLevel {
-    /// The first release, whose data has no version.
+    /// Data has no version.
     pub const INITIAL: Self = Self(1);
     /// Every row and message has a version, and the state has a history id.
     pub const VERSIONED: Self = Self(2);
@@ -20,8 +20,13 @@ impl FeatureLevel {
     /// A restored hub fences nobody for what has happened since its backup, the records of former members are bounded,
     /// members can claim ranges for the addresses of their pods, and clusters and sites can join without a token.
     pub const RECOVERY: Self = Self(5);
+    /// New commands and records have [`crate::Tagged`] payloads.
+    pub const TAGGED: Self = Self(6);
+
+    /// The highest level of [`mesh::VERSION_MIN`]. A hub raises itself to this level, and can still be downgraded.
+    pub const FLOOR: Self = Self::RECOVERY;
     /// The highest level that this build supports.
-    pub const LATEST: Self = Self::RECOVERY;
+    pub const LATEST: Self = Self::TAGGED;
 
     /// The level of this number, which this build need not support.
     pub const fn new(level: u32) -> Self {

@@ -1,21 +1,25 @@
 //! The encoding of everything that the hub stores or sends to its other nodes.
 //!
 //! Level 1 is plain postcard. Later levels are ten bytes 0xFF, the level as a varint, then postcard. No varint begins
-//! with those bytes, so the first release rejects newer data instead of misreading it.
-//!
-//! # Adding a field at a new level
+//! with those bytes, so the two forms cannot be confused.
 //!
 //! Postcard has neither tags nor defaults, so a released type never changes; the golden files in `tests/` see to that.
-//! Enums may grow at their end:
+//! Enums may grow at their end, and a [`crate::Tagged`] payload may gain fields. All changes of one release share one
+//! new level, `FeatureLevel::LATEST`. Nothing that the hub writes at a lower level may contain them.
 //!
-//! 1. Add the level to [`FeatureLevel`] and make it `LATEST`.
-//! 2. For a command, append a variant with the field to `Action`, and give it the level in `Action::feature_level`.
-//! 3. For stored data, append a variant to `Record` or `Value`. Convert the old ones in `state/raise.rs`; all rows are
-//!    written again by that command.
-//! 4. Make every changed rule depend on `State::feature_level`: older log entries must apply as they did.
-//! 5. Add golden files for the new level. Those of older levels stay as they are.
+//! # Adding a field to a tagged payload
 //!
-//! A type outside any enum keeps its old definition beside the new one, and its reader chooses by [`level_of`].
+//! 1. Add the field with `#[serde(default, skip_serializing_if = "…")]`. Its default must mean what its absence meant.
+//! 2. A value other than the default needs the new level. For a command, `into_action` must then return the tagged
+//!    form, and `Action::feature_level` the new level. The hub rejects the command until its level is raised.
+//! 3. Add a sample to `tests/state/commands/golden/samples.rs`, and write the golden files of the new level again.
+//!
+//! # Adding a command or a record
+//!
+//! 1. Append a variant with a `Tagged` payload to `Action`, `Record` or `Value`. Give a command its level in
+//!    `Action::feature_level`.
+//! 2. Convert stored data in `state/raise.rs`; all rows are written again by that command.
+//! 3. Make every changed rule depend on `State::feature_level`: older log entries must apply as they did.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -89,7 +89,7 @@ pub enum HolderSign {
     Unheard,
     /// Its agents are silent, but this member reaches its gateways.
     ReachedBy(ClusterName),
-    /// The holder's agents call the hub, but store nothing. Only a leader of version 0.5.0 reports this.
+    /// The holder's agents call the hub, but store nothing. No leader reports this, but stored logs can have it.
     Stalled,
 }
 

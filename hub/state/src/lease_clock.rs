@@ -40,7 +40,7 @@ pub struct Reach {
 pub struct Reached {
     /// The [`Instances::holder_epoch`] that the gateways present.
     pub holder_epoch: u64,
-    /// Unused. Version 0.5.0 sends the process numbers of the gateways here.
+    /// Unused.
     pub retired: Retired<BTreeSet<u32>>,
 }
 

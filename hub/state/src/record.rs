@@ -1,6 +1,7 @@
 //! Records: replicated data that no watch shows. They exist from feature level 2 on.
 //!
-//! New data needs a variant at the end of both enums; `ApplyContext::put_record` sees to rows and rollback.
+//! New data needs a variant at the end of both enums, with a [`crate::Tagged`] payload in `Record`.
+//! `ApplyContext::put_record` sees to rows and rollback.
 
 use mesh::model::{ClusterName, CredentialName, Scope, ScopeRecord, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};

@@ -125,10 +125,7 @@ pub enum Refusal {
         count: u64,
     },
     /// The action belongs to a feature level that the hub has not reached.
-    #[error(
-        "this needs feature level {needed}, and the hub is at {current}; hint: upgrade every node, then run \
-         `hubctl hub feature-level --raise`"
-    )]
+    #[error("this needs feature level {needed}, and the hub is at {current}; hint: {}", how_to_reach(*.needed))]
     FeatureLevel {
         /// The level of the action.
         needed: FeatureLevel,
@@ -226,6 +223,18 @@ impl Refusal {
             Self::Fenced { .. } => "fenced",
         }
     }
+}
+
+/// The hint for a command that needs this level.
+fn how_to_reach(level: FeatureLevel) -> String {
+    if level <= FeatureLevel::FLOOR {
+        return "upgrade and start every hub node; the hub then raises its level by itself".to_owned();
+    }
+
+    format!(
+        "upgrade every hub node, then run `hubctl hub feature-level --raise`; raising ends the downgrade to {}",
+        mesh::VERSION_MIN
+    )
 }
 
 /// The suffix for services that are not named.

@@ -1,4 +1,4 @@
-//! Fields that only 0.5.0 reads.
+//! Fields that nothing reads.
 //!
 //! Postcard has no tags, so a field keeps its place in the log, in rows and between nodes. This build sends zeros.
 

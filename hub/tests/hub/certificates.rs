@@ -51,5 +51,5 @@ async fn an_agent_only_learns_the_roots() {
     ];
     assert_eq!(refusals.map(|error| error.code()), [Some(Code::PermissionDenied); 4]);
     let expiry = hub.metric(1, "isthmus_hub_certificate_expiry_timestamp_seconds{certificate=\"root\"}").await;
-    assert_eq!(expiry * 1000, hub_client::unix_ms(identity::not_after(root.der()).unwrap()));
+    assert_eq!(expiry * 1000, identity::unix_ms(identity::not_after(root.der()).unwrap()));
 }

@@ -237,8 +237,9 @@ impl Hub {
         let id = SpiffeId::system(joined.member.trust_domain.clone(), "agent").unwrap();
         let svid = ca.issue_with_new_key(&id, HOUR, SystemTime::now()).unwrap();
         let credentials = Credentials::fixed(svid, TrustBundles::from(joined.member.hub_bundle().unwrap()));
-        let client =
-            HubClient::new(joined.member.hub_addresses.clone(), credentials.clone(), self.hub_domain()).unwrap();
+        let client = HubClient::new(joined.member.hub_addresses.clone(), credentials.clone(), self.hub_domain())
+            .unwrap()
+            .with_instance("original");
         Cluster { name: cluster.to_owned(), ca, client, credentials }
     }
 

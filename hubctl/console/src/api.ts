@@ -95,7 +95,7 @@ export interface Rates {
   unreached: number;
   /** The share that did not fail. It includes denials and client errors, so it is not the share of `succeeded`. */
   successRate: number | null;
-  /** Successful connections have no entry, and old proxies report none. */
+  /** Successful connections have no entry. */
   outcomes: OutcomeCount[];
   /** Absent if it is empty, and in links and the history. */
   latency?: Histogram;

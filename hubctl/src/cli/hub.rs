@@ -50,7 +50,7 @@ pub(crate) enum HubCommand {
     Joins,
     /// Show the hub's feature level (its data formats and rules) and the levels that each node supports
     FeatureLevel {
-        /// Migrate to the highest level; older releases cannot open the data afterwards
+        /// Migrate to the highest level; this ends the downgrade to the previous release
         #[arg(long)]
         raise: bool,
     },

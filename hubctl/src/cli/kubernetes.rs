@@ -309,8 +309,8 @@ mod tests {
         };
         let repository = IMAGE.rsplit_once(':').unwrap().0;
 
-        assert_eq!(options(None).image_after(&format!("{repository}:0.5.0")), IMAGE);
-        for chosen in [&format!("{repository}:trial"), "registry.example/isthmus:0.5.0"] {
+        assert_eq!(options(None).image_after(&format!("{repository}:0.6.0")), IMAGE);
+        for chosen in [&format!("{repository}:trial"), "registry.example/isthmus:0.6.0"] {
             assert_eq!(options(None).image_after(chosen), chosen);
             assert_eq!(options(Some(IMAGE)).image_after(chosen), IMAGE);
         }

@@ -5,9 +5,8 @@ use std::time::{Duration, SystemTime};
 use anyhow::{Context as _, Result};
 use api::hub::{CredentialInfo, SiteLimits};
 use hint::Hint;
-use hub_client::{OperatorClientError, unix_ms};
-use hub_state::{CredentialState, FeatureLevel, OperatorRole};
-use identity::files;
+use hub_state::{CredentialState, OperatorRole};
+use identity::{files, unix_ms};
 use mesh::model::{CredentialName, Scope};
 use serde_json::{Value, json};
 
@@ -15,7 +14,6 @@ use super::mesh::format_relative_time;
 use crate::cli::{CreateCredential, CredentialCommand};
 use crate::context::Context;
 use crate::credential::WARNING_PERIOD;
-use crate::failure::explain_old_node;
 use crate::output::{self, Table, note};
 
 pub(super) async fn run(context: &Context, command: CredentialCommand) -> Result<u8> {
@@ -34,16 +32,6 @@ async fn create(context: &Context, options: CreateCredential) -> Result<()> {
     own.kubernetes = super::token::kubernetes_hub(context, &own);
     let ceiling = ceiling.as_ref().map(api::trust::Scope::from);
 
-    // An older hub node would ignore the ceiling and the limits for sites, so check the feature level first.
-    let (what, needed) = match sites {
-        Some(_) => ("--names", FeatureLevel::RECOVERY),
-        None => ("a ceiling", FeatureLevel::MEMBER_CONTROLS),
-    };
-    if ceiling.is_some() && own.client()?.linearizable_status().await?.feature_level < needed.get() {
-        let hint = "upgrade every node of the hub, then run `hubctl hub feature-level --raise`";
-        return Err(Hint::error(format!("{what} needs feature level {needed}"), hint));
-    }
-
     let is_printed = out.as_os_str() == "-";
     if !is_printed {
         // Tried first, so that the hub does not count on an administrator whose key nobody has.
@@ -54,13 +42,8 @@ async fn create(context: &Context, options: CreateCredential) -> Result<()> {
         std::fs::remove_file(&out)?;
     }
 
-    let created = match own
-        .create_limited(name.as_str(), role.as_str(), Duration::from_secs(ttl), ceiling.clone(), sites.clone())
-        .await
-    {
-        Err(OperatorClientError::Hub(error)) => return Err(explain_old_node(error)),
-        created => created?,
-    };
+    let ttl = Duration::from_secs(ttl);
+    let created = own.create_limited(name.as_str(), role.as_str(), ttl, ceiling.clone(), sites.clone()).await?;
 
     let saved = match is_printed {
         true => output::document(output::Format::Json, &created),
@@ -153,15 +136,15 @@ fn describe_ceiling(credential: &CredentialInfo) -> String {
 }
 
 async fn list(context: &Context) -> Result<()> {
-    let all = context.hub()?.list_credentials().await.map_err(explain_old_node)?;
+    let all = context.hub()?.list_credentials().await?;
     output::print(context.output, &table(&all), &all.iter().map(document).collect::<Vec<_>>())
 }
 
 async fn revoke(context: &Context, name: &CredentialName) -> Result<()> {
     let hub = context.hub()?;
     // Before, because the caller may revoke itself.
-    let all = hub.list_credentials().await.map_err(explain_old_node)?;
-    hub.revoke_credential(name.as_str()).await.map_err(explain_old_node)?;
+    let all = hub.list_credentials().await?;
+    hub.revoke_credential(name.as_str()).await?;
     note(&format!("the credential {name} is revoked"));
     let others = all.iter().filter(|it| it.name != name.as_str() && it.state == CredentialState::Active.as_str());
     let created = others.clone().filter(|it| creator(it) == name.as_str());

@@ -19,7 +19,6 @@ use futures_util::future::{join_all, select_ok};
 use hint::Hint;
 use hub_client::HubClient;
 use serde_json::json;
-use tonic::Code;
 
 use crate::cli::Drain;
 use crate::context::Context;
@@ -99,23 +98,10 @@ async fn check_evacuation(context: &Context, cluster: &ClusterName, is_forced: b
 async fn request(client: &HubClient, cluster: &ClusterName, options: &Drain) -> Result<u64> {
     let over_ms = options.over.saturating_mul(1000);
     let for_ms = options.drill.map(|seconds| seconds.saturating_mul(1000));
-    if !options.all && for_ms.is_none() {
-        return Ok(client
-            .drain_cluster(DrainClusterRequest { cluster: cluster.to_string(), over_ms, options: None })
-            .await?
-            .revision);
-    }
-    let options = Some(DrainOptions { cluster: cluster.to_string(), all: options.all, for_ms });
-    let error = match client.drain_cluster(DrainClusterRequest { cluster: String::new(), over_ms, options }).await {
-        Ok(change) => return Ok(change.revision),
-        Err(error) => error,
-    };
-    // An older node complains about the empty name.
-    if error.code() == Some(Code::InvalidArgument) && client.status().await.is_ok_and(|it| it.feature_level < 4) {
-        let hint = "upgrade every node of the hub, then run `hubctl hub feature-level --raise`";
-        return Err(Hint::error("--all and --for need feature level 4", hint));
-    }
-    Err(error.into())
+    let is_plain = !options.all && for_ms.is_none();
+    let options = (!is_plain).then(|| DrainOptions { cluster: cluster.to_string(), all: options.all, for_ms });
+
+    Ok(client.drain_cluster(DrainClusterRequest { cluster: cluster.to_string(), over_ms, options }).await?.revision)
 }
 
 fn announce(cluster: &ClusterName, Drain { over, all, drill, .. }: &Drain) {

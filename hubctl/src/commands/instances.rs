@@ -11,7 +11,6 @@ use serde_json::json;
 use super::mesh::{record_of, records};
 use crate::cli::Handover;
 use crate::context::Context;
-use crate::failure::explain_old_node;
 use crate::installation::recorded;
 use crate::output::{self, Table, note};
 
@@ -67,9 +66,7 @@ pub(super) async fn list(context: &Context, name: &ClusterName) -> Result<u8> {
         ));
     }
     if rows.is_empty() {
-        note(&format!(
-            "warning: nothing protects {name} from a copy\nhint: that needs a running agent of 0.5.0, and feature level 4"
-        ));
+        note(&format!("warning: nothing protects {name} from a copy\nhint: that needs a running agent"));
     }
     Ok(0)
 }
@@ -79,7 +76,7 @@ pub(super) async fn hand_over(context: &Context, options: Handover) -> Result<u8
     let name = &options.name;
     let successor = successor(record_of(&records(&hub).await?, name)?, &options)?;
     let request = HandOverRequest { cluster: name.to_string(), instance: successor.id.clone() };
-    let revision = hub.hand_over(request).await.map_err(explain_old_node)?.revision;
+    let revision = hub.hand_over(request).await?.revision;
     note(&format!("{successor} has the name {name}"));
     note(&format!(
         "calls move now, and connections to the previous instance end within {} s",

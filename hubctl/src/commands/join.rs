@@ -28,7 +28,7 @@ use crate::kubernetes::cluster_dns::Forwarders;
 use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, Member, ServiceType, namespace};
 use crate::kubernetes::object::{Object, to_yaml};
 use crate::kubernetes::preflight::{self, Facts};
-use crate::kubernetes::settings::{MemberSettings, OWN_NAMESPACES, PlatformDefaults, WEBHOOK_PORT, explain_field};
+use crate::kubernetes::settings::{MemberSettings, OWN_NAMESPACES, PlatformDefaults, explain_field};
 use crate::kubernetes::values_file::{self, ValuesFile};
 use crate::kubernetes::{agent_secrets, apply, changes, crds, gateway_address, hub_address, hub_plan, neighbours};
 use crate::output::{self, note};
@@ -247,21 +247,16 @@ fn print_manifests(Steps { member, crds, restored, control_plane, proxies, .. }:
 
 /// Checks the settings and the cluster before anything is changed.
 pub(super) fn check(facts: &Facts, member: &mut Member, is_skipped: bool) -> Result<()> {
-    /// The webhook's port in 0.1.0, and so in the NetworkPolicies that were written for it.
-    const EARLIER_PORT: u16 = 15017;
     member.settings.check()?;
+    if let Some(message) = member.settings.tighten_gateway_policies() {
+        note(message);
+    }
+
     let MemberSettings { relays, relay_for, .. } = &member.settings;
     settings::agent::connectivity(member.gateways.outbound_only, ("relays", relays), ("relayFor", relay_for))
         .map_err(explain_field)?;
     // Some settings contradict each other only in the finished objects.
     member.proxies().and(member.profile_objects())?;
-    let is_confined = facts.policies_name_port(EARLIER_PORT) && !facts.policies_name_port(WEBHOOK_PORT);
-    if is_confined && member.settings.webhook_port.is_none() {
-        member.settings.webhook_port = Some(EARLIER_PORT);
-        note(&format!(
-            "the webhooks stay on port {EARLIER_PORT}, because a NetworkPolicy does not allow {WEBHOOK_PORT}"
-        ));
-    }
     preflight::report(facts, preflight::of_member(facts, member), is_skipped)
 }
 

@@ -162,7 +162,7 @@ pub(super) fn member_rows(resources: &[Resource], mut observations: Observations
                 Some(lease) => format!("stale since {}", format_relative_time(lease.changed_at_ms)),
                 None => "never".to_owned(),
             },
-            drain: drain.map(|drain| drain_status(drain, now_ms())).unwrap_or_default(),
+            drain: drain.map(|drain| drain_status(drain, identity::now_ms())).unwrap_or_default(),
             gateways: gateways
                 .iter()
                 .filter(|(cluster, _)| *cluster == name)
@@ -378,11 +378,6 @@ fn drain_status(drain: &Drain, now_ms: u64) -> String {
     };
     let left_ms = drain.for_ms.map(|for_ms| drain.started_at_ms.saturating_add(for_ms).saturating_sub(now_ms));
     progress + &left_ms.map(|ms| format!(", ends in {}", format_duration(ms / 1000))).unwrap_or_default()
-}
-
-fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// A time in Unix milliseconds, relative to now.

@@ -87,5 +87,5 @@ impl Row {
 
 async fn ask(cluster: &Cluster) -> Result<Federation> {
     let status = cluster.agent.get_document(&GetFederation, REQUEST_TIMEOUT).await;
-    status.with_context(|| format!("the agent of {} is down, or too old to support SPIFFE federation", cluster.name))
+    status.with_context(|| format!("the agent of {} does not answer", cluster.name))
 }

@@ -92,7 +92,7 @@ pub(super) async fn run(context: &Context, options: PlainText) -> Result<u8> {
 
 async fn ask(admin: &Listener) -> Result<PlainTextReport> {
     let answer = admin.get_document(&GetPlainText, ADMIN_TIMEOUT).await.map_err(anyhow::Error::msg);
-    answer.context("its sidecar does not report plain-text clients; it may be an older version")
+    answer.context("its sidecar does not answer")
 }
 
 fn table(rows: &[Row]) -> Table {

@@ -184,8 +184,8 @@ mod tests {
 
     #[test]
     fn the_version_is_in_the_metrics() {
-        let metrics = "# HELP x\nisthmus_build_info{component=\"sidecar\",version=\"0.1.0\"} 1\n";
-        assert_eq!(version(metrics).as_deref(), Some("0.1.0"));
+        let metrics = "# HELP x\nisthmus_build_info{component=\"sidecar\",version=\"0.6.0\"} 1\n";
+        assert_eq!(version(metrics).as_deref(), Some("0.6.0"));
         assert_eq!(version(""), None);
     }
 }

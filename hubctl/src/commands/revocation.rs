@@ -28,7 +28,7 @@ pub(super) async fn revoke(context: &Context, options: Revoke) -> Result<u8> {
     let subject = subject::parse(subject, &members).await?;
     check(context, &options, &subject, &members).await?;
     note(&format!("revoking {subject}"));
-    let revoked_at_ms = u64::try_from(std::time::UNIX_EPOCH.elapsed()?.as_millis())?;
+    let revoked_at_ms = identity::now_ms();
     let entry = Entry { subject: subject.clone(), revoked_at_ms, reason: options.reason.unwrap_or_default() };
     let at_hub = async {
         if let Subject::Cluster(name) = &subject

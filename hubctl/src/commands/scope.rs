@@ -17,7 +17,6 @@ use serde_json::json;
 use super::mesh::{record_of, records};
 use crate::cli::SetScope;
 use crate::context::Context;
-use crate::failure::explain_old_node;
 use crate::installation::Installation;
 use crate::live;
 use crate::output::{self, note};
@@ -54,7 +53,7 @@ pub(super) async fn run(context: &Context, options: SetScope) -> Result<u8> {
             scope: Some((&scope).into()),
             replaces_set_at_ms: record.scope_set_at_ms,
         };
-        hub.set_scope(request).await.map_err(explain_old_node)?;
+        hub.set_scope(request).await?;
     }
     let installation = reachable(context).await?;
     if options.dry_run {
@@ -99,7 +98,7 @@ async fn warn(
         note(&format!("warning: --peers: {peer} is not a member\nhint: `hubctl clusters` lists the members"));
     }
     let gaps = enforcement::gaps(enforcement::peers(name.as_str(), scope, records), &installation.clusters).await;
-    for gap in gaps.problem().into_iter().chain(gaps.doubts()) {
+    for gap in gaps.doubts() {
         note(&format!("warning: {gap}"));
     }
     gaps

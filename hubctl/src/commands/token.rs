@@ -2,7 +2,6 @@
 
 use anyhow::Result;
 use api::hub::{CreateTokenRequest, CreateTokenResponse};
-use hint::Hint;
 use hub_client::{KubernetesHub, OperatorCredential};
 use mesh::model::{ClusterName, TrustDomain};
 
@@ -50,11 +49,6 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
     };
     let token = operator.client()?.create_token(request).await?;
     let scope = token.scope.as_ref().map(api::trust::Scope::rights);
-    if wanted.is_some() && scope.is_none() {
-        // Nobody learns the secret of the unrestricted token that an older node has made.
-        let hint = "upgrade every node of the hub, then run `hubctl hub feature-level --raise`";
-        return Err(Hint::error("a scope needs feature level 4", hint));
-    }
     if let Some(scope) = &scope {
         super::scope::warn_before_join(context, &cluster, scope).await?;
     }

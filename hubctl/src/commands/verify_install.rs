@@ -8,7 +8,6 @@ use config::Severity;
 use k8s_openapi::api::admissionregistration::v1::{MutatingWebhookConfiguration, ValidatingWebhookConfiguration};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
-use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::api::Api;
 use kube::{Client, ResourceExt as _};
 use mesh::model::{CLUSTERSET_ZONE, SYSTEM_NAMESPACE};
@@ -69,7 +68,7 @@ async fn findings(client: &Client) -> Result<Vec<Finding>> {
     let image = gateways.and_then(|set| set.spec.template.spec?.containers.into_iter().next()?.image);
     let image = member.as_ref().map(|member| member.image.as_str()).or(image.as_deref());
     findings.push(webhook(client, image.unwrap_or(IMAGE)).await?);
-    findings.extend(validator(client).await?);
+    findings.push(validator(client).await?);
     findings.push(zone(client, member.is_some_and(|member| member.no_dns)).await?);
     findings.extend(unaccepted(client).await);
     let configured = Box::pin(gateway_health::on_kubernetes(client)).await;
@@ -143,20 +142,17 @@ async fn webhook(client: &Client, image: &str) -> Result<Finding> {
     Ok(Finding { what: "webhook".to_owned(), ok, detail })
 }
 
-/// `None` if an earlier release is installed, which has neither this webhook nor the roles for users.
-async fn validator(client: &Client) -> Result<Option<Finding>> {
+async fn validator(client: &Client) -> Result<Finding> {
     let configurations: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
     let configuration = configurations.get_opt(injection::VALIDATOR_CONFIGURATION).await.map_err(explain)?;
-    let role = Api::<ClusterRole>::all(client.clone()).get_metadata_opt("isthmus-edit").await.map_err(explain)?;
     let (ok, detail) = match configuration {
-        None if role.is_none() => return Ok(None),
         None => (false, "is not installed: the API server stores invalid objects"),
         Some(found) => match found.webhooks.iter().flatten().all(|webhook| webhook.client_config.ca_bundle.is_some()) {
             true => (true, "rejects invalid objects"),
             false => (false, "has no caBundle yet: the default revision's agent writes it"),
         },
     };
-    Ok(Some(Finding { what: "validation".to_owned(), ok, detail: detail.to_owned() }))
+    Ok(Finding { what: "validation".to_owned(), ok, detail: detail.to_owned() })
 }
 
 /// `no_dns`: the operator chose not to forward the zone.
@@ -189,7 +185,7 @@ async fn sidecar_problem(client: &Client) -> Result<Option<String>> {
         return Ok(Some(format!("the sidecar of {} does not capture DNS; hint: recreate the pod", name(pod))));
     }
     let Some(pod) = pods.first() else { return Ok(None) };
-    let page = pod_admin::get(client, pod, &GetDnsCapture).await?.unwrap_or_default();
+    let page = pod_admin::get(client, pod, &GetDnsCapture).await?;
     let hint = "NetworkPolicies must allow port 15053 of the DNS shim";
     Ok((!page.reaches_shim).then(|| format!("{} does not reach the DNS shim; hint: {hint}", name(pod))))
 }

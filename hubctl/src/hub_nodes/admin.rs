@@ -89,10 +89,6 @@ impl Admin {
     /// The members, confirmed by a quorum.
     pub(crate) async fn membership(&self) -> Result<Membership> {
         let status = self.client_for_changes().linearizable_status().await?;
-        if status.feature_level == 0 {
-            let message = format!("node {} runs a release that cannot change members safely", status.node_id);
-            return Err(Hint::error(message, "upgrade all nodes of the hub first"));
-        }
         let membership = Membership::from(&status);
         self.follow(&membership.nodes);
         Ok(membership)

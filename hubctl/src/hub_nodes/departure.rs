@@ -33,8 +33,7 @@ pub(crate) async fn remove(admin: &Admin, id: u64, membership: &Membership) -> R
 
     let deadline = Instant::now() + LEARNING_TIMEOUT;
     let dependants = loop {
-        // Errors are ignored, because only a warning depends on the report, and the first release does not have this
-        // call.
+        // Errors are ignored, because only a warning depends on the report.
         let report = admin.hub.list_certificates(ListCertificatesRequest::default()).await.unwrap_or_default();
         let dependants = dependants(id, &remaining, report);
         if dependants.known.is_empty() || remaining.is_empty() || Instant::now() >= deadline {

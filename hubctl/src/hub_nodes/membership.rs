@@ -6,9 +6,9 @@ use anyhow::Result;
 use api::hub as pb;
 use hint::Hint;
 use hub_client::{Advertised, Member};
-use hub_state::FeatureLevel;
 use hub_state::backup;
 pub(crate) use hub_state::backup::Addresses;
+use hub_state::{FeatureLevel, Refusal};
 use mesh::CollectTree as _;
 use serde::{Deserialize, Serialize};
 
@@ -96,13 +96,8 @@ impl Membership {
 
     /// Fails unless the hub can have nodes outside the place where it was installed.
     pub(crate) fn check_locations(&self) -> Result<()> {
-        if self.feature_level >= FeatureLevel::RECOVERY {
-            return Ok(());
-        }
-        Err(Hint::error(
-            format!("a hub at feature level {} cannot have nodes in several locations", self.feature_level),
-            "upgrade the hub, and run `hubctl hub feature-level --raise`",
-        ))
+        let (needed, current) = (FeatureLevel::RECOVERY, self.feature_level);
+        if current >= needed { Ok(()) } else { Err(Refusal::FeatureLevel { needed, current }.into()) }
     }
 
     /// Returns true if the hub's nodes are in more than one location.

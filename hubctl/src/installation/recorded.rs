@@ -1,7 +1,6 @@
 //! Which contexts the member clusters have: `join-cluster` records them, so that later commands need no `--context`.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
@@ -62,8 +61,8 @@ fn change(path: &Path, edit: impl FnOnce(&mut Contexts)) -> Result<()> {
 }
 
 fn read(path: &Path) -> Result<Contexts> {
-    match fs::read(path) {
-        Ok(text) => serde_json::from_slice(&text).with_context(|| {
+    match text_file::read(path) {
+        Ok(text) => serde_json::from_str(&text).with_context(|| {
             format!("{} is malformed; hint: `hubctl --context …` does not need this file", path.display())
         }),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Contexts::new()),
@@ -90,11 +89,11 @@ mod tests {
         add("west", "kind-west");
         add("east", "kind-old");
         add("east", "kind-east");
-        let text = fs::read_to_string(&path).unwrap();
+        let text = std::fs::read_to_string(&path).unwrap();
         assert_eq!(text, "{\n  \"east\": \"kind-east\",\n  \"west\": \"kind-west\"\n}");
         change(&path, |contexts| contexts.retain(|_, recorded| recorded != "kind-west")).unwrap();
         assert_eq!(read(&path).unwrap(), [("east".to_owned(), "kind-east".to_owned())].into());
-        fs::write(&path, "{").unwrap();
+        std::fs::write(&path, "{").unwrap();
         assert!(read(&path).unwrap_err().to_string().contains("clusters.json is malformed"));
     }
 }

@@ -137,22 +137,15 @@ pub(crate) enum Resolution {
     Unknown(String),
 }
 
-/// Asks the pods of the shim, which have no sidecar. Those of 0.1.0 cannot tell, so then CoreDNS itself is asked.
+/// Asks the pods of the shim, which have no sidecar.
 pub(crate) async fn resolution(client: &Client) -> Result<Resolution> {
     let mut found = Resolution::Unknown("no pod of the DNS shim is ready".to_owned());
     for pod in pod_admin::ready_pods(client, Some(SYSTEM_NAMESPACE), &format!("{NAME_LABEL}=isthmus-dns")).await? {
         found = match pod_admin::get(client, &pod, &GetPodResolver).await {
-            Ok(Some(page)) => match page.error {
+            Ok(page) => match page.error {
                 Some(why) => return Ok(Resolution::Fails(why)),
                 None => Resolution::Works,
             },
-            Ok(None) if coredns::corefile(client).await?.is_some() => {
-                return Ok(coredns::pods_without_zone(client, &[])
-                    .await?
-                    .pop()
-                    .map_or(Resolution::Works, Resolution::Fails));
-            }
-            Ok(None) => Resolution::Unknown("the DNS shim is of an earlier version".to_owned()),
             Err(_) if found == Resolution::Works => continue,
             Err(error) => Resolution::Unknown(format!("{error:#}")),
         };

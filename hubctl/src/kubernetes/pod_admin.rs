@@ -32,11 +32,11 @@ pub(crate) async fn ready_pods(client: &Client, namespace: Option<&str>, labels:
 pub(crate) async fn ask_agents<R: Route>(client: &Client, route: &R) -> Vec<R::Document> {
     let labels = format!("{NAME_LABEL}=isthmus-agent");
     let agents = ready_pods(client, Some(SYSTEM_NAMESPACE), &labels).await.unwrap_or_default();
-    join_all(agents.iter().map(|agent| get(client, agent, route))).await.into_iter().flatten().flatten().collect()
+    join_all(agents.iter().map(|agent| get(client, agent, route))).await.into_iter().flatten().collect()
 }
 
-/// The document of a route; `None` if the pod does not have it.
-pub(crate) async fn get<R: Route>(client: &Client, pod: &Pod, route: &R) -> Result<Option<R::Document>> {
+/// The document of a route.
+pub(crate) async fn get<R: Route>(client: &Client, pod: &Pod, route: &R) -> Result<R::Document> {
     let path = &route.target();
     let (name, address) = (pod.name_any(), SocketAddr::from((Ipv4Addr::LOCALHOST, ADMIN_PORT)));
     let pods = Api::<Pod>::namespaced(client.clone(), &pod.namespace().unwrap_or_default());
@@ -46,11 +46,7 @@ pub(crate) async fn get<R: Route>(client: &Client, pod: &Pod, route: &R) -> Resu
         anyhow::Ok(probe::http::get_over(stream, address, path).await?)
     };
     let response = tokio::time::timeout(TIMEOUT, get).await.unwrap_or_else(|late| Err(late.into()));
-    match response.with_context(|| format!("the pod {name} cannot be asked"))? {
-        (http::StatusCode::NOT_FOUND, _) => Ok(None),
-        response => {
-            let json = probe::http::parse_json(address, path, response)?;
-            Ok(Some(probe::http::read_document::<R>(address, &Raw::from_json(json))?))
-        }
-    }
+    let response = response.with_context(|| format!("the pod {name} cannot be asked"))?;
+    let json = probe::http::parse_json(address, path, response)?;
+    Ok(probe::http::read_document::<R>(address, &Raw::from_json(json))?)
 }

@@ -92,8 +92,8 @@ pub(crate) struct MemberSettings {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Vec<String>", inner(pattern(DNS_LABEL)))]
     pub(crate) managed_gateways_in: Vec<Namespace>,
-    /// The default of `isthmus.gatewayPolicies` in MeshConfig. If it is omitted, clusters that joined before 0.5.0 use
-    /// `isthmus`, and all others use `istio`.
+    /// Deprecated, and without effect in this version. Gateways always read policies as with `istio`, which also
+    /// replaces the value `isthmus`.
     #[schemars(pattern("^(istio|isthmus)$"))]
     pub(crate) gateway_policies: Option<String>,
     /// Keys for the configuration files of the components; see docs/install/settings.md.
@@ -221,6 +221,17 @@ pub(crate) fn explain_field(invalid: InvalidField) -> anyhow::Error {
 }
 
 impl MemberSettings {
+    /// Replaces `gatewayPolicies: isthmus`, which `hubctl` of 0.6.0 would apply again in a downgrade. Returns a message
+    /// if it did.
+    pub(crate) fn tighten_gateway_policies(&mut self) -> Option<&'static str> {
+        let value = self.gateway_policies.as_mut().filter(|value| *value == "isthmus")?;
+        "istio".clone_into(value);
+        Some(
+            "gatewayPolicies: isthmus is not supported, so istio replaces it; \
+             hint: fix the findings ISM0026 of `hubctl analyze`",
+        )
+    }
+
     /// Whether the agent may deploy gateways in some namespace.
     pub(crate) fn deploys_gateways(&self) -> bool {
         self.managed_gateways || !self.managed_gateways_in.is_empty()
@@ -248,7 +259,7 @@ impl MemberSettings {
             );
         }
         if let Some(value) = self.gateway_policies.as_deref().filter(|it| !["istio", "isthmus"].contains(it)) {
-            return invalid(format!("gatewayPolicies: invalid value {value:?}"), "use istio or isthmus");
+            return invalid(format!("gatewayPolicies: invalid value {value:?}"), "remove the key");
         }
         if self.dns_pods.replicas == Some(0) {
             return invalid("dnsPods.replicas: a cluster needs a DNS shim".to_owned(), "use 1 or more");
@@ -348,6 +359,20 @@ mod tests {
         ] {
             let error = format!("{:#}", read(text).expect_err(text));
             assert!(error.contains(expected), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn gateway_policies_are_stored_as_istio_or_not_at_all() {
+        for (written, stored, has_message) in
+            [(Some("isthmus"), Some("istio"), true), (Some("istio"), Some("istio"), false), (None, None, false)]
+        {
+            let document = serde_json::json!({"gatewayPolicies": written});
+            let mut settings: MemberSettings = serde_json::from_value(document).unwrap();
+            settings.check().unwrap();
+
+            assert_eq!(settings.tighten_gateway_policies().is_some(), has_message);
+            assert_eq!(settings.gateway_policies.as_deref(), stored);
         }
     }
 }

@@ -99,7 +99,7 @@ async fn deny(mut stream: impl AsyncRead + AsyncWrite + Unpin, scheme: &str, see
 #[tokio::test(flavor = "multi_thread")]
 async fn what_kubectl_reads_reaches_the_server() {
     let home = Home::new();
-    home.write("token", "of-file\r\n");
+    home.write("token", "\u{feff}of-file\r\n");
     home.write("both.pem", &format!("\u{feff}{}{}", home.read("server.crt"), home.read("server.key")));
     let [roots, key] = ["server.crt", "server.key"].map(|name| home.wrapped(name));
     let verified = json!({"server": "https://ADDRESS", "certificate-authority": "server.crt"});

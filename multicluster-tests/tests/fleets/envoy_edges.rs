@@ -209,7 +209,7 @@ kind: Gateway
 metadata: {name: egress}
 spec:
   selector: {istio: egressgateway}
-  servers: [{port: {number: 80, name: http, protocol: HTTP}, hosts: [outside.example]}]
+  servers: [{port: {number: 80, name: https, protocol: HTTPS}, hosts: [outside.example], tls: {mode: ISTIO_MUTUAL}}]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -5,8 +5,6 @@ use serde_json::Value;
 
 const FLEET: &str =
     "{name: production, mesh: demo, hub: {nodes: 1}, clusters: [{name: east, gateways: 2}, {name: west, gateways: 1}]}";
-const AS_ISTIO: &str = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\n\
-    data: {mesh: 'isthmus: {gatewayPolicies: istio}'}\n";
 
 fn policy(namespace: &str, mode: &str) -> String {
     format!(
@@ -39,7 +37,6 @@ async fn each_row_follows_its_setting() {
     expect(&[("mutual TLS of east", "ok"), ("mutual TLS of west", "fail")]).await;
 
     scenario.apply("east", &policy("default", "PERMISSIVE")).await;
-    scenario.apply("east", AS_ISTIO).await;
     scenario.set_tunnels("{socket_buffer_bytes: 212992}").await;
     scenario.ok(&["cluster", "scope", "laptop", "--may-import=default"]).await;
     scenario.ok(&["credential", "revoke", "operator"]).await;
@@ -47,8 +44,6 @@ async fn each_row_follows_its_setting() {
         ("credentials", "ok"),
         ("scopes", "ok"),
         ("mutual TLS of east", "warn"),
-        ("gateway policies of east", "ok"),
-        ("gateway policies of west", "warn"),
         ("socket buffers of east", "ok"),
         ("packet merging of east", "warn"),
         ("build of east", "warn"),

@@ -52,6 +52,14 @@ async fn assert_as_stored(released: Released, scenario: &Scenario) {
     }
 }
 
+async fn until_level(hub: &hub_client::HubClient, level: u32) {
+    eventually(&format!("the hub has level {level}"), Duration::from_secs(60), async || match hub.status().await {
+        Ok(status) if status.feature_level == level => Ok(()),
+        other => Err(format!("{other:?}")),
+    })
+    .await;
+}
+
 /// Files outside the agent's state are written as they were released, may gain fields, and have a version.
 fn assert_forms_are_kept(scenario: &Scenario) {
     let check = |file: &str, rewrite: fn(&[u8]) -> Result<Value, FormatError>| {
@@ -98,6 +106,11 @@ async fn the_data_of_the_fourth_release_opens_whole() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_data_of_the_fifth_release_opens_whole() {
     opens_whole(Released::FIFTH).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_data_of_the_sixth_release_opens_whole() {
+    opens_whole(Released::SIXTH).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -148,21 +161,19 @@ async fn opens_whole(released: Released) {
     scenario.start(&[ProcessKind::Hub]).await;
     assert_as_stored(released, &scenario).await;
 
-    step("after the migration to the latest feature level, and a restart");
+    step("the hub raises itself to the level of the latest release, and no further, so that it can be downgraded");
     let hub = hub_client::OperatorCredential::load(&scenario.fleet.layout.operator()).unwrap().client().unwrap();
-    let level = hub.status().await.unwrap().feature_level;
-    assert_eq!(level, released.feature_level, "opening the data must not prevent a downgrade");
+    until_level(&hub, Released::LATEST.feature_level).await;
+    assert_as_stored(released, &scenario).await;
+
+    step("after the migration to the newest feature level, and a restart");
     scenario.ok(&["hub", "feature-level", "--raise"]).await;
     for node in ["hub-1", "hub-2", "hub-3"] {
         scenario.fleet.signal(node, Signal::KILL).await.unwrap();
     }
     scenario.start(&[ProcessKind::Hub]).await;
     assert_as_stored(released, &scenario).await;
-    eventually("the level is still raised", Duration::from_secs(20), async || match hub.status().await {
-        Ok(status) if status.feature_level == hub_state::FeatureLevel::LATEST.get() => Ok(()),
-        other => Err(format!("{other:?}")),
-    })
-    .await;
+    until_level(&hub, hub_state::FeatureLevel::LATEST.get()).await;
     scenario.start(&[ProcessKind::Agent]).await;
     // An agent with unpacked data is a new instance, which publishes only after the lease of the stored instance has
     // expired.

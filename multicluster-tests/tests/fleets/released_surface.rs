@@ -1,4 +1,4 @@
-//! What users of a released build wrote against it keeps working: command lines, fleet files, manifests, CRDs, the keys of
+//! What users of the latest release wrote against it keeps working: command lines, fleet files, manifests, CRDs, the keys of
 //! JSON output and of access logs, admin routes, metrics and their labels, the keys of configuration files.
 //!
 //! `surface.json`, `configuration.json` and `flags.json` in `data/released/<commit>` hold the keys of that build.
@@ -20,15 +20,13 @@ use tokio::net::TcpStream;
 /// Name of a document (a command line, `access log`, `metrics of hub`, …) and the keys in it.
 type Surface = BTreeMap<String, BTreeSet<String>>;
 
-/// The first release has no charts and no list of flags.
-fn since_the_second() -> impl Iterator<Item = Released> {
-    Released::ALL.into_iter().skip(1)
-}
+/// The release whose interfaces are supported.
+const RELEASE: Released = Released::LATEST;
 
-/// The files in one directory of every release.
-fn files(directory: &str) -> Vec<PathBuf> {
-    let read = |release: Released| std::fs::read_dir(release.file(directory)).expect("the directory is there");
-    let mut paths: Vec<_> = Released::ALL.into_iter().flat_map(read).map(|it| it.expect("an entry").path()).collect();
+/// The files in one directory of a release.
+fn files(release: Released, directory: &str) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(release.file(directory)).expect("the directory is there");
+    let mut paths: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).collect();
     paths.sort();
     assert!(!paths.is_empty(), "{directory} is empty");
     paths
@@ -72,13 +70,12 @@ fn metrics(text: &str) -> BTreeSet<String> {
 
 /// The fleet, brought up and taken down by the released command lines.
 struct CommandLine {
-    release: Released,
     directory: tempfile::TempDir,
 }
 
 impl CommandLine {
     fn fill(&self, line: &str) -> Vec<String> {
-        let manifests = self.release.file("manifests");
+        let manifests = RELEASE.file("manifests");
         let [manifests, dir] = [&manifests, self.directory.path()].map(|path| path.to_str().expect("UTF-8"));
         let fill = |word: &str| word.replace("{manifests}", manifests).replace("{dir}", dir);
         line.split_whitespace().map(fill).collect()
@@ -120,42 +117,13 @@ impl Drop for CommandLine {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn command_lines_of_the_first_release_work() {
-    command_lines_work(Released::FIRST).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn command_lines_of_the_second_release_work() {
-    command_lines_work(Released::SECOND).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn command_lines_of_the_third_release_work() {
-    command_lines_work(Released::THIRD).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn command_lines_of_the_fourth_release_work() {
-    command_lines_work(Released::FOURTH).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn command_lines_of_the_fifth_release_work() {
-    command_lines_work(Released::FIFTH).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn command_lines_of_the_latest_release_work() {
-    command_lines_work(Released::LATEST).await;
-}
-
-async fn command_lines_work(release: Released) {
-    let shell = CommandLine { release, directory: tempfile::tempdir().expect("a directory") };
+async fn released_command_lines_work() {
+    let shell = CommandLine { directory: tempfile::tempdir().expect("a directory") };
     let mut surface = Surface::new();
-    let file = release.file("fleets/two-clusters.yaml");
+    let file = RELEASE.file("fleets/two-clusters.yaml");
     step("fleet up");
     shell.run(&format!("fleet up -f {} --dir {} --ground loopback", file.display(), shell.fleet().display())).await;
-    let lines = std::fs::read_to_string(release.file("commands.txt")).expect("the command lines");
+    let lines = std::fs::read_to_string(RELEASE.file("commands.txt")).expect("the command lines");
     let fleet = Fleet::open(&shell.fleet()).expect("the fleet is there");
     let last_call = lines.lines().rfind(|line| line.starts_with("fleet call"));
     for line in lines.lines().filter(|line| !line.starts_with('#')) {
@@ -175,7 +143,7 @@ async fn command_lines_work(release: Released) {
     // A gateway logs an inner connection when it ends, and an agent's history has its first step after some seconds.
     eventually("the released surface is there", Duration::from_secs(60), async || {
         add_processes(&fleet, &mut surface).await;
-        compare(release, "surface.json", &surface)
+        compare("surface.json", &surface)
     })
     .await;
 }
@@ -235,9 +203,7 @@ fn released_configuration_keys_are_accepted() {
     ];
     let paths = |keys: Vec<settings::Key>| keys.into_iter().map(|key| key.path).collect();
     let today = files.map(|(process, keys)| (process.to_owned(), paths(keys))).into();
-    for release in Released::ALL {
-        compare(release, "configuration.json", &today).unwrap();
-    }
+    compare("configuration.json", &today).unwrap();
 }
 
 /// Also covers the commands that need Kubernetes. The test `command_line` of `hubctl` keeps the reference page current.
@@ -251,14 +217,12 @@ fn released_commands_keep_their_flags() {
     };
     let sections = page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));
     let today = sections.map(|(command, help)| (command.to_owned(), flags(help))).collect();
-    for release in since_the_second() {
-        compare(release, "flags.json", &today).unwrap();
-    }
+    compare("flags.json", &today).unwrap();
 }
 
-fn compare(release: Released, file: &str, surface: &Surface) -> Result<(), String> {
-    let path = release.file(file);
-    if std::env::var_os("ISTHMUS_WRITE_SURFACE").is_some_and(|commit| commit == release.commit) {
+fn compare(file: &str, surface: &Surface) -> Result<(), String> {
+    let path = RELEASE.file(file);
+    if std::env::var_os("ISTHMUS_WRITE_SURFACE").is_some_and(|commit| commit == RELEASE.commit) {
         std::fs::write(&path, serde_json::to_string_pretty(surface).expect("JSON") + "\n").expect("written");
     }
     let released: Surface = serde_json::from_slice(&std::fs::read(&path).expect("the released surface")).expect("JSON");
@@ -276,15 +240,16 @@ fn compare(release: Released, file: &str, surface: &Surface) -> Result<(), Strin
 
 #[test]
 fn released_fleet_files_are_read() {
-    for path in files("fleets") {
+    for path in files(RELEASE, "fleets") {
         let text = std::fs::read_to_string(&path).expect("read");
         FleetFile::parse(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     }
 }
 
+/// Manifests are stored data, so those of every release count.
 #[tokio::test]
 async fn released_manifests_are_read() {
-    for path in files("manifests") {
+    for path in Released::ALL.into_iter().flat_map(|release| files(release, "manifests")) {
         let output = std::process::Command::new(binaries().join("hubctl"))
             .args(["analyze", "-o", "json"])
             .arg(&path)
@@ -326,7 +291,7 @@ fn released_crds_keep_their_fields() {
         found
     };
     let today = read_crds(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts/isthmus/files/crds.yaml"));
-    for path in files("crds") {
+    for path in files(RELEASE, "crds") {
         for released in read_crds(&path) {
             let name = &released["metadata"]["name"];
             let now = today.iter().find(|crd| crd["metadata"]["name"] == *name);
@@ -337,11 +302,12 @@ fn released_crds_keep_their_fields() {
     }
 }
 
-/// The CRDs of a file that is either one CRD or the chart's lists of CRDs.
+/// The CRDs in the lists of the chart's file.
 fn read_crds(path: &Path) -> Vec<Value> {
     let file = read_yaml(path);
-    let listed: Vec<_> = ["istio", "others"].iter().filter_map(|it| file[it].as_array()).flatten().cloned().collect();
-    if listed.is_empty() { vec![file] } else { listed }
+    let crds: Vec<_> = ["istio", "others"].iter().filter_map(|it| file[it].as_array()).flatten().cloned().collect();
+    assert!(!crds.is_empty(), "{} has no CRDs", path.display());
+    crds
 }
 
 fn read_yaml(path: &Path) -> Value {
@@ -351,9 +317,8 @@ fn read_yaml(path: &Path) -> Value {
 
 #[test]
 fn released_chart_values_keep_their_keys_and_types() {
-    let charts = since_the_second().flat_map(|release| [(release, "isthmus"), (release, "isthmus-hub")]);
-    for (release, chart) in charts {
-        let released = release.file("charts").join(chart);
+    for chart in ["isthmus", "isthmus-hub"] {
+        let released = RELEASE.file("charts").join(chart);
         let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts").join(chart);
         let [old, new] = [&released, &today].map(|directory| {
             let schema = read_yaml(&directory.join("values.schema.json"));
@@ -391,15 +356,30 @@ fn protobuf(text: &str) -> BTreeSet<String> {
     found
 }
 
+/// A field may go only if the release neither sends nor reads it, and its number must then never get another meaning.
 #[test]
 fn released_protobufs_keep_their_fields() {
     let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/api/proto/isthmus");
-    for path in files("proto") {
+    let unused = std::fs::read_to_string(RELEASE.file("unused-fields.txt")).expect("the list of unused fields");
+
+    for path in files(RELEASE, "proto") {
         let read = |path: &Path| protobuf(&std::fs::read_to_string(path).expect("a protobuf file"));
         let released = read(&path);
         assert!(released.len() > 1, "{}: {released:?}", path.display());
+
         let now = read(&today.join(path.file_name().expect("a file")));
-        let lost: Vec<_> = released.difference(&now).collect();
+        let may_go = |field: &str| unused.lines().any(|line| line == field) && is_reserved(field, &now);
+        let lost: Vec<_> = released.difference(&now).filter(|field| !may_go(field)).collect();
         assert!(lost.is_empty(), "{}: no longer there: {lost:#?}", path.display());
     }
+}
+
+/// Whether the number of a field, such as `Report.uint64 process = 3;`, is in a `reserved` statement of its message.
+fn is_reserved(field: &str, statements: &BTreeSet<String>) -> bool {
+    let (message, _) = field.split_once('.').expect("a message");
+    let number = field.trim_end_matches(';').rsplit(' ').next().expect("a number");
+
+    let prefix = format!("{message}.reserved ");
+    let lists = statements.iter().filter_map(|statement| statement.strip_prefix(&prefix));
+    lists.flat_map(|list| list.trim_end_matches(';').split(", ")).any(|reserved| reserved == number)
 }

@@ -205,9 +205,8 @@ async fn a_route_does_not_reach_the_callers_sidecar(scenario: &KindScenario) {
 
 async fn mistakes_made_while_the_agents_are_away_harm_nobody(scenario: &KindScenario) {
     step("the agents are away");
-    // The released CRD stores a misspelt field.
-    let released = "multicluster-tests/data/released/8ce4727/crds/security.istio.io_authorizationpolicies.yaml";
-    scenario.sh(&format!("sed s/Helm/hubctl/ {released} | east apply --server-side --field-manager hubctl -f -")).await;
+    let lax_crd = "multicluster-tests/tests/kind/lax_crd.yaml";
+    scenario.sh(&format!("east apply --server-side --field-manager hubctl -f {lax_crd}")).await;
     let agents = "east -n isthmus-system scale deployment agent --replicas";
     scenario.sh(&format!("{agents}=0")).await;
     scenario

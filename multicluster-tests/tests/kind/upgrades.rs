@@ -57,7 +57,7 @@ async fn a_mesh_is_upgraded_and_taken_back_without_a_failed_request() {
         for (index, part) in parts.into_iter().enumerate() {
             step(&format!("{name}: {part:?}"));
             replace(&scenario, part, build).await;
-            if index == 1 && Released::LATEST.version != env!("CARGO_PKG_VERSION") {
+            if index == 1 {
                 scenario.until("hubctl check 2>&1", "version skew").await;
             }
         }
@@ -92,7 +92,6 @@ async fn earlier_build(scenario: &KindScenario) -> Build {
 async fn replace(scenario: &KindScenario, part: Part<'_>, Build { hubctl, image }: &Build) {
     let script = match part {
         Part::Hub => format!("{hubctl} install hub --context kind-east --voters 3 --image {image}"),
-        // The earlier build has no other command for it.
         Part::Member(cluster) => format!("{hubctl} $(cat $XDG_CONFIG_HOME/{cluster}.join) --image {image}"),
         Part::Gateways(cluster) => format!(
             "{cluster} -n isthmus-system set image statefulset/gateway '*={image}'

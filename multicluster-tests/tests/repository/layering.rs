@@ -49,11 +49,12 @@ fn binaries_never_depend_on_each_other() {
 
 #[test]
 fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
-    const OF_MODEL: [&str; 15] = [
+    const OF_MODEL: [&str; 16] = [
         "http",
         "imbl",
         "ipnet",
         "isthmus-mesh",
+        "jiff",
         "memchr",
         "parking_lot",
         "percent-encoding",
@@ -81,7 +82,7 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
     ];
     let allowed: [(&str, &[&str]); 8] = [
         ("isthmus-canonical-labels", &[]),
-        ("isthmus-pem-blocks", &["thiserror"]),
+        ("isthmus-pem-blocks", &["isthmus-text-file", "rustls-pki-types", "thiserror"]),
         ("isthmus-incremental", &["imbl", "parking_lot"]),
         ("isthmus-quantity", &[]),
         ("isthmus-mesh", &OF_MODEL),
@@ -131,13 +132,14 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 31] = [
+    let below: [(&str, &[&str]); 32] = [
         ("isthmus-mesh", &[]),
-        ("isthmus-pem-blocks", &[]),
+        ("isthmus-text-file", &[]),
+        ("isthmus-pem-blocks", &["isthmus-text-file"]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh", "isthmus-quantity"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
-        ("isthmus-federation-crds", &["isthmus-mesh", "isthmus-pem-blocks"]),
+        ("isthmus-federation-crds", &["isthmus-mesh", "isthmus-pem-blocks", "isthmus-text-file"]),
         (
             "isthmus-config",
             &[
@@ -150,7 +152,7 @@ fn libraries_point_down_only() {
         ),
         ("isthmus-incremental", &[]),
         ("isthmus-api", &["isthmus-mesh"]),
-        ("isthmus-identity", &["isthmus-mesh", "isthmus-pem-blocks"]),
+        ("isthmus-identity", &["isthmus-mesh", "isthmus-pem-blocks", "isthmus-text-file"]),
         ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
         ("isthmus-hint", &[]),
@@ -209,7 +211,7 @@ fn libraries_point_down_only() {
         // ADR 37.
         ("isthmus-rate-limit", &["isthmus-mesh", "isthmus-telemetry"]),
         // ADR 33.
-        ("isthmus-settings", &["isthmus-mesh"]),
+        ("isthmus-settings", &["isthmus-hint", "isthmus-mesh", "isthmus-text-file"]),
         // Usable alone.
         ("isthmus-wan", &[]),
         ("isthmus-wan-congestion", &[]),

@@ -4,6 +4,7 @@
 
 mod cycles;
 mod docs_reference;
+mod file_reads;
 mod installed_configuration;
 mod layering;
 mod links;

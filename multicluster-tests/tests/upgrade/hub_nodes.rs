@@ -2,18 +2,14 @@
 
 use api::hub::{CreateTokenRequest, StatusResponse};
 use hub_client::{HubClient, OperatorCredential};
-use multicluster_tests::{eventually, step};
+use multicluster_tests::{Released, eventually, step};
 
-use crate::mixed::{Build, MixedFleet, TEST_TIMEOUT, holds, release};
+use crate::mixed::{Build, MixedFleet, TEST_TIMEOUT, holds};
 
 const NODES: [&str; 3] = ["hub-1", "hub-2", "hub-3"];
 const SNAPSHOT_EVERY: usize = 10;
+const RELEASED_LEVEL: u32 = Released::LATEST.feature_level;
 const RAISE: [&str; 3] = ["hub", "feature-level", "--raise"];
-
-/// Whether this build has a higher feature level than the release.
-fn can_be_raised() -> bool {
-    release().feature_level < hub_state::FeatureLevel::LATEST.get()
-}
 
 pub(crate) struct HubNodes<'a> {
     fleet: &'a MixedFleet,
@@ -81,35 +77,25 @@ impl<'a> HubNodes<'a> {
                 self.catch_up_by_snapshot(follower, term).await
             })
             .await;
-            if can_be_raised() {
-                let refusal = self.fleet.scenario.fails(&RAISE).await;
-                assert!(refusal.contains("upgrade"), "{refusal}");
-            }
-            if release().feature_level < 4 {
-                // An older leader must not take it for a plain drain.
-                let refusal = self.fleet.scenario.fails(&["drain", "west", "--all"]).await;
-                assert!(refusal.contains("feature level 4"), "{refusal}");
-            }
-            if release().feature_level < 3 {
-                self.check_named_credentials_get_nothing().await;
-            }
+
+            let refusal = self.fleet.scenario.fails(&RAISE).await;
+            assert!(refusal.contains("upgrade"), "{refusal}");
+            self.use_every_command_that_has_a_new_form().await;
         }
     }
 
-    /// No node creates one before the level is raised, and none accepts such a certificate from the hub's root.
-    async fn check_named_credentials_get_nothing(&self) {
+    /// A node of this build must write these commands in the form that the released nodes apply.
+    async fn use_every_command_that_has_a_new_form(&mut self) {
         let scenario = &self.fleet.scenario;
-        let operator = OperatorCredential::load(&scenario.fleet.layout.operator()).unwrap();
-        let id = hub_state::Operator::Named("support".parse().unwrap()).id(&operator.mesh_id).unwrap();
-        let root = identity::ClusterCa::load(&scenario.path().join("ca")).unwrap();
-        let svid = root.issue_with_new_key(&id, hub_client::NODE_TTL, std::time::SystemTime::now()).unwrap();
-        for node in NODES {
-            let api_addresses = vec![scenario.fleet.process(node).unwrap().address.to_string()];
-            let at_node = OperatorCredential { api_addresses, ..operator.clone() };
-            at_node.create_named("support", "read-only", TEST_TIMEOUT).await.unwrap_err();
-            let error = at_node.with_svid(&svid).client().unwrap().list_tokens().await.unwrap_err();
-            assert_eq!(error.code(), Some(hub_client::Code::PermissionDenied), "{node}: {error}");
-        }
+        let name = format!("support-{}", self.writes());
+
+        scenario.ok(&["credential", "create", &name, "--role", "read-only", "--out", "-"]).await;
+        scenario.ok(&["credential", "revoke", &name]).await;
+        scenario.ok(&["token", "create", "--cluster", "acme", "--may-export", "acme"]).await;
+        scenario.ok(&["drain", "east", "--for", "10m"]).await;
+        scenario.ok(&["undrain", "east"]).await;
+
+        self.agree().await;
     }
 
     /// Leaves the node with one whose log is shorter, which cannot win. Returns its term.
@@ -141,12 +127,9 @@ impl<'a> HubNodes<'a> {
 
     /// Raises the level; the released binary then rejects a node's data, and this build still opens it.
     pub(crate) async fn close_the_way_back(&mut self) {
-        assert_eq!(self.agree().await.feature_level, release().feature_level, "nothing raises it but the command");
-        if !can_be_raised() {
-            return;
-        }
+        assert_eq!(self.agree().await.feature_level, RELEASED_LEVEL, "nothing raises it but the command");
         self.fleet.scenario.ok(&RAISE).await;
-        assert!(self.agree().await.feature_level > release().feature_level);
+        assert!(self.agree().await.feature_level > RELEASED_LEVEL);
         // With the raise in the log only, and then in a snapshot.
         for writes in [0, 2 * SNAPSHOT_EVERY] {
             self.write(writes).await;
@@ -165,7 +148,7 @@ impl<'a> HubNodes<'a> {
                 let fleet = self.fleet.with(Build::Current);
                 fleet.spawn(&fleet.process(node).unwrap()).unwrap();
             }
-            assert!(self.agree().await.feature_level > release().feature_level);
+            assert!(self.agree().await.feature_level > RELEASED_LEVEL);
         }
     }
 }

@@ -105,7 +105,6 @@ fn assert_skew_is_named(fleet: &MixedFleet, checked: &str) {
     let runs = |kinds, build| fleet.processes(kinds).iter().any(|process| fleet.build_of(process) == build);
     let names = |hop| checked.lines().any(|line| line.contains(hop) && line.contains("version skew"));
     assert_eq!(names("hub: versions"), runs(&[Hub], Build::Current) && runs(&[Hub], Build::Released), "{checked}");
-    // Released agents do not report the versions of their proxies.
     if runs(&[Agent], Build::Current) {
         assert_eq!(names("clusters: versions"), runs(&[Agent, Gateway, Dns, Sidecar], Build::Released), "{checked}");
     }
@@ -159,8 +158,7 @@ async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocati
     // The released hub cannot open the data of a new one, so it must create the hub.
     let programs = tempfile::tempdir().unwrap();
     for name in fleet::handle::BINARIES.iter().chain(&["hubctl"]) {
-        let build =
-            if *name == "isthmus-hub" && mixed::release().feature_level > 1 { Build::Released } else { Build::Current };
+        let build = if *name == "isthmus-hub" { Build::Released } else { Build::Current };
         std::os::unix::fs::symlink(build.binaries().join(name), programs.path().join(name)).unwrap();
     }
     let fleet = &MixedFleet { scenario: Scenario::up_with(programs.path(), &file).await };
@@ -173,18 +171,15 @@ async fn a_released_member_serves_an_outbound_only_cluster_and_gets_its_revocati
     let id = "spiffe://east.demo/ns/default/sa/web";
     fleet.scenario.ok(&["trust", "revoke", id, "--data", east.to_str().unwrap()]).await;
     assert_eq!(fleet.admin("west/agent", "/debug/imports").await.unwrap()["refused"], serde_json::json!([]));
-    // It has no revocations either.
-    if mixed::release().feature_level > 1 {
-        eventually("the released agent serves the revocation", TEST_TIMEOUT, async || {
-            let revoked = fleet.admin("west/agent", "/debug/revocations").await?["refused_ids"].to_string();
-            holds(revoked.contains(id), &revoked)
-        })
-        .await;
-    }
+    eventually("the released agent serves the revocation", TEST_TIMEOUT, async || {
+        let revoked = fleet.admin("west/agent", "/debug/revocations").await?["refused_ids"].to_string();
+        holds(revoked.contains(id), &revoked)
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_scope_restricts_a_released_member_which_is_named_if_it_enforces_none() {
+async fn a_scope_restricts_a_released_member() {
     let fleet = &MixedFleet { scenario: Scenario::up(scopes::FLEET).await };
     let build = |process: &str| if process.starts_with("acme/") { Build::Released } else { Build::Current };
     for process in fleet.processes(&[Agent, Gateway, Dns, Sidecar]).iter().filter(|it| build(it) == Build::Released) {
@@ -192,22 +187,16 @@ async fn a_scope_restricts_a_released_member_which_is_named_if_it_enforces_none(
     }
     scopes::assert_enforced(&fleet.scenario, async |process| fleet.start(process, build(process)).await).await;
     let said = fleet.hubctl(Build::Current, &["cluster", "scope", "partner", "--may-import=shop"]).await.unwrap();
-    let lacks_scopes = mixed::release().feature_level < 4;
-    assert_eq!(said.contains("scopes are not enforced by acme/agent"), lacks_scopes, "{said}");
+    assert!(!said.contains("warning"), "{said}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_dry_run_of_an_evacuation_says_what_released_processes_cannot_tell() {
+async fn the_dry_run_of_an_evacuation_is_complete_with_released_processes() {
     let fleet = &MixedFleet { scenario: Scenario::up(multicluster_tests::SMALL).await };
-    let dry_run = async || fleet.hubctl(Build::Current, &["drain", "west", "--all", "--dry-run"]).await;
-    let is_older =
-        Vec::from_iter(mixed::release().version.split('.').map(|it| it.parse::<u32>().unwrap())) < vec![0, 6];
 
-    fleet.replace("west/reviews-1/sidecar", Build::Released).await;
-    let said = dry_run().await.unwrap();
-    assert_eq!(said.contains("the list of WebSockets and streams is incomplete: 1 of"), is_older, "{said}");
-
-    fleet.replace("east/agent", Build::Released).await;
-    let said = dry_run().await;
-    assert_eq!(said.as_ref().is_err_and(|it| it.contains("the result is incomplete: east")), is_older, "{said:?}");
+    for process in ["west/reviews-1/sidecar", "east/agent"] {
+        fleet.replace(process, Build::Released).await;
+        let said = fleet.hubctl(Build::Current, &["drain", "west", "--all", "--dry-run"]).await.unwrap();
+        assert!(!said.contains("incomplete"), "{process}: {said}");
+    }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fleet::Fleet;
 use fleet::plan::{ProcessKind, port};
-use multicluster_tests::{Released, Scenario, binaries, eventually};
+use multicluster_tests::{Scenario, binaries, eventually};
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -27,12 +27,6 @@ impl Build {
             Self::Current => binaries(),
         }
     }
-}
-
-/// The release that the test starts from.
-pub(crate) fn release() -> Released {
-    let Ok(commit) = std::env::var("ISTHMUS_RELEASE") else { return Released::LATEST };
-    Released::ALL.into_iter().find(|release| release.commit == commit).expect("ISTHMUS_RELEASE names a release")
 }
 
 pub(crate) struct MixedFleet {

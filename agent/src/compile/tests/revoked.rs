@@ -1,11 +1,10 @@
 use identity::revocation_list::{Entry, Subject};
-use mesh::model::{WorkloadConfig, document_for_level_1};
 use mesh::request::{AccessRequest, authorize};
 
 use super::*;
 
 #[test]
-fn for_proxies_of_the_first_release_a_revoked_workload_is_denied_and_no_endpoint() {
+fn a_revoked_workload_is_denied_and_no_endpoint() {
     let web: SpiffeId = "spiffe://east.demo/ns/default/sa/web".parse().unwrap();
     let mut sources = ClusterFixture::new().sources();
     let mut compiler = Compiler::new(sources.clone(), &mut allocate);
@@ -16,10 +15,7 @@ fn for_proxies_of_the_first_release_a_revoked_workload_is_denied_and_no_endpoint
     assert!(service(compiler.snapshot(), "default/web").unwrap().endpoints.is_empty());
 
     let encoded = compiler.snapshot().get(Kind::Workload, "default/web-1").unwrap();
-    let mut message = api::discovery::Workload::decode(encoded.bytes.as_slice()).unwrap();
-    if let Some((older, _)) = document_for_level_1::<WorkloadConfig>(&message.config) {
-        message.config = older;
-    }
+    let message = api::discovery::Workload::decode(encoded.bytes.as_slice()).unwrap();
     let config = Workload::try_from(&message).unwrap().config;
     let allows = |peer| authorize(&config.inbound, &AccessRequest { peer, ..AccessRequest::default() }).outcome.is_ok();
     assert!(!allows(Some(&web)) && allows(None));

@@ -96,7 +96,7 @@ async fn joined(server: &ApiServer, pod: &str, file: PathBuf, disk: &Path) -> Me
             &telemetry::Shutdown::manual(),
         ))
         .await;
-    assert!(Defaults::load(disk).expect("stored").gateways_grant_as_istio);
+    assert!(server.object("secrets/isthmus-system/agent-state-defaults").is_some());
     MemberFile::load(disk).expect("a member")
 }
 

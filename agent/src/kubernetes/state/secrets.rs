@@ -95,7 +95,7 @@ pub(crate) fn texts_of_secret(secret: Secret) -> BTreeMap<String, String> {
         .data
         .into_iter()
         .flatten()
-        .map(|(key, value)| (key, String::from_utf8_lossy(&value.0).into_owned()))
+        .map(|(key, value)| (key, text_file::decode_lossy(&value.0).into_owned()))
         .collect_tree()
 }
 

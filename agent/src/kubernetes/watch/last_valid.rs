@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub(super) const BUDGET: usize = 12 << 20;
 /// Bytes of recent objects, beyond which all objects are stored again.
 const RECENT_MAX: usize = 32 << 10;
-/// Hides the objects that can get a recent version from 0.4.0. It reads no recent versions, and would restore an outdated policy.
+/// Marks the objects that can get a recent version.
 const ACCEPTED: &str = "accepted/";
 
 /// The JSON of objects, by `<plural>.<group>/<namespace>/<name>`, perhaps after [`ACCEPTED`]. It is parsed on demand.
@@ -32,7 +32,7 @@ pub(crate) struct LastValid {
 /// The content of `state/last-valid-recent.json`. It keeps a change of one object from writing all of them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Recent {
-    /// The digest of the objects that these follow. Agents before 0.5.0 replace those and leave this file alone.
+    /// The digest of the objects that these follow. The two files are not written at once.
     follows: String,
     pub(super) objects: Texts,
 }
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn release_0_4_0_finds_no_outdated_version() {
+    fn only_an_accepted_object_gets_a_recent_version() {
         let [before, after] = ["[{}]", "[]"].map(|rules| inventory(&policy("shop", 0).replace("[{}]", rules)));
         let key = after.manifests.iter().next().unwrap().key();
         let edit = |refused| {

@@ -79,7 +79,6 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
         problems: Vec::new(),
         lost: lost(observed),
         cluster_domain,
-        gateways_grant_as_istio: previous.gateways_grant_as_istio,
         allows_all_external_hosts: false,
         unread: previous.unread.clone(),
     }

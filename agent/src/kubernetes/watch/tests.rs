@@ -39,7 +39,7 @@ fn start_with(server: ApiServer, last_valid: watch::Receiver<Arc<LastValid>>) ->
     let metrics = Metrics::register(&registry);
     let hurry = Arc::new(Notify::new());
     let signals = Signals { away_since: watch::channel(None).1, last_valid, hurry: Arc::clone(&hurry) };
-    let follow = run(server.client(), objects_tx, signals, Defaults::default(), metrics);
+    let follow = run(server.client(), objects_tx, signals, metrics);
     telemetry::spawn(shutdown.clone().run_until_cancelled_owned(follow));
     Running { server, objects, hurry, registry, _stop: shutdown.drop_guard() }
 }

@@ -39,13 +39,13 @@ pub struct Dependence {
     pub drained: Vec<String>,
     /// The AuthorizationPolicies on the pods of each exported or imported Service in the agent's own cluster.
     pub restrictions: BTreeMap<String, Vec<Restriction>>,
-    /// The clusters for which the agent's own cluster relays. Agents before 0.6.0 omit it, and ignore relays and caps.
-    pub relay_for: Option<Vec<String>>,
+    /// The clusters for which the agent's own cluster relays.
+    pub relay_for: Vec<String>,
     /// The ingress gateways whose visitors are not known to be served by another cluster. Reported only for the agent's
     /// own cluster.
     pub ingress: Vec<IngressDependence>,
-    /// The cluster's callers and compiled policies, as a [`mesh::request::ClusterAccess`]. Agents before 0.6.0 have none. It
-    /// stays JSON, so that a rule of a newer agent cannot make the whole answer unreadable.
+    /// The cluster's callers and compiled policies, as a [`mesh::request::ClusterAccess`]. It stays JSON, so that a
+    /// rule of a newer agent cannot make the whole answer unreadable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub access: Option<serde_json::Value>,
 }

@@ -3,12 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
+pub use mesh::VERSION_MIN;
 use serde::{Deserialize, Serialize};
 
 use crate::ordered_map::OrderedMap;
 
-/// The oldest version whose processes can run beside this one.
-pub const VERSION_MIN: &str = "0.6.0";
 /// The discovery level of [`VERSION_MIN`]. Every earlier version has a lower one.
 pub const DISCOVERY_LEVEL_MIN: u32 = 7;
 
@@ -16,7 +15,7 @@ pub const DISCOVERY_LEVEL_MIN: u32 = 7;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Clients {
-    /// The agent's discovery level. The first release does not report it.
+    /// The agent's discovery level.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub level: Option<u32>,
     /// One entry for each stream.
@@ -42,7 +41,7 @@ pub struct Client {
     pub node: String,
     /// The SPIFFE ID that TLS authenticated.
     pub identity: String,
-    /// The proxy's discovery level. Agents of the first release do not report it.
+    /// The proxy's discovery level.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub level: Option<u32>,
     /// The lowest acknowledged revision of all kinds.

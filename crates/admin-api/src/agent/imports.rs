@@ -22,7 +22,7 @@ pub struct Imports {
     pub addresses: OrderedMap<Vec<IpAddr>>,
     /// The clusters about which a restored hub is behind.
     pub awaited: BTreeMap<String, AwaitedCluster>,
-    /// Whether an operator must accept each new cluster. Absent before 0.6.0.
+    /// Whether an operator must accept each new cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub manual_acceptance: Option<bool>,
 }

@@ -28,7 +28,7 @@ pub struct Source {
     pub in_force: BTreeMap<String, String>,
     /// On Kubernetes, `metadata.generation` of each object in the newest snapshot.
     pub generations: BTreeMap<String, i64>,
-    /// Whether `istio` is the installation's default of `isthmus.gatewayPolicies`. Absent before 0.5.0.
+    /// Whether gateways read policies as Istio does by default. Only an agent of 0.6.0 can report `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gateways_grant_as_istio: Option<bool>,
     /// The findings of analysis.

@@ -1,4 +1,4 @@
-//! What an east-west gateway reports about workloads without a sidecar. Gateways before 0.6.0 lack these routes.
+//! What an east-west gateway reports about workloads without a sidecar.
 
 use std::net::IpAddr;
 

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use federation_crds::Manifest;
 use federation_crds::istio::authorization_policy::PolicyRule;
 use mesh::CollectTree as _;
-use mesh::model::{GatewayConfig, ServerTlsMode, Workload};
+use mesh::model::Workload;
 
 use super::findings::Findings;
+use super::gateway_rules::{self, GatewayPod};
 use crate::compile::workload::LISTENERS;
 use crate::finding::{Code, codes};
 use crate::object::namespace_of_key;
@@ -30,7 +31,9 @@ pub(super) fn check(resolved: &Resolved<'_>, Policy { manifest, selection }: &Po
     }
     let gateways = running_gateways(resolved);
     let selected = gateways.iter().filter(|(pod, workload)| selection.selects(pod, workload));
-    let selected = Vec::from_iter(selected.filter_map(|(pod, _)| LISTENERS.get(&resolved.graph, pod)));
+    let with_listeners =
+        |(pod, workload): (&String, _)| Some(GatewayPod { config: LISTENERS.get(&resolved.graph, pod)?, workload });
+    let selected = Vec::from_iter(selected.filter_map(with_listeners));
     let settings = &resolved.mesh_config;
     let is_trusted = |it: &str| {
         [manifest.namespace(), &settings.root_namespace].contains(&it) || settings.trusted_proxy_namespaces.contains(it)
@@ -38,14 +41,15 @@ pub(super) fn check(resolved: &Resolved<'_>, Policy { manifest, selection }: &Po
     let untrusted =
         gateways.keys().map(|pod| namespace_of_key(pod)).filter(|it| selected.is_empty() && !is_trusted(it)).min();
     for (index, rule) in policy.spec.rules.iter().enumerate() {
-        let notes = [
-            ineffective_principal(rule, resolved),
-            untrusted.and_then(|namespace| untrusted_gateway(rule, namespace)),
-            selected.iter().find_map(|gateway| service_port(rule, gateway)),
-            selected.iter().find_map(|gateway| identity_without_mesh_tls(rule, gateway)),
-        ];
+        let path = format!("spec.rules[{index}]");
+        let notes =
+            [ineffective_principal(rule, resolved), untrusted.and_then(|namespace| untrusted_gateway(rule, namespace))];
         for (code, message, hint) in notes.into_iter().flatten() {
-            findings.add_for(manifest, code, &format!("spec.rules[{index}]"), message, hint);
+            findings.add_for(manifest, code, &path, message, hint);
+        }
+
+        for note in gateway_rules::notes(policy.spec.action, rule, &selected) {
+            findings.add_for(manifest, codes::DIFFERS_FROM_ISTIO, &path, note.message, &note.hint);
         }
     }
 }
@@ -102,36 +106,4 @@ fn untrusted_gateway(rule: &PolicyRule, namespace: &str) -> Option<Note> {
         message,
         "to trust it, add the namespace to isthmus.trustedProxyNamespaces in MeshConfig",
     ))
-}
-
-fn service_port(rule: &PolicyRule, gateway: &GatewayConfig) -> Option<Note> {
-    let operations = rule.to.iter().flat_map(|to| &to.operation);
-    let ports = operations.flat_map(|it| it.ports.iter().chain(&it.not_ports)).map(|port| &**port);
-    let ports = ports.chain(condition_values(rule, "destination.port"));
-    let of_service = |port: u16| gateway.listeners.iter().find(|it| it.port == port && it.target_port != port);
-    let listener = ports.filter_map(|port| port.parse().ok()).find_map(of_service)?;
-    let message =
-        format!("port {} can match at the gateway, where Istio matches only {}", listener.port, listener.target_port);
-    Some((
-        codes::DIFFERS_FROM_ISTIO,
-        message,
-        "use the port of the gateway's pod; another grants access only with isthmus.gatewayPolicies: isthmus",
-    ))
-}
-
-fn identity_without_mesh_tls(rule: &PolicyRule, gateway: &GatewayConfig) -> Option<Note> {
-    let fields = [
-        ("principals", "source.principal"),
-        ("namespaces", "source.namespace"),
-        ("serviceAccounts", "source.serviceAccount"),
-        ("trustDomains", "source.trustDomain"),
-    ];
-    fields.into_iter().flat_map(|(field, key)| values(rule, field, key)).next()?;
-    let listener = gateway.listeners.iter().find(|listener| {
-        listener.servers.iter().flat_map(|server| &server.tls).all(|tls| tls.mode != ServerTlsMode::IstioMutual)
-    })?;
-    let message = format!("identities match differently than in Istio on port {} of the gateway", listener.port);
-    let hint = "use a server with tls.mode ISTIO_MUTUAL for mesh callers, and name the trust domain of other clients; \
-        identities grant more than in Istio only with isthmus.gatewayPolicies: isthmus";
-    Some((codes::DIFFERS_FROM_ISTIO, message, hint))
 }

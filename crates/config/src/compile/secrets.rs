@@ -72,7 +72,7 @@ fn check_pem<T>(name: &str, value: &[u8], rule: impl Fn(&[u8]) -> Result<T, pem_
     if value.is_empty() {
         return Some(format!("has no {name}"));
     }
-    rule(value).err().map(|why| format!("has a {name} that {why}"))
+    rule(value).err().map(|why| format!("has a {name} that {}", why.with_hint()))
 }
 
 /// The TLS material of the Secret `<namespace>/<name>`.
@@ -103,13 +103,10 @@ pub(crate) fn combined_material(store: &Store, keys: &(String, String, Option<St
 /// Kubernetes' names (`tls.crt` …) or Istio's generic ones (`cert` …).
 pub(crate) fn material(key: &str, secret: &Secret) -> mesh::model::Secret {
     let first = |names: [&str; 2]| names.into_iter().find_map(|name| value(secret, name)).unwrap_or_default();
-    let ca = without_keys(first(["ca.crt", "cacert"]));
 
-    // Copy the revocation lists in `ca` to `crl`, because proxies before 0.6.0 read them only from `crl`.
-    let mut crl = first(["ca.crl", "crl"]);
-    for list in pem_blocks::revocation_lists(&ca).unwrap_or_default() {
-        crl.extend(format!("\n{}", list.to_pem()).into_bytes());
-    }
+    // Proxies must not get the CA's private key.
+    let ca = pem_blocks::without_keys(first(["ca.crt", "cacert"]));
+    let crl = first(["ca.crl", "crl"]);
 
     mesh::model::Secret {
         name: key.to_owned(),
@@ -117,23 +114,6 @@ pub(crate) fn material(key: &str, secret: &Secret) -> mesh::model::Secret {
         private_key: first(["tls.key", "key"]),
         ca,
         crl,
-    }
-}
-
-/// Removes the CA's private key from a file of root certificates, because proxies must not get it. An invalid file is
-/// returned unchanged, so that it still causes its finding.
-pub(crate) fn without_keys(roots: Vec<u8>) -> Vec<u8> {
-    let has_key = !pem_blocks::private_key(&roots).is_err_and(|error| error.is_absence());
-    let lists = match pem_blocks::revocation_lists(&roots) {
-        Err(error) if error.is_absence() => Ok(Vec::new()),
-        lists => lists,
-    };
-
-    match (pem_blocks::certificates(&roots), lists) {
-        (Ok(certificates), Ok(lists)) if has_key => {
-            certificates.iter().chain(&lists).flat_map(|block| block.to_pem().into_bytes()).collect()
-        }
-        _ => roots,
     }
 }
 
@@ -157,7 +137,6 @@ mod tests {
             let string_data = Some([("ca.crt".to_owned(), format!("{key}{root}{list}"))].into());
             let shared = material("shop/roots", &Secret { string_data, ..Secret::default() });
             assert_eq!(String::from_utf8(shared.ca).unwrap(), format!("{root}{list}"));
-            assert_eq!(String::from_utf8(shared.crl).unwrap(), format!("\n{list}"));
         }
     }
 }

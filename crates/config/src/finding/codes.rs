@@ -162,7 +162,8 @@ codes! {
         "Consistent hashing or session affinity does not reach every pod of a service in another cluster: the export lists \
          no pods, or the service has more than 256.";
     DIFFERS_FROM_ISTIO = "ISM0026", "DiffersFromIstio", Info:
-        "A setting deliberately has another effect than in Istio. The hint shows how to get the same result in both.";
+        "A setting deliberately has another effect than in Istio, or a rule for a gateway relies on a Service port or a \
+         mesh identity that cannot grant access there. The hint shows what to write instead.";
     IMPORTS_WIDENED = "ISM0027", "ImportsWidened", Warning:
         "A ClusterTrafficPolicy imports from a cluster that the policy of its namespace or of the whole cluster excludes.";
     EXPORT_NOT_CALLABLE = "ISM0028", "ExportNotCallable", Warning:

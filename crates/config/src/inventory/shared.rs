@@ -25,8 +25,6 @@ pub struct SharedInventory {
     pub lost: Vec<LostObject>,
     /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
     pub cluster_domain: Option<String>,
-    /// Whether the installation makes `istio` the default of `isthmus.gatewayPolicies`.
-    pub gateways_grant_as_istio: bool,
     /// Whether hosts may be exported without `isthmus.externalHosts`, because only the operator writes these objects.
     pub allows_all_external_hosts: bool,
     /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.
@@ -37,33 +35,15 @@ impl SharedInventory {
     /// The next version, for a source that reads all objects again. It shares the objects that are unchanged.
     #[must_use]
     pub fn followed_by(&self, inventory: Inventory) -> Self {
-        let Inventory {
-            manifests,
-            pods,
-            problems,
-            lost,
-            cluster_domain,
-            gateways_grant_as_istio,
-            allows_all_external_hosts,
-            unread,
-        } = inventory;
+        let Inventory { manifests, pods, problems, lost, cluster_domain, allows_all_external_hosts, unread } =
+            inventory;
 
         let (slices, others): (Vec<_>, Vec<_>) =
             manifests.into_iter().partition(|manifest| matches!(manifest, Manifest::EndpointSlice(_)));
         let manifests = self.manifests.followed_by(&others);
         let slices = self.slices.followed_by(slices);
 
-        Self {
-            manifests,
-            slices,
-            pods,
-            problems,
-            lost,
-            cluster_domain,
-            gateways_grant_as_istio,
-            allows_all_external_hosts,
-            unread,
-        }
+        Self { manifests, slices, pods, problems, lost, cluster_domain, allows_all_external_hosts, unread }
     }
 
     /// Whether the objects of both differ in pods and EndpointSlices at most.
@@ -85,7 +65,6 @@ impl SharedInventory {
             unread: self.unread.clone(),
             lost: self.lost.clone(),
             cluster_domain: self.cluster_domain.clone(),
-            gateways_grant_as_istio: self.gateways_grant_as_istio,
             allows_all_external_hosts: self.allows_all_external_hosts,
         }
     }

@@ -8,7 +8,7 @@ use super::settings::MeshConfig;
 
 const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clustersetEndpoints, network, clusterDomain, \
      accessLogKeys, istioGatewayClass, federatedTrustDomains, bundleEndpoint, mirrorHost, trustedProxyNamespaces, \
-     gatewayPolicies, externalHosts";
+     externalHosts";
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if !value.is_object() && !value.is_null() {
@@ -38,19 +38,25 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
                 config.trusted_proxy_namespaces.extend(names.iter().map(ToString::to_string));
             }
             "mirrorHost" => config.mirrors_keep_host = is_on(value, ["unchanged", "shadow"], &path, reader),
-            "gatewayPolicies" => {
-                // A typo must not grant more than the operator has meant.
-                config.gateways_grant_as_istio = Some(value != "isthmus");
-                if value != "isthmus" && value != "istio" {
-                    reader.invalid(&path, &format!("unknown value {value}, so istio applies"), "use istio or isthmus");
-                }
-            }
+            "gatewayPolicies" => check_gateway_policies(value, &path, reader),
             "accessLogKeys" => config.istio_access_log = is_on(value, ["istio", "isthmus"], &path, reader),
             "istioGatewayClass" => config.serves_istio_class = is_on(value, ["serve", "ignore"], &path, reader),
             "federatedTrustDomains" => super::trust_domains::read_spire(&mut config.federation, value, &path, reader),
             "bundleEndpoint" => config.federation.endpoint = reader.typed(&path, value),
             _ => reader.invalid(&path, "unknown field", FIELDS),
         }
+    }
+}
+
+/// Reports any value of `gatewayPolicies` but `istio`, which is how gateways always read policies.
+fn check_gateway_policies(value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+    match value.as_str() {
+        Some("istio") => {}
+        Some("isthmus") => {
+            let hint = "fix the findings ISM0026 of `hubctl analyze`, then set the field to istio";
+            reader.ineffective(path, "the value \"isthmus\" is not supported, so istio applies", hint);
+        }
+        _ => reader.invalid(path, &format!("unknown value {value}, so istio applies"), "set the field to istio"),
     }
 }
 

@@ -45,8 +45,6 @@ pub struct MeshConfig {
     pub paths: PathNormalization,
     /// `defaultHttpRetryPolicy`.
     pub default_retry: Option<HttpRetry>,
-    /// Whether `isthmus.gatewayPolicies` is `istio`; `None` leaves that to the installation.
-    pub gateways_grant_as_istio: Option<bool>,
     /// `isthmus.mirrorHost` is `unchanged`.
     pub mirrors_keep_host: bool,
     /// `isthmus.trustedProxyNamespaces`: sidecars believe what their workloads report about clients.
@@ -103,7 +101,6 @@ impl Default for MeshConfig {
             unmeshed_servers: false,
             external_hosts: ExternalHosts::new(),
             exported_only: false,
-            gateways_grant_as_istio: None,
             network: None,
             cluster_domain: None,
             istio_access_log: false,

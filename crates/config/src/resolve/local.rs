@@ -62,7 +62,6 @@ fn build_part(inventory: &Inventory, config: &MeshConfig, pods: &Pods<'_>) -> Lo
     let scoping = Scoping::new(&inventory.manifests, config);
     let domain = config.cluster_domain.as_ref().or(inventory.cluster_domain.as_ref());
     local.cluster_domain = domain.filter(|domain| *domain != CLUSTER_ZONE).cloned();
-    local.gateways_grant_as_istio = inventory.gateways_grant_as_istio;
     let mut services = Vec::new();
     for manifest in manifests() {
         if let Manifest::Service(object) = manifest {

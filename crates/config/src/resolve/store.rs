@@ -31,7 +31,6 @@ pub(crate) struct Store {
     pub(crate) mesh_config: Arc<MeshConfig>,
     pub(crate) scoping: Arc<Scoping>,
     pub(crate) cluster_domain: Option<String>,
-    pub(crate) gateways_grant_as_istio: bool,
     manifests: Configuration,
     local: Arc<LocalCluster>,
     outlines: OrdMap<ServiceName, Arc<ServiceOutline>>,
@@ -60,7 +59,6 @@ impl Store {
             mesh: input.mesh.clone(),
             scoping: Arc::new(scoping_of(input, &mesh_config)),
             cluster_domain: input.local.cluster_domain.clone(),
-            gateways_grant_as_istio: mesh_config.gateways_grant_as_istio.unwrap_or(input.local.gateways_grant_as_istio),
             mesh_config,
             manifests: input.manifests.clone(),
             local: Arc::clone(&input.local),
@@ -80,7 +78,6 @@ impl Store {
         self.mesh == input.mesh
             && self.manifests.mesh_config() == input.manifests.mesh_config()
             && self.cluster_domain == input.local.cluster_domain
-            && self.local.gateways_grant_as_istio == input.local.gateways_grant_as_istio
             && (changed.iter().all(|key| key.kind != Kind::Namespace)
                 || *self.scoping == scoping_of(input, &self.mesh_config))
     }

@@ -5,10 +5,9 @@ use std::path::{Path, PathBuf};
 
 use config::{Compiled, Input, Inventory};
 use federation_crds::{Manifest, parse_manifests};
-use mesh::model::{
-    ClusterName, Document, MeshId, MeshInfo, ServiceConfig, TrustDomain, WorkloadConfig, document_for_level_1,
-    read_document,
-};
+use mesh::model::{ClusterName, MeshId, MeshInfo, ServiceConfig, TrustDomain, WorkloadConfig, read_document};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 /// Pods that the examples of the documentation select.
@@ -92,7 +91,7 @@ fn objects(value: &Value, at: &str) -> Vec<String> {
 }
 
 /// Reads the document once for each object in it, to which an unknown field is added, and returns how many there are.
-fn check<T: Document + PartialEq + std::fmt::Debug>(config: &T) -> usize {
+fn check<T: Serialize + DeserializeOwned + PartialEq + std::fmt::Debug>(config: &T) -> usize {
     let document = serde_json::to_value(config).unwrap();
     let (same, not_understood) = read_document::<T>(document.to_string().as_bytes()).unwrap();
     assert_eq!((&same, not_understood), (config, Vec::new()));
@@ -101,13 +100,7 @@ fn check<T: Document + PartialEq + std::fmt::Debug>(config: &T) -> usize {
         let mut newer = document.clone();
         let object = newer.pointer_mut(place).unwrap().as_object_mut().unwrap();
         object.insert("isthmus-9".to_owned(), json!({"moon": ["full"]}));
-        let read = read_document::<T>(newer.to_string().as_bytes());
-        if read.is_ok() {
-            let (older, _) = document_for_level_1::<T>(newer.to_string().as_bytes()).expect(place);
-            let again = document_for_level_1::<T>(&older).map(|(_, left_out)| left_out);
-            assert_eq!(again, None, "level 1 would refuse it; hint: a new field needs skip_serializing_if");
-        }
-        match read {
+        match read_document::<T>(newer.to_string().as_bytes()) {
             Ok((_, not_understood)) => {
                 let names_it = |text: &String| text.contains("isthmus-9") || text.contains(SECOND_KEY);
                 let is_reported = not_understood.iter().any(names_it);

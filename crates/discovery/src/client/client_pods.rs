@@ -95,7 +95,7 @@ async fn make_calls<F: Future<Output = Vec<ClientLookup>>>(
 }
 
 /// Makes one call to the agent on the current connection. Returns no answers if there is no connection, or if the call
-/// fails, as it does with an agent older than 0.6.0.
+/// fails.
 pub(super) async fn call_agent(channel: Option<Channel>, addresses: Vec<IpAddr>) -> Vec<ClientLookup> {
     let Some(channel) = channel else { return Vec::new() };
     let request = LookUpRequest { addresses: addresses.iter().map(IpAddr::to_string).collect() };

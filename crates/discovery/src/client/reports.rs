@@ -49,16 +49,14 @@ impl TrafficReporter {
     async fn run(mut self) {
         // Proxies that start together must not report together.
         let mut ticks = ticks_from(Instant::now() + INTERVAL.mul_f64(rand::random()), INTERVAL);
-        let mut is_unsupported = false;
         loop {
             let due = ticks.tick().await;
-            let Ok(has_reconnected) = self.channel.has_changed() else { return };
-            let report = (self.take)();
-            if is_unsupported && !has_reconnected {
-                continue;
+            if self.channel.has_changed().is_err() {
+                return;
             }
+
+            let report = (self.take)();
             let sent = tokio::time::timeout(INTERVAL, self.send(report)).await.unwrap_or(Err(Code::DeadlineExceeded));
-            is_unsupported = sent == Err(Code::Unimplemented);
             match sent {
                 Ok(Some(interval)) if interval != ticks.period() => ticks = ticks_from(due + interval, interval),
                 Ok(_) => {}
@@ -140,15 +138,5 @@ mod tests {
             tokio::time::sleep(2 * INTERVAL_MAX).await;
             assert!((calls.load(Ordering::Relaxed) - before).abs_diff(expected) <= 1, "{seconds}: {calls:?}");
         }
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn an_agent_without_the_method_is_asked_once_for_each_connection() {
-        let (connection, calls) = report_to(Routes::default()).await;
-        tokio::time::sleep(10 * INTERVAL).await;
-        assert_eq!(calls.load(Ordering::Relaxed), 1);
-        connection.send_modify(|_| {});
-        tokio::time::sleep(10 * INTERVAL).await;
-        assert_eq!(calls.load(Ordering::Relaxed), 2);
     }
 }

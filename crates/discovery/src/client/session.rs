@@ -114,8 +114,6 @@ pub(crate) struct Session {
     node: NodeId,
     state: DiscoveryState,
     received: BTreeMap<Kind, ReceivedResources>,
-    /// The agent's level on the current stream.
-    agent_level: u32,
     /// Subscribed to by name; sidecars only.
     subscribed: BTreeSet<ResourceName>,
     /// Kinds whose first request went out on the current stream; empty without one.
@@ -128,7 +126,6 @@ impl Session {
             node,
             state: DiscoveryState::default(),
             received: BTreeMap::new(),
-            agent_level: 1,
             subscribed: BTreeSet::new(),
             requested_kinds: BTreeSet::new(),
         }
@@ -149,13 +146,12 @@ impl Session {
         &self.subscribed
     }
 
-    /// The requests that open a stream to an agent of this [level](crate::types::LEVEL).
-    pub(crate) fn handle_connected(&mut self, agent_level: u32) -> Vec<DeltaDiscoveryRequest> {
-        self.agent_level = agent_level;
+    /// The requests that open a stream.
+    pub(crate) fn handle_connected(&mut self) -> Vec<DeltaDiscoveryRequest> {
         let is_wanted = |kind: &Kind| {
             kind.is_wildcard_for(self.node.role) || self.subscribed.iter().any(|wanted| wanted.kind() == *kind)
         };
-        self.requested_kinds = Kind::ALL.into_iter().filter(is_wanted).filter(|kind| self.agent_has(*kind)).collect();
+        self.requested_kinds = Kind::ALL.into_iter().filter(is_wanted).collect();
         self.requested_kinds.iter().map(|kind| self.first_request(*kind)).collect()
     }
 
@@ -168,7 +164,7 @@ impl Session {
     pub(crate) fn handle_subscribe(&mut self, resource: ResourceName) -> Option<DeltaDiscoveryRequest> {
         let kind = resource.kind();
         let is_new = kind.is_on_demand_for(self.node.role) && self.subscribed.insert(resource.clone());
-        if !is_new || !self.connected() || !self.agent_has(kind) {
+        if !is_new || !self.connected() {
             return None;
         }
         if self.requested_kinds.insert(kind) {
@@ -213,8 +209,7 @@ impl Session {
         let whole = response.resources.iter().filter(|resource| !is_only_endpoints(resource));
         let not_understood = whole.filter_map(|resource| held.get_key_value(&resource.name)).map(remark).collect();
         let error_detail = if rejected.is_empty() {
-            // Agents of level 1 take every detail for a rejection.
-            (self.agent_level > 1 && !held.is_empty()).then(|| status(OK, held.iter().map(remark)))
+            (!held.is_empty()).then(|| status(OK, held.iter().map(remark)))
         } else {
             Some(status(INVALID_ARGUMENT, rejected.iter()))
         };
@@ -302,11 +297,6 @@ impl Session {
             initial_resource_versions: held.map(|(name, held)| (name.clone(), held.version.clone())).collect(),
             ..DeltaDiscoveryRequest::default()
         }
-    }
-
-    /// Agents of level 1 end a stream that asks for a kind that they do not know.
-    fn agent_has(&self, kind: Kind) -> bool {
-        kind.declaration().level <= self.agent_level
     }
 
     fn held(&self, kind: Kind, name: &str) -> Option<&Resource> {

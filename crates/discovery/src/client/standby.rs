@@ -9,8 +9,8 @@ use api::standby::{Update, WatchRequest};
 use prost::Message;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
+use tonic::Status;
 use tonic::transport::Channel;
-use tonic::{Code, Status};
 
 use super::cache;
 use super::metrics::Metrics;
@@ -77,14 +77,6 @@ pub(super) async fn follow(channel: Channel, node: NodeId, copy: SharedCopy) -> 
     }
     match receive(channel, &node, &copy).await {
         Ok(()) => Status::unavailable("the agent closed the stream of the standby copy"),
-        Err(status) if status.code() == Code::Unimplemented => {
-            tracing::warn!(
-                "the agent provides no standby copy, so calls to new destinations fail while it is unavailable; hint: upgrade the agent"
-            );
-            // A copy from a newer agent would never be updated again.
-            copy.send_replace(Arc::default());
-            std::future::pending().await
-        }
         Err(status) => status,
     }
 }

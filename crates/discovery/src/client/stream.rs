@@ -88,8 +88,6 @@ struct OpenStream {
     channel: Channel,
     requests: mpsc::UnboundedSender<DeltaDiscoveryRequest>,
     responses: Streaming<DeltaDiscoveryResponse>,
-    /// The agent's [protocol level](crate::types::LEVEL).
-    level: u32,
     /// The SVID from before the handshake, which used this one or a later one.
     svid: Option<Arc<Svid>>,
 }
@@ -164,7 +162,7 @@ impl StreamTask {
     }
 
     async fn run_stream(&mut self, mut open: OpenStream, backoff: &mut Backoff) -> StreamEnd {
-        for request in self.session.handle_connected(open.level) {
+        for request in self.session.handle_connected() {
             // A closed stream shows as an error of `responses`.
             let _closed = open.requests.send(request);
         }
@@ -302,12 +300,11 @@ async fn open_stream(
     let mut request = tonic::Request::new(UnboundedReceiverStream::new(outgoing));
     announce_level(request.metadata_mut());
     let response = client.delta_aggregated_resources(request).await.map_err(Box::new)?;
-    let level = announced_level(response.metadata());
-    if level < DISCOVERY_LEVEL_MIN {
+    if announced_level(response.metadata()) < DISCOVERY_LEVEL_MIN {
         return Err(StreamEnd::OutdatedAgent);
     }
 
-    Ok(OpenStream { channel, requests, responses: response.into_inner(), level, svid })
+    Ok(OpenStream { channel, requests, responses: response.into_inner(), svid })
 }
 
 /// Resolves when the SVID is another one than the stream was opened with.

@@ -5,12 +5,11 @@ use std::sync::{Arc, OnceLock};
 
 use api::discovery as wire;
 use api::wire::to_document;
-use mesh::model::{Document, ServiceConfig, Workload, WorkloadConfig, document_for_level_1};
+use mesh::model::{Workload, WorkloadConfig};
 use prost::Message;
 
 use crate::endpoints;
 use crate::kind::Kind;
-use crate::resource::NotUnderstood;
 use crate::routes::SplitWorkload;
 use crate::types::version_of;
 
@@ -99,20 +98,18 @@ pub struct Encoding {
     pub(super) endpoints: Option<Vec<u8>>,
     /// Set for a gateway's workload that has routes.
     pub(super) routes: Option<Box<SplitWorkload>>,
-    /// What clients of level 1 get instead, if that differs. Made when the first of them asks.
-    level_1: OnceLock<Option<Box<(Self, NotUnderstood)>>>,
 }
 
 impl Encoding {
     fn new(kind: Kind, bytes: Vec<u8>) -> Self {
         let (version, endpoints) = endpoints::split(kind, &bytes).unzip();
         let version = version.unwrap_or_else(|| version_of(&bytes));
-        Self { version, bytes, endpoints, routes: None, level_1: OnceLock::new() }
+        Self { version, bytes, endpoints, routes: None }
     }
 
     fn of_gateway(workload: SplitWorkload) -> Self {
         let (version, bytes) = (workload.version(), workload.without_routes());
-        Self { version, bytes, endpoints: None, routes: Some(Box::new(workload)), level_1: OnceLock::new() }
+        Self { version, bytes, endpoints: None, routes: Some(Box::new(workload)) }
     }
 
     /// The encoded message with all of its parts.
@@ -124,32 +121,6 @@ impl Encoding {
     pub(super) fn changes_since(&self, base: &Self) -> Option<Vec<u8>> {
         Some(self.routes.as_ref()?.changes_since(base.routes.as_ref()?, &base.version).encode_to_vec())
     }
-
-    /// The resource for a client of a level, and what was left out for it. It has a version of its own, so that the
-    /// client gets the rest once it is upgraded.
-    pub(super) fn for_level(&self, kind: Kind, level: u32) -> (&Self, &[String]) {
-        let older = (level <= 1).then(|| self.level_1.get_or_init(|| self.for_level_1(kind).map(Box::new)));
-        older.and_then(Option::as_deref).map_or((self, &[]), |(resource, left_out)| (resource, left_out))
-    }
-
-    fn for_level_1(&self, kind: Kind) -> Option<(Self, NotUnderstood)> {
-        let (declaration, mut left_out) = (kind.declaration(), None);
-        let bytes = match declaration.service {
-            Some(part) => (part.in_message)(&self.bytes, &mut |service| {
-                left_out = rewrite::<ServiceConfig>(&mut service.config);
-            }),
-            None => declaration.workload?(self.whole(), &mut |workload| {
-                left_out = rewrite::<WorkloadConfig>(&mut workload.config);
-            }),
-        };
-        bytes.zip(left_out).map(|(bytes, left_out)| (Self::new(kind, bytes), left_out))
-    }
-}
-
-fn rewrite<T: Document>(document: &mut Vec<u8>) -> Option<NotUnderstood> {
-    let (older, left_out) = document_for_level_1::<T>(document)?;
-    *document = older;
-    Some(left_out)
 }
 
 /// All else follows from the bytes, and the version covers the routes.

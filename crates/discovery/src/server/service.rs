@@ -187,7 +187,7 @@ impl ClientStream {
             return Ok(());
         }
 
-        let mut session = Session::new(peer, self.level);
+        let mut session = Session::new(peer);
         handle(&mut session, &first)?;
         self.take_snapshot(&mut session);
         loop {

@@ -51,7 +51,6 @@ pub struct SyncProgress {
 #[derive(Debug)]
 pub struct Session {
     peer: Peer,
-    level: u32,
     snapshot: Option<Arc<Snapshot>>,
     subscriptions: BTreeMap<Kind, Subscription>,
     progress: BTreeMap<Kind, SyncProgress>,
@@ -62,11 +61,10 @@ pub struct Session {
 }
 
 impl Session {
-    /// A stream of an admitted client of this [level](crate::types::LEVEL).
-    pub fn new(peer: Peer, level: u32) -> Self {
+    /// A stream of an admitted client.
+    pub fn new(peer: Peer) -> Self {
         Self {
             peer,
-            level,
             snapshot: None,
             subscriptions: BTreeMap::new(),
             progress: BTreeMap::new(),
@@ -131,9 +129,7 @@ impl Session {
             }
             subscription.is_incomplete = request.error_detail.is_some();
             progress.refused = refused.or_else(|| subscription.too_large.clone());
-            if self.level > 1 {
-                progress.not_understood = remarks;
-            }
+            progress.not_understood = remarks;
         }
         for name in &request.resource_names_unsubscribe {
             subscription.unsubscribe(name);
@@ -190,7 +186,7 @@ impl Session {
                 continue;
             }
             let was_too_large = subscription.too_large.take();
-            let response = subscription.next(kind, &snapshot, &self.peer, self.level);
+            let response = subscription.next(kind, &snapshot, &self.peer);
             if subscription.too_large != was_too_large {
                 if let Some(error) = &subscription.too_large {
                     tracing::error!(node = %self.peer.node, error, "a resource is too large");
@@ -198,15 +194,6 @@ impl Session {
                 progress.refused.clone_from(&subscription.too_large);
             }
             progress.resources = subscription.sent_versions.len();
-            if self.level <= 1 {
-                // It cannot say so itself.
-                let parts = Some(subscription.left_out.join("; ")).filter(|parts| !parts.is_empty());
-                if parts.is_some() && parts != progress.not_understood {
-                    let node = &self.peer.node;
-                    tracing::warn!(%node, parts, "a client does not know a part of its configuration; hint: upgrade it");
-                }
-                progress.not_understood = parts;
-            }
             let Some(mut response) = response else {
                 // Nothing to send counts as acknowledged.
                 progress.acked_revision = snapshot.revision;

@@ -12,7 +12,7 @@ use super::snapshot::{Peer, Snapshot};
 use crate::endpoints::{self, same_configuration};
 use crate::kind::Kind;
 use crate::routes;
-use crate::types::{NAMED_MAX, Role, WILDCARD};
+use crate::types::{Role, WILDCARD};
 
 /// Resources in one response.
 const MAX_RESOURCES: usize = 512;
@@ -46,8 +46,6 @@ pub(super) struct Subscription {
     routes_base: Option<Arc<EncodedResource>>,
     /// The names in the last response.
     last_sent: Vec<String>,
-    /// What was left out of the resources because the client would reject it.
-    pub(super) left_out: Vec<String>,
     /// Describes a resource that is withheld because of its size. Sending it would stop all other updates too.
     pub(super) too_large: Option<String>,
 }
@@ -99,13 +97,7 @@ impl Subscription {
     }
 
     /// What the client lacks, and what it must remove; `None` when it is up to date.
-    pub(super) fn next(
-        &mut self,
-        kind: Kind,
-        snapshot: &Snapshot,
-        peer: &Peer,
-        level: u32,
-    ) -> Option<DeltaDiscoveryResponse> {
+    pub(super) fn next(&mut self, kind: Kind, snapshot: &Snapshot, peer: &Peer) -> Option<DeltaDiscoveryResponse> {
         let allowed = |name: &str| peer.may_see(snapshot, kind, name);
         let removed = self.removals(kind, snapshot, &allowed);
         self.truncated = false;
@@ -122,17 +114,12 @@ impl Subscription {
         } else {
             self.names.iter().filter_map(|name| Some((name, snapshot.get(kind, name)?))).collect()
         };
-        self.left_out.clear();
         self.too_large = None;
         for (name, entry) in candidates.into_iter().filter(|(name, _)| allowed(name)) {
-            let (entry, left_out) = entry.for_level(kind, level);
-            if !left_out.is_empty() && self.left_out.len() < NAMED_MAX {
-                self.left_out.push(format!("{kind} {name:?}: {}", left_out.join(", ")));
-            }
             if self.sent_versions.get(name).is_some_and(|sent| *sent == entry.version || snapshot.is_held(kind, name)) {
                 continue;
             }
-            let part = self.smallest_form(name, entry, level).filter(|(_, bytes)| bytes.len() <= RESOURCE_BYTES_MAX);
+            let part = self.smallest_form(name, entry).filter(|(_, bytes)| bytes.len() <= RESOURCE_BYTES_MAX);
             let (type_url, bytes) = part.unwrap_or_else(|| (kind.type_url(), entry.whole().into()));
             if bytes.len() > RESOURCE_BYTES_MAX {
                 self.too_large = Some(format!(
@@ -157,7 +144,7 @@ impl Subscription {
             });
         }
         self.is_current = !self.truncated;
-        if kind == Kind::Workload && level >= routes::LEVEL {
+        if kind == Kind::Workload {
             let own = &peer.node.workload;
             if let Some(entry) = snapshot.get(kind, own).filter(|it| self.sent_versions.get(own) == Some(&it.version)) {
                 self.routes_base = entry.routes.is_some().then(|| Arc::clone(entry));
@@ -178,11 +165,10 @@ impl Subscription {
     }
 
     /// The type URL and the bytes of a part of a resource, if the client has the rest.
-    fn smallest_form<'a>(&self, name: &str, entry: &'a Encoding, level: u32) -> Option<(&'static str, Cow<'a, [u8]>)> {
+    fn smallest_form<'a>(&self, name: &str, entry: &'a Encoding) -> Option<(&'static str, Cow<'a, [u8]>)> {
         let held = self.sent_versions.get(name).filter(|_| !self.in_doubt.contains(name))?;
         if let Some(bytes) = &entry.endpoints {
-            let has_the_rest = level >= endpoints::LEVEL && same_configuration(held, &entry.version);
-            return has_the_rest.then(|| (endpoints::TYPE_URL, bytes.into()));
+            return same_configuration(held, &entry.version).then(|| (endpoints::TYPE_URL, bytes.into()));
         }
         let base = self.routes_base.as_ref().filter(|base| base.version == *held && !self.is_incomplete)?;
         Some((routes::TYPE_URL, entry.changes_since(base)?.into()))

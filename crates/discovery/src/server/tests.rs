@@ -17,7 +17,7 @@ use super::{AdmissionError, Peer, Session, Snapshot, Violation};
 use crate::client::resource_name::ResourceName;
 use crate::client::session::Session as ClientSession;
 use crate::kind::Kind;
-use crate::types::{LEVEL, NodeId, Role};
+use crate::types::{NodeId, Role};
 
 fn spiffe(namespace: &str, account: &str) -> SpiffeId {
     let trust_domain = TrustDomain::new("east.demo").expect("valid");
@@ -100,9 +100,9 @@ fn name(text: &str) -> ResourceName {
 
 #[test]
 fn a_gateway_gets_every_shared_service_and_then_only_differences() {
-    let (mut server, mut client) = (Session::new(peer("gateway~isthmus-system/gw-1"), LEVEL), gateway());
+    let (mut server, mut client) = (Session::new(peer("gateway~isthmus-system/gw-1")), gateway());
     server.handle_snapshot(snapshot(1, &services(&[("a", 1), ("b", 1)])));
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, &mut client, requests);
     assert_eq!(serials(&client.state().view), services(&[("a", 1), ("b", 1)]));
     assert!(client.state().view.workload.is_none());
@@ -122,11 +122,11 @@ fn a_gateway_gets_every_shared_service_and_then_only_differences() {
 
 #[test]
 fn a_resource_that_is_too_large_is_reported_and_holds_up_no_other() {
-    let mut server = Session::new(peer("gateway~isthmus-system/gw-1"), LEVEL);
+    let mut server = Session::new(peer("gateway~isthmus-system/gw-1"));
     let mut client = gateway();
     let first = services(&[("a", 1), ("b", 1)]);
     server.handle_snapshot(snapshot(1, &first));
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, &mut client, requests);
 
     let mut second = Snapshot::clone(&snapshot(2, &services(&[("a", 2), ("b", 2)])));
@@ -144,9 +144,9 @@ fn a_resource_that_is_too_large_is_reported_and_holds_up_no_other() {
 
 #[test]
 fn changes_while_a_response_is_unacknowledged_are_coalesced() {
-    let mut server = Session::new(peer("gateway~isthmus-system/gw-1"), LEVEL);
+    let mut server = Session::new(peer("gateway~isthmus-system/gw-1"));
     let mut client = gateway();
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, &mut client, requests);
     server.handle_snapshot(snapshot(1, &services(&[("a", 1)])));
     let responses: Vec<_> = std::iter::from_fn(|| server.poll_response()).collect();
@@ -171,9 +171,9 @@ fn changes_while_a_response_is_unacknowledged_are_coalesced() {
 
 #[test]
 fn a_sidecar_gets_its_own_workload_and_the_services_that_it_asks_for() {
-    let (mut server, mut client) = (Session::new(peer("sidecar~default/web-1"), LEVEL), sidecar());
+    let (mut server, mut client) = (Session::new(peer("sidecar~default/web-1")), sidecar());
     server.handle_snapshot(snapshot(1, &services(&[("a", 1), ("b", 1)])));
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, &mut client, requests);
     assert_eq!(client.state().view.workload.as_ref().map(|workload| workload.name.as_str()), Some("web-1"));
     assert!(client.state().view.services.is_empty());
@@ -201,17 +201,17 @@ fn a_sidecar_gets_its_own_workload_and_the_services_that_it_asks_for() {
 
 #[test]
 fn a_new_stream_sends_only_what_changed_meanwhile() {
-    let (mut first, mut client) = (Session::new(peer("sidecar~default/web-1"), LEVEL), sidecar());
+    let (mut first, mut client) = (Session::new(peer("sidecar~default/web-1")), sidecar());
     first.handle_snapshot(snapshot(1, &services(&[("a", 1), ("b", 1), ("c", 1)])));
     let _before_the_stream = ["a", "b", "c", "d"].map(|wanted| client.handle_subscribe(name(wanted)));
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut first, &mut client, requests);
     client.handle_disconnected();
     client.handle_subscribe(name("e"));
 
-    let mut second = Session::new(peer("sidecar~default/web-1"), LEVEL);
+    let mut second = Session::new(peer("sidecar~default/web-1"));
     second.handle_snapshot(snapshot(5, &services(&[("a", 1), ("b", 2), ("d", 1)])));
-    for request in client.handle_connected(LEVEL) {
+    for request in client.handle_connected() {
         second.handle_request(&request).expect("valid");
     }
     let mut sent = BTreeMap::new();
@@ -231,9 +231,9 @@ fn a_new_stream_sends_only_what_changed_meanwhile() {
 
 #[test]
 fn a_bad_resource_is_refused_by_name_and_the_others_apply() {
-    let (mut server, mut client) = (Session::new(peer("gateway~isthmus-system/gw-1"), LEVEL), gateway());
+    let (mut server, mut client) = (Session::new(peer("gateway~isthmus-system/gw-1")), gateway());
     server.handle_snapshot(snapshot(1, &services(&[("a", 1), ("b", 1)])));
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, &mut client, requests);
 
     let mut bad = Snapshot { revision: 2, ..(*snapshot(2, &services(&[("a", 2), ("b", 2)]))).clone() };
@@ -250,7 +250,7 @@ fn a_bad_resource_is_refused_by_name_and_the_others_apply() {
     assert_eq!(server.progress()[&Kind::Service].refused.as_deref(), Some(refusal.as_str()));
 
     client.handle_disconnected();
-    let mut requests = client.handle_connected(LEVEL).into_iter();
+    let mut requests = client.handle_connected().into_iter();
     let services_request = requests.find(|request| request.type_url == Kind::Service.type_url());
     let versions = services_request.expect("a request for services").initial_resource_versions;
     assert_eq!(
@@ -261,14 +261,14 @@ fn a_bad_resource_is_refused_by_name_and_the_others_apply() {
 
 #[test]
 fn roles_see_what_they_may() {
-    let mut dns = Session::new(peer("dns~isthmus-system/dns"), LEVEL);
+    let mut dns = Session::new(peer("dns~isthmus-system/dns"));
     dns.handle_snapshot(snapshot(1, &services(&[("a", 1)])));
     for kind in [Kind::Service, Kind::Workload, Kind::Cluster] {
         let request = DeltaDiscoveryRequest { type_url: kind.type_url().into(), ..Default::default() };
         dns.handle_request(&request).expect("valid");
         assert!(dns.poll_response().expect("an answer").resources.is_empty(), "{kind}");
     }
-    let mut sidecar = Session::new(peer("sidecar~default/web-1"), LEVEL);
+    let mut sidecar = Session::new(peer("sidecar~default/web-1"));
     sidecar.handle_snapshot(snapshot(1, &BTreeMap::new()));
     let request = DeltaDiscoveryRequest {
         type_url: Kind::Workload.type_url().into(),
@@ -280,7 +280,7 @@ fn roles_see_what_they_may() {
     assert_eq!(response.resources.iter().map(|it| it.name.as_str()).collect::<Vec<_>>(), ["default/web-1"]);
     assert_eq!(response.removed_resources, ["default/db-1"]);
 
-    let mut other_account = Session::new(peer("sidecar~default/db-1"), LEVEL);
+    let mut other_account = Session::new(peer("sidecar~default/db-1"));
     other_account.handle_snapshot(snapshot(1, &BTreeMap::new()));
     let request = DeltaDiscoveryRequest { type_url: Kind::Workload.type_url().into(), ..Default::default() };
     other_account.handle_request(&request).expect("valid");
@@ -302,7 +302,7 @@ fn a_role_without_its_identity_is_not_admitted() {
 
 #[test]
 fn an_unknown_type_is_answered_once_with_nothing() {
-    let mut server = Session::new(peer("sidecar~default/web-1"), LEVEL);
+    let mut server = Session::new(peer("sidecar~default/web-1"));
     server.handle_snapshot(snapshot(9, &services(&[("a", 1)])));
     let request = |type_url: &str| DeltaDiscoveryRequest { type_url: type_url.into(), ..Default::default() };
     server.handle_request(&request("type.isthmus.dev/new")).expect("a newer client is no violation");
@@ -315,12 +315,12 @@ fn an_unknown_type_is_answered_once_with_nothing() {
 
 #[test]
 fn too_many_types_or_names_end_the_stream() {
-    let mut server = Session::new(peer("sidecar~default/web-1"), LEVEL);
+    let mut server = Session::new(peer("sidecar~default/web-1"));
     let mut requests = (0..=super::session::MAX_UNKNOWN_TYPES)
         .map(|index| DeltaDiscoveryRequest { type_url: format!("type.isthmus.dev/{index}"), ..Default::default() });
     assert_eq!(requests.find_map(|request| server.handle_request(&request).err()), Some(Violation::UnknownTypes));
     let long = DeltaDiscoveryRequest { type_url: "x".repeat(1000), ..Default::default() };
-    let mut server = Session::new(peer("sidecar~default/web-1"), LEVEL);
+    let mut server = Session::new(peer("sidecar~default/web-1"));
     assert_eq!(server.handle_request(&long), Err(Violation::UnknownTypes));
     let greedy = DeltaDiscoveryRequest {
         type_url: Kind::Service.type_url().into(),
@@ -332,10 +332,10 @@ fn too_many_types_or_names_end_the_stream() {
 
 #[test]
 fn what_the_cache_keeps_restores_the_client() {
-    let (mut server, mut client) = (Session::new(peer("sidecar~default/web-1"), LEVEL), sidecar());
+    let (mut server, mut client) = (Session::new(peer("sidecar~default/web-1")), sidecar());
     server.handle_snapshot(snapshot(9, &services(&[("a", 1)])));
     let _before_the_stream = ["a", "missing"].map(|wanted| client.handle_subscribe(name(wanted)));
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, &mut client, requests);
 
     let mut restored = sidecar();
@@ -344,7 +344,7 @@ fn what_the_cache_keeps_restores_the_client() {
     assert_eq!(restored.state().absent, client.state().absent);
     assert_eq!(restored.subscribed(), client.subscribed());
     client.handle_disconnected();
-    assert_eq!(restored.handle_connected(LEVEL), client.handle_connected(LEVEL));
+    assert_eq!(restored.handle_connected(), client.handle_connected());
 }
 
 #[test]
@@ -358,10 +358,10 @@ fn the_mesh_and_the_revision_come_with_the_last_part_of_a_large_view() {
             let host = api::discovery::HostEntry { namespace: "default".into(), name, ..Default::default() };
             large.insert(Kind::HostEntry, format!("default/{}", host.name), &host);
         }
-        let (mut server, mut client) = (Session::new(peer(id), LEVEL), ClientSession::new(node(id)));
+        let (mut server, mut client) = (Session::new(peer(id)), ClientSession::new(node(id)));
         server.handle_snapshot(Arc::new(large));
         // As on a stream, the server sends all that it can before it reads the next request.
-        let mut requests = VecDeque::from(client.handle_connected(LEVEL));
+        let mut requests = VecDeque::from(client.handle_connected());
         while let Some(request) = requests.pop_front() {
             server.handle_request(&request).unwrap();
             while let Some(response) = server.poll_response() {
@@ -414,12 +414,12 @@ proptest! {
     fn a_client_converges_to_the_newest_snapshot(steps in steps(), is_gateway in any::<bool>()) {
         let node_text = if is_gateway { "gateway~isthmus-system/gw-1" } else { "sidecar~default/web-1" };
         let mut client = if is_gateway { gateway() } else { sidecar() };
-        let mut server = Session::new(peer(node_text), LEVEL);
+        let mut server = Session::new(peer(node_text));
         let mut published = BTreeMap::new();
         let mut wanted = BTreeSet::new();
         let mut revision = 1;
         server.handle_snapshot(snapshot(revision, &published));
-        for request in client.handle_connected(LEVEL) {
+        for request in client.handle_connected() {
             server.handle_request(&request).unwrap();
         }
         for step in steps {
@@ -439,9 +439,9 @@ proptest! {
                     // A response is lost in flight.
                     let _lost = server.poll_response();
                     client.handle_disconnected();
-                    server = Session::new(peer(node_text), LEVEL);
+                    server = Session::new(peer(node_text));
                     server.handle_snapshot(snapshot(revision, &published));
-                    for request in client.handle_connected(LEVEL) {
+                    for request in client.handle_connected() {
                         server.handle_request(&request).unwrap();
                     }
                 }

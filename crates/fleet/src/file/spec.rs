@@ -62,7 +62,7 @@ pub struct ClusterSpec {
     pub workloads: Vec<WorkloadSpec>,
 }
 
-/// The agent's keys for outbound-only clusters and their relays. Defaults are left out, so that a fleet can run older agents.
+/// The agent's keys for outbound-only clusters and their relays.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Dialling {

@@ -78,7 +78,6 @@ impl Fleet {
                 (self.sidecar_with_capture(process)?, sidecar_environment())
             }
             ProcessKind::Sidecar => (self.component(process, process.kind)?, sidecar_environment()),
-            ProcessKind::Agent => (self.component(process, process.kind)?, agent_environment()),
             ProcessKind::Pause => (self.pause_command(process)?, Vec::new()),
             kind => (self.component(process, kind)?, Vec::new()),
         };
@@ -170,16 +169,8 @@ fn text(path: &Path) -> Result<String> {
 
 /// A fleet's sidecars share a cgroup, so each gets the memory limit of an injected sidecar unless the operator has set one.
 fn sidecar_environment() -> Vec<(String, String)> {
-    unless_set("ISTHMUS_MEMORY_LIMIT", "1Gi")
-}
-
-/// Every start of a fleet file makes new members, and the policies in released files must keep their meaning.
-fn agent_environment() -> Vec<(String, String)> {
-    unless_set("ISTHMUS_GATEWAY_POLICIES", "isthmus")
-}
-
-fn unless_set(variable: &str, value: &str) -> Vec<(String, String)> {
-    Vec::from_iter(std::env::var_os(variable).is_none().then(|| (variable.to_owned(), value.to_owned())))
+    let variable = "ISTHMUS_MEMORY_LIMIT";
+    Vec::from_iter(std::env::var_os(variable).is_none().then(|| (variable.to_owned(), "1Gi".to_owned())))
 }
 
 #[cfg(test)]

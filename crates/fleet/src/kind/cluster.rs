@@ -98,7 +98,7 @@ impl KindCluster {
     /// task makes side by side do not overwrite each other's entries.
     fn add_context(&self, of_kind: &str) -> Result<()> {
         let added: Value = serde_saphyr::from_str(&of_kind.replace(&format!("kind-{}", self.name), &self.context))?;
-        let mut all: Value = serde_saphyr::from_str(&std::fs::read_to_string(&self.kubeconfig)?)?;
+        let mut all: Value = serde_saphyr::from_str(&text_file::read(&self.kubeconfig)?)?;
         for list in ["clusters", "users", "contexts"] {
             let others = all[list].as_array().into_iter().flatten().filter(|entry| entry["name"] != *self.context);
             all[list] = others.chain([&added[list][0]]).cloned().collect();

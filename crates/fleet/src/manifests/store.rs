@@ -43,7 +43,7 @@ pub fn documents(source: &str, text: &str) -> Result<Vec<Value>> {
 pub fn read_directory(directory: &Path) -> Vec<Value> {
     let paths = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
     let manifests = paths.filter(|path| path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml"));
-    manifests.filter_map(|path| documents("", &std::fs::read_to_string(path).ok()?).ok()).flatten().collect()
+    manifests.filter_map(|path| documents("", &text_file::read(path).ok()?).ok()).flatten().collect()
 }
 
 /// Writes objects into a directory source.
@@ -51,7 +51,7 @@ pub fn apply(directory: &Path, objects: &[Value]) -> Result<Vec<Applied>> {
     let mut applied = Vec::new();
     for object in objects {
         let path = directory.join(file_name(object)?);
-        let existing = std::fs::read_to_string(&path).ok();
+        let existing = text_file::read(&path).ok();
         let stored = with_age(object, existing.as_deref(), Timestamp::now());
         let text = serde_saphyr::to_string(&stored).context("the object cannot be written as YAML")?;
         let action = match existing {

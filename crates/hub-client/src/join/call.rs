@@ -69,10 +69,6 @@ pub(super) async fn join_with_credential(
     let client = credential.client()?.with_deadline(DEADLINE);
 
     client.join_with_credential(request).await.map_err(|error| match error {
-        HubError::Refused { code: tonic::Code::Unimplemented, .. } => JoinError::Refused {
-            code: tonic::Code::FailedPrecondition,
-            message: "it does not know joins with a credential\nhint: upgrade the hub, or join with a token".to_owned(),
-        },
         // Replace the hub's hint, which is meant for operators of the mesh.
         HubError::Refused { code: code @ tonic::Code::PermissionDenied, message } => {
             let cause = hint::split(&message).message;

@@ -58,7 +58,7 @@ impl ProvidedCa {
                 let path = directory.join(name);
                 match std::fs::read(&path) {
                     // Decode lossily, because the text around the PEM blocks can be in any encoding.
-                    Ok(bytes) => drop(found.insert((*name).to_owned(), String::from_utf8_lossy(&bytes).into_owned())),
+                    Ok(bytes) => drop(found.insert((*name).to_owned(), text_file::decode_lossy(&bytes).into_owned())),
                     Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
                     Err(source) => return Err(FileError { action: "read", path, source }),
                 }
@@ -123,7 +123,10 @@ impl ProvidedCa {
     }
 
     fn certificates(&self, file: &'static str) -> Result<Vec<CertificateDer<'static>>, UnfitCa> {
-        files::certs_from_pem(self.0.get(file).map_or("", String::as_str)).map_err(|_| malformed(file))
+        files::certs_from_pem(self.0.get(file).map_or("", String::as_str)).map_err(|error| match error.why.hint() {
+            Some(hint) => unfit(file, format!("it {}", error.why), hint),
+            None => malformed(file),
+        })
     }
 }
 

@@ -23,7 +23,7 @@ pub enum CallTarget {
     Outside,
 }
 
-/// The `service` and `port` of an extension provider. Older proxies read it as a `Destination`.
+/// The `service` and `port` of an extension provider.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProviderAddress {
     /// The host of its requests.
@@ -33,11 +33,10 @@ pub struct ProviderAddress {
     /// `[<namespace>/]<host>`, as MeshConfig has it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub service: String,
-    /// `None` in configuration from an agent before 0.3.0.
+    /// What the host means. `None` until the agent has resolved it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target: Option<CallTarget>,
-    /// A gRPC authorizer gets the body in `raw_body` instead of `body`. Older proxies skip this field here, and would deny
-    /// requests if it were in any other part of the authorizer.
+    /// A gRPC authorizer gets the body in `raw_body` instead of `body`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub raw_body: bool,
 }
@@ -107,7 +106,6 @@ pub fn may_mean_service(name: &str, absolute: bool, trusted: &[&str], has_entry:
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{Destination, read_document};
 
     #[test]
     fn urls_name_their_server() {
@@ -122,19 +120,5 @@ mod tests {
         let manual = include_str!("../../../../docs/concepts/own-calls.md").replace('\n', " ");
         let (_, after) = manual.split_once("```text").unwrap();
         assert!(after.split_once("```").unwrap().0.split_whitespace().eq(TOP_LEVEL_DOMAINS.split(' ')));
-    }
-
-    #[test]
-    fn proxies_and_agents_of_the_previous_version_exchange_provider_addresses() {
-        let (host, port) = (Host::External("authz.example".into()), 80);
-        let old = Destination::new(host.clone(), Some(port));
-        let new = ProviderAddress {
-            target: Some(CallTarget::Outside),
-            raw_body: true,
-            ..ProviderAddress::new(host.clone(), port)
-        };
-        assert_eq!(read_document::<Destination>(&serde_json::to_vec(&new).unwrap()).unwrap().0, old);
-        let read = read_document::<ProviderAddress>(&serde_json::to_vec(&old).unwrap()).unwrap();
-        assert_eq!(read, (ProviderAddress::new(host, port), Vec::new()));
     }
 }

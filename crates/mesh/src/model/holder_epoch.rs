@@ -7,7 +7,7 @@ use serde::Serialize;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(into = "Option<u64>")]
 pub enum HolderEpoch {
-    /// There is no epoch, because the hub or the gateway is too old to track instances.
+    /// There is no epoch, because the hub does not track instances at its feature level.
     #[default]
     Untracked,
     /// The hub has not given the name to this instance, or the agent has not said so yet.

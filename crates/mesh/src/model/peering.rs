@@ -132,7 +132,7 @@ mod tests {
         assert!(peering("open", "picky").is_symmetric() && peering("picky", "open").is_symmetric());
         assert_eq!(peering("open", "d"), Peering { reach: Reach::Reverse, ..Peering::default() });
         assert_eq!(peering("d", "open"), Peering { awaits_reverse: true, ..Peering::default() });
-        assert!(!peering("d", "old").awaits_reverse, "an older gateway would reject every handshake");
+        assert!(!peering("d", "old").awaits_reverse, "it has not announced that it accepts them");
     }
 
     #[test]

@@ -11,8 +11,6 @@
 //!   a new variant of an enum: they leave out the rule or setting around what they do not know
 //!   ([`read_document`](crate::model::read_document)).
 //! * Whatever decides who gets in is a rule of `authorization`, or a field of one. They never let more in.
-//! * For proxies that reject what is new, the agent leaves it out by the same rules
-//!   ([`document_for_level_1`](crate::model::document_for_level_1)).
 //!
 //! Defaults and precedence follow Istio (<https://istio.io/latest/docs/reference/config/networking/>,
 //! <https://istio.io/latest/docs/reference/config/security/>).

@@ -133,8 +133,8 @@ pub struct Service {
 }
 
 impl Service {
-    /// Whether the local cluster has the Service object, with or without pods. An agent before 0.6.0 does not report
-    /// this, so it is also inferred from the Service's addresses, endpoints or export.
+    /// Whether the local cluster has the Service object, with or without pods. A service with local addresses,
+    /// endpoints or an export counts too, such as a ServiceEntry.
     pub fn exists_locally(&self) -> bool {
         self.is_defined_locally
             || !self.cluster_addresses.is_empty()

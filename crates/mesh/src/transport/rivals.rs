@@ -129,7 +129,7 @@ mod tests {
             ("a reboot, at a new gateway", HolderEpoch::Unconfirmed, 2, 0, 10, Some(10)),
             ("a copy, whose original then stops", HolderEpoch::Unconfirmed, 2, 20, 0, None),
             ("a replaced instance", HolderEpoch::Since(4), 2, 0, 0, None),
-            ("an older version", HolderEpoch::Untracked, 2, 20, 0, Some(24)),
+            ("no epoch", HolderEpoch::Untracked, 2, 20, 0, Some(24)),
         ] {
             assert_eq!(chosen_at(holder_epoch, place, silent_from, settled_at), expected, "{name}");
         }

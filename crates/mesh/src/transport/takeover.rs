@@ -17,7 +17,7 @@ pub const TAKEOVER_WAIT_MAX: Duration = Duration::from_secs(240);
 pub enum Callers {
     /// The gateway has listed these clusters.
     Known(BTreeSet<ClusterName>),
-    /// The gateway did not answer, or is too old to understand the question.
+    /// The gateway did not answer.
     Unknown,
 }
 

@@ -106,8 +106,7 @@ impl DeclineToken {
     }
 }
 
-/// Reads the application's usual latency from the headers of a decline. Returns zero if the sidecar is too old to
-/// report a latency.
+/// Reads the application's usual latency from the headers of a decline. Returns zero if they have none.
 pub(crate) fn usual_latency(decline: &HeaderMap) -> Duration {
     Duration::from_millis(decline.get(&USUAL_LATENCY).and_then(parse_value::<u32>).unwrap_or(0).into())
 }

@@ -18,7 +18,7 @@ use crate::http::{head_size, headers};
 pub(crate) const INTERIM_MAX: usize = 32;
 
 /// How long a client waits for the server's decision before the proxy sends `100 Continue` itself. Some clients never stop
-/// waiting, and neither servers that ignore `expect` nor sidecars of older versions respond before they have the body.
+/// waiting, and servers that ignore `expect` do not respond before they have the body.
 const CONTINUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 tokio::task_local! {

@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_that_an_older_proxy_passes_on_is_removed_and_not_believed() {
+    fn a_value_from_the_application_is_removed_and_not_believed() {
         let mut response = forged();
         assert_eq!(TimingRequest::add(&mut HeaderMap::new()).take_answer(response.headers_mut()), None);
         assert!(response.headers().is_empty());

@@ -5,16 +5,14 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 
 use bytes::{Bytes, BytesMut};
+use ppp::{PartialResult as _, v1, v2};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
 const V1_SIGNATURE: &[u8] = b"PROXY ";
 /// Maximum length of a header of version 1, with its CRLF.
 const V1_MAX: usize = 107;
-const V2_SIGNATURE: &[u8] = b"\r\n\r\n\0\r\nQUIT\n";
 /// Version 2, for a connection of the load balancer itself, such as a health check.
 const V2_LOCAL: u8 = 0x20;
-/// Version 2, for the connection of a client.
-const V2_PROXY: u8 = 0x21;
 
 /// The two ends of the client's connection to the load balancer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,6 +21,22 @@ pub struct ReportedAddresses {
     pub source: SocketAddr,
     /// The address that the client connected to.
     pub destination: SocketAddr,
+}
+
+impl ReportedAddresses {
+    /// An IPv4 address that is mapped into IPv6 becomes IPv4.
+    fn new(source: impl Into<SocketAddr>, destination: impl Into<SocketAddr>) -> Self {
+        let canonical = |address: SocketAddr| SocketAddr::new(address.ip().to_canonical(), address.port());
+        Self { source: canonical(source.into()), destination: canonical(destination.into()) }
+    }
+
+    fn of_ipv4(ends: v2::IPv4) -> Self {
+        Self::new((ends.source_address, ends.source_port), (ends.destination_address, ends.destination_port))
+    }
+
+    fn of_ipv6(ends: v2::IPv6) -> Self {
+        Self::new((ends.source_address, ends.source_port), (ends.destination_address, ends.destination_port))
+    }
 }
 
 /// Why a connection has no usable header.
@@ -52,7 +66,7 @@ pub async fn read(io: &mut (impl AsyncRead + Unpin)) -> Result<(Option<ReportedA
             Ok(0) => return Err(HeaderError::Incomplete(io::ErrorKind::UnexpectedEof.into())),
             Err(error) => return Err(HeaderError::Incomplete(error)),
         }
-        if let Some(Parsed { length, addresses }) = parse(&first)? {
+        if let Some(Parsed { length, addresses }) = parse(&mut first)? {
             // A copy: the buffer may have grown to 64 KiB, and the connection may last for days.
             return Ok((addresses, Bytes::copy_from_slice(&first[length..])));
         }
@@ -66,95 +80,74 @@ struct Parsed {
 }
 
 /// `None`: the header is incomplete.
-fn parse(input: &[u8]) -> Result<Option<Parsed>, HeaderError> {
+fn parse(input: &mut [u8]) -> Result<Option<Parsed>, HeaderError> {
     if input.starts_with(V1_SIGNATURE) {
         parse_v1(input)
-    } else if let Some(rest) = input.strip_prefix(V2_SIGNATURE) {
-        parse_v2(rest)
-    } else if V1_SIGNATURE.starts_with(input) || V2_SIGNATURE.starts_with(input) {
+    } else if V1_SIGNATURE.starts_with(input) {
         Ok(None)
     } else {
-        Err(HeaderError::Missing)
+        parse_v2(input)
     }
 }
 
 fn parse_v1(input: &[u8]) -> Result<Option<Parsed>, HeaderError> {
+    // The library gets only a whole line, because it rejects some valid beginnings.
     let Some(end) = input[..input.len().min(V1_MAX)].windows(2).position(|pair| pair == b"\r\n") else {
         return if input.len() < V1_MAX { Ok(None) } else { Err(HeaderError::Invalid("the line is too long")) };
     };
-    let line = String::from_utf8_lossy(&input[V1_SIGNATURE.len()..end]);
-    let addresses = match line.split(' ').collect::<Vec<_>>()[..] {
-        ["UNKNOWN", ..] => None,
-        [family @ ("TCP4" | "TCP6"), source, destination, source_port, destination_port] => {
-            let address = |ip: &str, port: &str| {
-                let ip = ip.parse::<IpAddr>().ok().filter(|ip| ip.is_ipv4() == (family == "TCP4"))?;
-                Some(SocketAddr::new(ip.to_canonical(), port.parse().ok().filter(|_| !port.starts_with('+'))?))
-            };
-            let both = address(source, source_port).zip(address(destination, destination_port));
-            let (source, destination) = both.ok_or(HeaderError::Invalid("an address or port is invalid"))?;
-            Some(ReportedAddresses { source, destination })
-        }
+    let line = &input[..end + 2];
+
+    let addresses = match v1::Header::try_from(line).map(|header| header.addresses) {
+        Ok(v1::Addresses::Unknown) => None,
+        // The library accepts a port with a plus sign.
+        Ok(v1::Addresses::Tcp4(ends)) if !line.contains(&b'+') => Some(ReportedAddresses::of_ipv4(ends)),
+        Ok(v1::Addresses::Tcp6(ends)) if !line.contains(&b'+') => Some(ReportedAddresses::of_ipv6(ends)),
         _ => return Err(HeaderError::Invalid("expected TCP4 or TCP6 with two addresses and two ports, or UNKNOWN")),
     };
-    Ok(Some(Parsed { length: end + 2, addresses }))
+    Ok(Some(Parsed { length: line.len(), addresses }))
 }
 
-/// `input` follows the signature.
-fn parse_v2(input: &[u8]) -> Result<Option<Parsed>, HeaderError> {
-    let Some((&[command, family, high, low], rest)) = input.split_first_chunk() else { return Ok(None) };
-    if command != V2_LOCAL && command != V2_PROXY {
-        return Err(HeaderError::Invalid("unknown version or command"));
+/// The extensions (TLVs) after the addresses are ignored.
+fn parse_v2(input: &mut [u8]) -> Result<Option<Parsed>, HeaderError> {
+    // A receiver must ignore the family of a local connection (§2.2), but the library checks it.
+    if let Some([V2_LOCAL, family, ..]) = input.get_mut(v2::PROTOCOL_PREFIX.len()..) {
+        *family = v2::AddressFamily::Unspecified | v2::Protocol::Unspecified;
     }
-    let Some(block) = rest.get(..usize::from(u16::from_be_bytes([high, low]))) else { return Ok(None) };
-    let too_short = HeaderError::Invalid("the addresses are incomplete");
-    let addresses = match (command, family) {
+
+    let header = match v2::Header::try_from(&*input) {
+        Ok(header) => header,
+        Err(error) if error.is_incomplete() => return Ok(None),
+        Err(v2::ParseError::Prefix) => return Err(HeaderError::Missing),
+        Err(v2::ParseError::InvalidAddresses(..)) => return Err(HeaderError::Invalid("the addresses are incomplete")),
+        Err(_) => return Err(HeaderError::Invalid("unknown version, command or family")),
+    };
+
+    let addresses = match (header.protocol, header.addresses) {
         // No family, or a Unix socket: the addresses of the connection itself apply.
-        (V2_LOCAL, _) | (_, 0x00 | 0x31) => None,
-        (_, 0x11) => Some(v2_addresses::<4>(block).ok_or(too_short)?),
-        (_, 0x21) => Some(v2_addresses::<16>(block).ok_or(too_short)?),
+        (v2::Protocol::Unspecified, v2::Addresses::Unspecified) | (v2::Protocol::Stream, v2::Addresses::Unix(_)) => {
+            None
+        }
+        (v2::Protocol::Stream, v2::Addresses::IPv4(ends)) => Some(ReportedAddresses::of_ipv4(ends)),
+        (v2::Protocol::Stream, v2::Addresses::IPv6(ends)) => Some(ReportedAddresses::of_ipv6(ends)),
         _ => return Err(HeaderError::Invalid("expected TCP over IPv4 or IPv6")),
     };
-    Ok(Some(Parsed { length: V2_SIGNATURE.len() + 4 + block.len(), addresses }))
-}
-
-/// Two addresses of `N` bytes and two ports. The extensions (TLVs) after them are ignored.
-fn v2_addresses<const N: usize>(block: &[u8]) -> Option<ReportedAddresses>
-where
-    IpAddr: From<[u8; N]>,
-{
-    let (source, rest) = block.split_first_chunk::<N>()?;
-    let (destination, rest) = rest.split_first_chunk::<N>()?;
-    let &[a, b, c, d] = rest.first_chunk()?;
-    let address = |ip: [u8; N], port| SocketAddr::new(IpAddr::from(ip).to_canonical(), u16::from_be_bytes(port));
-    Some(ReportedAddresses { source: address(*source, [a, b]), destination: address(*destination, [c, d]) })
+    Ok(Some(Parsed { length: header.len(), addresses }))
 }
 
 /// The header of version 1 or 2 for a connection.
-pub(crate) fn header(version: u8, source: SocketAddr, destination: SocketAddr) -> Vec<u8> {
+pub(crate) fn header(version: u8, source: SocketAddr, destination: SocketAddr) -> io::Result<Vec<u8>> {
     // A header has one family.
     let (from, to): (IpAddr, IpAddr) = match (source.ip().to_canonical(), destination.ip().to_canonical()) {
         (IpAddr::V4(from), to @ IpAddr::V6(_)) => (from.to_ipv6_mapped().into(), to),
         (from @ IpAddr::V6(_), IpAddr::V4(to)) => (from, to.to_ipv6_mapped().into()),
         same => same,
     };
-    if version == 1 {
-        let family = if from.is_ipv4() { "TCP4" } else { "TCP6" };
-        return format!("PROXY {family} {from} {to} {} {}\r\n", source.port(), destination.port()).into_bytes();
+    let ends = (SocketAddr::new(from, source.port()), SocketAddr::new(to, destination.port()));
+
+    match version {
+        1 => Ok(v1::Addresses::from(ends).to_string().into_bytes()),
+        _ => v2::Builder::with_addresses(v2::Version::Two | v2::Command::Proxy, v2::Protocol::Stream, ends).build(),
     }
-    let mut header = [V2_SIGNATURE, &[V2_PROXY]].concat();
-    header.push(if from.is_ipv4() { 0x11 } else { 0x21 });
-    let mut addresses = Vec::new();
-    for address in [from, to] {
-        match address {
-            IpAddr::V4(address) => addresses.extend(address.octets()),
-            IpAddr::V6(address) => addresses.extend(address.octets()),
-        }
-    }
-    addresses.extend_from_slice(&source.port().to_be_bytes());
-    addresses.extend_from_slice(&destination.port().to_be_bytes());
-    header.extend_from_slice(&u16::try_from(addresses.len()).unwrap_or(0).to_be_bytes());
-    header.extend_from_slice(&addresses);
-    header
 }
 
 #[cfg(test)]
@@ -162,6 +155,10 @@ mod tests {
     use tokio::io::AsyncWriteExt;
 
     use super::*;
+
+    fn header(version: u8, source: SocketAddr, destination: SocketAddr) -> Vec<u8> {
+        super::header(version, source, destination).unwrap()
+    }
 
     #[test]
     fn proxy_headers_are_haproxys() {
@@ -198,7 +195,7 @@ mod tests {
     }
 
     fn v2(rest: &[u8]) -> Vec<u8> {
-        [V2_SIGNATURE, rest].concat()
+        [v2::PROTOCOL_PREFIX, rest].concat()
     }
 
     #[tokio::test]
@@ -223,12 +220,12 @@ mod tests {
             (Vec::new(), "does not begin"),
             (b"PROXY \r\n".to_vec(), "expected TCP4"),
             (b"PROXY TCP4 1.1.1.1 2.2.2.2 3\r\n".to_vec(), "expected TCP4"),
-            (b"PROXY TCP4 ::1 ::2 3 4\r\n".to_vec(), "address or port"),
-            (b"PROXY TCP4 1.1.1.1 2.2.2.2 +3 4\r\n".to_vec(), "address or port"),
-            (b"PROXY TCP4 1.1.1.1 2.2.2.2 3 65536\r\n".to_vec(), "address or port"),
+            (b"PROXY TCP4 ::1 ::2 3 4\r\n".to_vec(), "two addresses and two ports"),
+            (b"PROXY TCP4 1.1.1.1 2.2.2.2 +3 4\r\n".to_vec(), "two addresses and two ports"),
+            (b"PROXY TCP4 1.1.1.1 2.2.2.2 3 65536\r\n".to_vec(), "two addresses and two ports"),
             (format!("PROXY UNKNOWN {}\r\n", "a".repeat(V1_MAX)).into_bytes(), "too long"),
             (v2(b"\x31\x11\0\0"), "unknown version"),
-            (v2(b"\x21\x12\0\0"), "expected TCP"),
+            (v2(b"\x21\x12\0\x0cabcdefghijkl"), "expected TCP"),
             (v2(b"\x21\x11\0\x04abcd"), "addresses are incomplete"),
             (v2(b"\x21\x11\xff\xff"), "incomplete PROXY"),
         ];

@@ -1,7 +1,5 @@
 //! The tokens of persistent sessions. They are encrypted, so a client neither learns its pod nor chooses another.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::hmac;
 use base64::Engine;
@@ -43,7 +41,7 @@ impl<'a> Tokens<'a> {
 
     fn read(&self, headers: &HeaderMap) -> Option<Session> {
         let SessionPersistence { name, carrier, .. } = self.persistence;
-        let open = |token| self.open(token).filter(|session| session.is_alive(self.persistence, unix_millis()));
+        let open = |token| self.open(token).filter(|session| session.is_alive(self.persistence, identity::now_ms()));
         match carrier {
             SessionCarrier::Header => open(headers.get(name)?.as_bytes()),
             _ => cookie_values(headers, name).take(TOKENS_MAX).find_map(open),
@@ -52,7 +50,7 @@ impl<'a> Tokens<'a> {
 
     /// The response header after `pod` behind `target` has answered, if the client needs a new token.
     pub(crate) fn header(&self, target: &Target, pod: &str, scheme: &str) -> Option<TokenHeader> {
-        self.header_for(&session_after(self.decision, target, pod, unix_millis())?, scheme)
+        self.header_for(&session_after(self.decision, target, pod, identity::now_ms())?, scheme)
     }
 
     /// The response header after no pod of the session's backend could be reached.
@@ -113,8 +111,4 @@ impl TokenHeader {
             response.insert(self.name, self.value);
         }
     }
-}
-
-fn unix_millis() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis().try_into().unwrap_or(u64::MAX)
 }

@@ -42,8 +42,9 @@ impl TrustStore {
 
     /// The roots of the Secret.
     pub(super) fn from_secret(material: &Secret) -> Result<Self, MaterialError> {
-        let certificates = identity::decode_certificates(&material.ca)
-            .map_err(|_| MaterialError::new(&material.name, "no PEM root certificates found (ca.crt)"))?;
+        let certificates = identity::decode_certificates(&material.ca).map_err(|error| {
+            MaterialError::new(&material.name, format!("no PEM root certificates found: ca.crt {}", error.with_hint()))
+        })?;
         let mut roots = RootCertStore::empty();
         for certificate in &certificates {
             let added = roots.add(certificate.clone());

@@ -66,7 +66,6 @@ async fn the_first_introduction_holds_for_the_connection_and_the_certificate_ove
     let handshake = hyper::client::conn::http2::handshake(TokioExecutor::new(), TokioIo::new(tls));
     let (mut sender, connection) = handshake.await.unwrap();
     telemetry::spawn(connection);
-    // An older proxy sends no introduction.
     let cases = [(None, ""), (Some("pod=a,namespace=x,cluster=y"), "a"), (None, "a"), (Some("pod=b"), "a")];
     for (index, (introduction, workload)) in cases.into_iter().enumerate() {
         let mut request = http::Request::get(format!("http://reviews:{PORT}/"));

@@ -70,12 +70,7 @@
 
 {{- $shared := get (get $objects "ConfigMap agent").data "agent.yaml" | replace "the-cluster" .Values.cluster }}
 
-{{- /* NetworkPolicies that were written for 0.1.0 allow only its port. */}}
-{{- $webhookPort := 10250 }}
-{{- $policies := list }}
-{{- range (lookup "networking.k8s.io/v1" "NetworkPolicy" "isthmus-system" "").items }}{{ $policies = append $policies .spec }}{{ end }}
-{{- if and (toJson $policies | contains `"port":15017`) (toJson $policies | contains `"port":10250` | not) }}{{ $webhookPort = 15017 }}{{ end }}
-{{- $webhookPort = .Values.webhookPort | default $webhookPort | int }}
+{{- $webhookPort := .Values.webhookPort | default 10250 | int }}
 {{- if has $webhookPort (list 15010 15012 15020) }}{{ fail "webhookPort: the agent uses this port for something else\nhint: use a port such as 9443" }}{{ end }}
 {{- $shared = replace ":10250'" (printf ":%d'" $webhookPort) $shared }}
 {{- $shared = include "isthmus.override" (dict "text" $shared "overrides" (.Values.config).agent) }}
@@ -106,8 +101,8 @@
       {{- with $.Values.agent.replicas }}{{ $_ := set $object.spec "replicas" . }}{{ end }}
       {{- $container := first $object.spec.template.spec.containers }}
       {{- include "isthmus.setHttpProxy" (dict "root" $ "container" $container) }}
-      {{- with $.Values.gatewayPolicies }}
-        {{- $_ := set $container "env" (append $container.env (dict "name" "ISTHMUS_GATEWAY_POLICIES" "value" .)) }}
+      {{- if $.Values.gatewayPolicies }}
+        {{- $_ := set $container "env" (append $container.env (dict "name" "ISTHMUS_GATEWAY_POLICIES" "value" "istio")) }}
       {{- end }}
       {{- range $container.ports }}{{ if eq .name "webhook" }}{{ $_ := set . "containerPort" $webhookPort }}{{ end }}{{ end }}
       {{- include "isthmus.setPods" (dict "root" $ "workload" $object "image" $image "config" $config "pods" $.Values.agent) }}

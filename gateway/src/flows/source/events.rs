@@ -59,7 +59,6 @@ pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incomi
             changed = departures.changed() => if changed.is_err() { break },
             changed = lost.changed() => if changed.is_err() { break },
             pod = unready_pod => {
-                // For an older sidecar this is a usable path that it does not know.
                 let withdrawn = Some(pod.to_message(pod.cluster.as_str()));
                 let event = PathEvent { withdrawn, usable: true, ..PathEvent::default() };
                 if body.write_all(&encode_event(&event)).await.is_err() {
@@ -76,12 +75,12 @@ pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incomi
     let _ = body.shutdown().await;
 }
 
-/// For an older sidecar this is a usable path that it does not know.
+/// It is `usable`, so that a sidecar does not read it as the loss of a path.
 fn departure_event(departure: Departure) -> PathEvent {
     PathEvent { departure: Some(departure), usable: true, ..PathEvent::default() }
 }
 
-/// Builds the event that reports the lost clusters. An older sidecar reads it as a usable path that it does not know.
+/// Builds the event that reports the lost clusters. It is `usable` for the same reason.
 fn lost_event(lost: LostClusters) -> PathEvent {
     PathEvent { lost: Some(lost), usable: true, ..PathEvent::default() }
 }

@@ -190,7 +190,7 @@ impl World {
         if let Some(Greeting { holder_epoch: HolderEpoch::Since(holder_epoch), .. }) =
             self.caller.reached(self.start + self.now)
         {
-            claim.reached.insert(member().to_string(), Reached { tenure: holder_epoch, ..Reached::default() });
+            claim.reached.insert(member().to_string(), Reached { tenure: holder_epoch });
         }
         self.leader.answer(caller(), claim, self.now);
     }

@@ -11,6 +11,7 @@ use crate::credential::{
 use crate::quota::CREDENTIALS_KEPT;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
+use crate::requests::{Ceiling, CredentialRequest};
 use crate::sites::SiteLimits;
 use crate::state::State;
 use crate::token::TokenState;
@@ -42,6 +43,22 @@ pub(super) fn of_actor<'a>(state: &'a State, actor: &str) -> Option<&'a Credenti
     let (_, name) =
         actor.rsplit_once("/sa/").filter(|(path, _)| path.rsplit('/').next() == Some(OPERATORS_NAMESPACE))?;
     state.credential(&name.parse().ok()?)
+}
+
+pub(super) fn issue(
+    context: &mut ApplyContext<'_>,
+    command: &Command,
+    request: &CredentialRequest,
+) -> Result<CommandEffect, Refusal> {
+    let CredentialRequest { credential, roots, ceiling } = request;
+
+    match ceiling {
+        Some(Ceiling { scope, sites: Some(limits) }) => {
+            create_for_sites(context, command, credential, roots, scope, limits)
+        }
+        Some(Ceiling { scope, sites: None }) => create(context, command, credential, roots, Some(scope)),
+        None => create(context, command, credential, roots, None),
+    }
 }
 
 pub(super) fn create(

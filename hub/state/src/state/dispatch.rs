@@ -8,7 +8,9 @@ use super::{
 use crate::command::{Action, ApplyResult, Command};
 use crate::drain::DrainOptions;
 use crate::refusal::Refusal;
+use crate::requests::{DrainRequest, TokenRequest};
 use crate::state::State;
+use crate::tagged::Tagged;
 
 impl State {
     /// Applies one command: completely, or not at all. The same commands in the same order give the same rows anywhere.
@@ -18,7 +20,7 @@ impl State {
         context.end(command, outcome)
     }
 
-    /// Rejects what must not enter the log, because a node of an older release could not read it or would apply it
+    /// Rejects what must not enter the log, because a node of the previous release could not read it or would apply it
     /// wrongly. For the leader.
     pub fn check_before_proposing(&self, action: &Action) -> Result<(), Refusal> {
         self.check_feature_level(action)?;
@@ -28,7 +30,8 @@ impl State {
         }
     }
 
-    fn check_feature_level(&self, action: &Action) -> Result<(), Refusal> {
+    /// Rejects an action that needs a higher feature level than this state has.
+    pub fn check_feature_level(&self, action: &Action) -> Result<(), Refusal> {
         let (needed, current) = (action.feature_level(), self.feature_level());
         if needed <= current { Ok(()) } else { Err(Refusal::FeatureLevel { needed, current }) }
     }
@@ -89,6 +92,13 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command, action: &Action) 
         }
         Action::JoinUnattended { join, scope } => unattended::apply(context, command, join, scope.as_ref()),
         Action::HandOver { cluster, instance } => instances::hand_over(context, cluster, instance, command.now_ms),
+        Action::IssueToken(Tagged(TokenRequest { token, reuses_name, scope })) => {
+            tokens::create(context, command, token, *reuses_name, scope.as_ref())
+        }
+        Action::IssueCredential(Tagged(request)) => credentials::issue(context, command, request),
+        Action::StartDrain(Tagged(DrainRequest { cluster, role, over_ms, options })) => {
+            membership::drain(context, (role, cluster), *over_ms, *options, command.now_ms)
+        }
         Action::OfInstance { cluster, instance, action, .. } => {
             match **action {
                 Action::Transact { .. } => context.state().check_publisher(cluster, instance)?,

@@ -68,7 +68,7 @@ fn has_undrained_partner(state: &State, cluster: &ClusterName, now_ms: u64) -> b
     members.any(|other| other != cluster && state.current_drain(other, now_ms).is_none())
 }
 
-/// Agents end a drill by their own clocks. Older agents, and those that have seen it late, need this.
+/// Agents end a drill by their own clocks. Agents that have seen it late need this.
 pub(super) fn end_drill(context: &mut ApplyContext<'_>, cluster: &ClusterName, now_ms: u64) -> CommandEffect {
     if !context.state().ended_drills(now_ms).contains(cluster) {
         return CommandEffect::Replayed(context.revision() - 1);

@@ -38,9 +38,8 @@ impl State {
         self.meta.addresses = self.meta.addresses.saturating_add(skipped) % ADDRESSES_MAX;
 
         let nodes: Vec<u64> = self.node_ids().collect();
-        // No higher than a history id and the scopes need: the nodes may be older than `hubctl`.
-        let needed = if narrowed.is_empty() { FeatureLevel::VERSIONED } else { FeatureLevel::MEMBER_CONTROLS };
-        let level = self.feature_level().max(needed);
+        // Never raised beyond the floor, because that would end the downgrade.
+        let level = self.feature_level().max(FeatureLevel::FLOOR);
         let command = Command { actor: actor.into(), now_ms, action: Action::RaiseFeatureLevel { level, history_id } };
         let mut context = ApplyContext::begin(&mut self);
         nodes.into_iter().for_each(|id| context.delete_record(RecordKey::Node(id)));
@@ -62,8 +61,8 @@ impl State {
     }
 }
 
-/// Agents of the first release know no history id. They get a snapshot if their revision is not one of this history, so
-/// it begins above those of all earlier histories, about which only the clock tells.
+/// A new history begins above the revisions of all earlier histories, about which only the clock tells. Nodes and
+/// clients compare revisions to find the later history.
 fn revision_after_restore(revision: u64, now_ms: u64) -> u64 {
     match now_ms.saturating_mul(REVISIONS_PER_MS) {
         by_clock if by_clock > revision => by_clock,

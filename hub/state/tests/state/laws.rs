@@ -128,7 +128,7 @@ proptest! {
         }
     }
 
-    /// The first release does not load a state with any other bundle.
+    /// Level 1 applies a join without this check, so the leader must make it.
     #[test]
     fn what_a_leader_proposes_leaves_every_bundle_with_its_trust_domain(commands in commands()) {
         let mut state = State::default();

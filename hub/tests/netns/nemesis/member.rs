@@ -46,7 +46,7 @@ impl Member {
         let svid = self.ca.issue_with_new_key(&id, CERTIFICATE_TTL, SystemTime::now()).unwrap();
         let credentials = Credentials::fixed(svid, TrustBundles::from(self.file.hub_bundle().unwrap()));
         let addresses = hosts.iter().copied().map(api_address).collect();
-        HubClient::new(addresses, credentials, self.file.hub_trust_domain.clone()).unwrap()
+        HubClient::new(addresses, credentials, self.file.hub_trust_domain.clone()).unwrap().with_instance("original")
     }
 
     pub(crate) fn request(&self, Transaction { value, compare, put, delete }: &Transaction) -> pb::TransactRequest {

@@ -4,14 +4,13 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Result;
 use api::hub::{AgentCertificate, HubRoots, ListCertificatesRequest, NodeCertificate};
-use hub_client::{Expiry, OperatorCredential, unix_ms};
-use identity::{files, root_hash};
+use hub_client::{Expiry, OperatorCredential};
+use identity::{files, root_hash, unix_ms};
 use serde::Serialize;
 
 use super::progress::reported_roots;
 use crate::commands::mesh::format_relative_time;
 use crate::context::Context;
-use crate::failure::explain_old_node;
 use crate::output::{self, Table, note};
 
 #[derive(Serialize)]
@@ -47,7 +46,7 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
 /// The hub's roots, and the certificates of its nodes, of the agents and of the operator.
 pub(in crate::commands) async fn rows(operator: &OperatorCredential) -> Result<Vec<Row>> {
     let request = ListCertificatesRequest { stale: true };
-    let report = operator.client()?.list_certificates(request).await.map_err(explain_old_node)?;
+    let report = operator.client()?.list_certificates(request).await?;
     let roots = reported_roots(&report).max_by_key(|roots| roots.generation).cloned().unwrap_or_default();
     let mut rows = root_rows(&roots);
     rows.extend(report.nodes.iter().map(node_row));

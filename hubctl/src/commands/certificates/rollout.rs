@@ -11,7 +11,6 @@ use tokio::time::Instant;
 
 use super::authority::Authority;
 use super::progress::{Party, Step};
-use crate::failure::explain_old_node;
 use crate::output::note;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -73,7 +72,7 @@ impl Rollout {
 
 /// What the hub has now, confirmed by a quorum.
 pub(super) async fn observe(hub: &HubClient) -> Result<Report> {
-    hub.list_certificates(ListCertificatesRequest { stale: false }).await.map_err(explain_old_node)
+    Ok(hub.list_certificates(ListCertificatesRequest { stale: false }).await?)
 }
 
 async fn send(hub: &HubClient, request: Option<SetRootsRequest>) -> Result<()> {
@@ -81,7 +80,7 @@ async fn send(hub: &HubClient, request: Option<SetRootsRequest>) -> Result<()> {
     match hub.set_roots(request).await {
         // The node has a generation that the next report shows.
         Err(error) if error.code() == Some(Code::Aborted) => Ok(()),
-        sent => sent.map_err(explain_old_node),
+        sent => Ok(sent?),
     }
 }
 

@@ -3,7 +3,6 @@
 use anyhow::Result;
 use api::hub::ListCertificatesResponse as Report;
 use hint::Hint;
-use hub_client::{Code, HubError};
 use hub_state::{CredentialState, SHARED_CREDENTIAL};
 
 use super::authority::Authority;
@@ -68,13 +67,11 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     Ok(())
 }
 
-/// The rotation is complete, so nothing here may fail it. Older hubs have no such credentials.
+/// The rotation is complete, so nothing here may fail it.
 async fn warn_about_credentials(authority: &Authority) {
     let listed = async { anyhow::Ok(authority.client().await?.list_credentials().await?) };
     let all = listed.await.unwrap_or_else(|error| {
-        if error.downcast_ref().and_then(HubError::code) != Some(Code::Unimplemented) {
-            note(&format!("warning: all named credentials have ended, but cannot be listed: {error}"));
-        }
+        note(&format!("warning: all named credentials have ended, but cannot be listed: {error}"));
         Vec::new()
     });
     if all.iter().any(|it| it.name == SHARED_CREDENTIAL && it.state == CredentialState::Revoked.as_str()) {

@@ -36,7 +36,7 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     checks.extend(states::checks(context, installation, &standing));
     checks.extend(hosts);
     checks.extend(between_clusters(&installation.clusters, &imports, &standing));
-    let of_clients = installation.clusters.iter().map(|it| unmeshed_clients::checks(installation, it, &imports));
+    let of_clients = installation.clusters.iter().map(unmeshed_clients::checks);
     checks.extend(join_all(of_clients).await.into_iter().flatten());
 
     let of_gateways = join_all(installation.clusters.iter().map(|it| gateways::checks(installation, it))).await;

@@ -8,8 +8,8 @@ use mesh::model::Scope;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::context::Context;
 
-/// Returns a warning for each join entry that has a problem. The list is empty if the hub is too old to have entries,
-/// or if it does not answer, which another check reports.
+/// Returns a warning for each join entry that has a problem. The list is empty if the hub does not answer, which
+/// another check reports.
 pub(super) async fn checks(context: &Context, records: &[Record]) -> Vec<Check> {
     let Ok(hub) = context.hub() else { return Vec::new() };
     let listed = hub.with_deadline(PROBE_TIMEOUT).list_join_entries().await.unwrap_or_default();

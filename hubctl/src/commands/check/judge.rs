@@ -1,6 +1,6 @@
 //! What a sidecar's route and a probe's response say about the hop to a service in another cluster. Pure.
 
-use admin_api::proxy::{Decision, Explanation, Target};
+use admin_api::proxy::{Decision, Explanation};
 use hyper::HeaderMap;
 use mesh::model::Denial;
 
@@ -9,49 +9,20 @@ use super::probe::Verdict;
 /// The header in which a proxy gives its reason for rejecting a request.
 const DENIAL: &str = "x-isthmus-denial";
 
-/// Whether a probe can be sent.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Route {
-    /// It would go to the cluster, and nowhere else.
-    ToCluster,
-    /// The sidecar does not know the host of the probe: the import is missing, or the sidecar is too old for probes.
-    UnknownHost,
-    /// No probe can be sent; this is the result of the row.
-    Settled(Verdict, String),
-}
-
-/// Judges `/debug/explain` of the probe's host.
-pub(super) fn probe_route(explained: &Explanation) -> Route {
+/// Judges `/debug/explain` of the host that probes `cluster`. If no probe can be sent, the error is the result of the row.
+pub(super) fn probe_route(explained: &Explanation, cluster: &str) -> Result<(), (Verdict, String)> {
     let decision = decision(explained);
     let has = |reason: &str| decision.reasons.iter().any(|found| found.name == reason);
     let is_hidden = decision.reasons.iter().any(|found| found.denial() == Some(Denial::UnknownHost.as_str()));
     if decision.targets().next().is_some() {
-        Route::ToCluster
+        Ok(())
     } else if has("unknown-service") {
-        Route::UnknownHost
+        Err((Verdict::Fail, format!("the sidecar has no route to {cluster}: {}", because(explained))))
     } else if is_hidden || (has("no-endpoint") && !has("unknown-port")) {
         // Pods that are starting or scaled to zero, or configuration that keeps traffic away.
-        Route::Settled(Verdict::Warn, format!("not tested: {}", because(explained)))
+        Err((Verdict::Warn, format!("not tested: {}", because(explained))))
     } else {
-        Route::Settled(Verdict::Fail, because(explained))
-    }
-}
-
-/// Judges `/debug/explain` of the service's ordinary host.
-pub(super) fn ordinary_route(explained: &Explanation, cluster: &str) -> Route {
-    let decision = decision(explained);
-    let (there, elsewhere): (Vec<_>, Vec<_>) =
-        decision.targets().map(Target::cluster).partition(|named| *named == Some(cluster));
-    match (there.is_empty(), elsewhere.is_empty()) {
-        (false, true) => Route::ToCluster,
-        (false, false) => {
-            let why =
-                format!("not tested: another cluster could answer, and this sidecar cannot probe {cluster} alone");
-            Route::Settled(Verdict::Warn, format!("{why}; hint: upgrade the sidecar"))
-        }
-        (true, _) => {
-            Route::Settled(Verdict::Fail, format!("the sidecar has no route to {cluster}: {}", because(explained)))
-        }
+        Err((Verdict::Fail, because(explained)))
     }
 }
 
@@ -97,45 +68,27 @@ mod tests {
 
     use super::*;
 
-    fn verdict(route: Route) -> Option<Verdict> {
-        match route {
-            Route::ToCluster => Some(Verdict::Ok),
-            Route::UnknownHost => None,
-            Route::Settled(verdict, _) => Some(verdict),
-        }
+    fn verdict(decision: Value) -> Verdict {
+        let explained = from_value(json!({"decision": decision})).unwrap();
+        probe_route(&explained, "west").map_or_else(|(verdict, _)| verdict, |()| Verdict::Ok)
     }
 
     #[test]
-    fn a_probe_is_sent_only_if_no_other_cluster_can_answer_it() {
-        let to = |targets: Value| {
-            from_value(json!({"decision": {"outcome": {"outcome": "forward", "tiers": [{"targets": targets}]}}}))
-                .unwrap()
-        };
-        for (targets, expected) in [
-            (json!([{"target": "remote", "cluster": "west"}]), Verdict::Ok),
-            (json!([{"target": "local"}, {"target": "remote", "cluster": "west"}]), Verdict::Warn),
-            (json!([{"target": "remote", "cluster": "north"}, {"target": "remote", "cluster": "west"}]), Verdict::Warn),
-            (json!([{"target": "local"}]), Verdict::Fail),
-            (json!([]), Verdict::Fail),
-        ] {
-            assert_eq!(verdict(ordinary_route(&to(targets.clone()), "west")), Some(expected), "{targets}");
-        }
+    fn a_probe_is_sent_if_it_has_a_target() {
+        let targets = json!([{"target": "remote", "cluster": "west"}]);
+        assert_eq!(verdict(json!({"outcome": {"outcome": "forward", "tiers": [{"targets": targets}]}})), Verdict::Ok);
     }
 
     #[test]
     fn a_service_without_ready_endpoints_is_a_warning_and_a_missing_gateway_a_failure() {
         for (reason, expected) in [
-            (json!({"reason": "no-endpoint"}), Some(Verdict::Warn)),
-            (json!({"reason": "denied", "denial": "unknown-host"}), Some(Verdict::Warn)),
-            (json!({"reason": "denied", "denial": "cluster-unreachable"}), Some(Verdict::Fail)),
-            (json!({"reason": "denied", "denial": "config-unavailable"}), Some(Verdict::Fail)),
-            (json!({"reason": "unknown-service"}), None),
+            (json!({"reason": "no-endpoint"}), Verdict::Warn),
+            (json!({"reason": "denied", "denial": "unknown-host"}), Verdict::Warn),
+            (json!({"reason": "denied", "denial": "cluster-unreachable"}), Verdict::Fail),
+            (json!({"reason": "denied", "denial": "config-unavailable"}), Verdict::Fail),
+            (json!({"reason": "unknown-service"}), Verdict::Fail),
         ] {
-            assert_eq!(
-                verdict(probe_route(&from_value(json!({"decision": {"reasons": [reason]}})).unwrap())),
-                expected,
-                "{reason}"
-            );
+            assert_eq!(verdict(json!({"reasons": [reason]})), expected, "{reason}");
         }
     }
 

@@ -46,8 +46,7 @@ pub(super) async fn checks(records: &[Record], clusters: &[Cluster]) -> Vec<Chec
     let peers: BTreeMap<_, _> = peers.flatten().map(|it| (&it.name, it)).collect_tree();
     if !peers.is_empty() {
         let gaps = enforcement::gaps(peers.into_values().collect(), clusters).await;
-        let mut found = Vec::from_iter(gaps.problem().map(|it| (Verdict::Fail, it)));
-        found.extend(gaps.doubts().into_iter().map(|it| (Verdict::Warn, it)));
+        let mut found = Vec::from_iter(gaps.doubts().into_iter().map(|it| (Verdict::Warn, it)));
         if found.is_empty() {
             found.push((Verdict::Ok, "enforced by all connected proxies".to_owned()));
         }

@@ -4,7 +4,7 @@ mod acceptance;
 mod gateway_pages;
 mod judged;
 
-use admin_api::agent::{GetImports, GetSource};
+use admin_api::agent::GetImports;
 use anyhow::{Context as _, Result, anyhow};
 use config::mesh_config::MeshConfig;
 use federation_crds::Manifest;
@@ -38,7 +38,7 @@ pub(super) async fn findings(context: &Context, installation: &Installation) -> 
     of_hub.chain(of_clusters.into_iter().flatten()).collect()
 }
 
-async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding; 8] {
+async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding; 7] {
     let count = cluster.gateways.len();
     let pages = GatewayPages::fetch(cluster).await;
     let imports = cluster.agent.get_document(&GetImports, PROBE_TIMEOUT).await;
@@ -54,7 +54,6 @@ async fn of_cluster(installation: &Installation, cluster: &Cluster) -> [Finding;
         ("build", of_pages(GatewayPages::build)),
         ("mutual TLS", installation.manifests_of(cluster).await.map(|it| mutual_tls(&it.manifests))),
         ("acceptance", imports.map(|it| acceptance::judge(&it))),
-        ("gateway policies", gateway_policies(installation, cluster).await),
     ];
     items.map(|(item, judged)| row(&format!("{item} of {}", cluster.name), judged))
 }
@@ -122,19 +121,6 @@ async fn memory_limits(installation: &Installation, cluster: &Cluster) -> Result
 fn has_limit(container: &Container) -> bool {
     container.resources.iter().flat_map(|it| &it.limits).any(|limits| limits.contains_key("memory"))
         || container.env.iter().flatten().any(|it| it.name == "ISTHMUS_MEMORY_LIMIT")
-}
-
-/// An upgraded cluster may rely on the wider reading, so this is a warning at most.
-async fn gateway_policies(installation: &Installation, cluster: &Cluster) -> Result<Judged> {
-    let Some(default) = cluster.agent.get_document(&GetSource, PROBE_TIMEOUT).await?.gateways_grant_as_istio else {
-        return Ok((Verdict::Warn, "the agent does not know gatewayPolicies; hint: upgrade it to 0.5.0".to_owned()));
-    };
-    let manifests = installation.manifests_of(cluster).await?.manifests;
-    if MeshConfig::read(&manifests, &mut Vec::new()).gateways_grant_as_istio.unwrap_or(default) {
-        return Ok((Verdict::Ok, "istio".to_owned()));
-    }
-    let hint = "fix the findings ISM0026 of `hubctl analyze`, then set isthmus.gatewayPolicies: istio in MeshConfig";
-    Ok((Verdict::Warn, format!("isthmus, so gateways can admit requests that Istio denies; hint: {hint}")))
 }
 
 fn mutual_tls(manifests: &[Manifest]) -> Judged {

@@ -9,7 +9,7 @@ use probe::call::{Call, ConnectError, connect_over};
 use probe::dns::RecordType;
 use tokio::io::AsyncReadExt;
 
-use super::judge::{self, Route};
+use super::judge;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
 use crate::commands::mesh::reachability::{Observations, revoked_by};
 use crate::installation::{Cluster, ForwardCause, ForwardError, Import, Listener, Sidecar};
@@ -118,16 +118,9 @@ impl Probe {
         let Import { namespace, name, from, .. } = &self.import;
         let invalid = |error: mesh::model::NameError| (Verdict::Fail, error.to_string());
         let service = format!("{namespace}/{name}").parse::<ServiceName>().map_err(invalid)?;
-        let mut host = Host::probe(service, ClusterName::new(from).map_err(invalid)?).text();
-        let mut route = judge::probe_route(&self.explain(&host).await?);
-        if route == Route::UnknownHost {
-            host = clusterset_host(&self.import);
-            route = judge::ordinary_route(&self.explain(&host).await?, from);
-        }
-        match route {
-            Route::Settled(verdict, detail) => Err((verdict, detail)),
-            _ => Ok(host),
-        }
+        let host = Host::probe(service, ClusterName::new(from).map_err(invalid)?).text();
+        judge::probe_route(&self.explain(&host).await?, from)?;
+        Ok(host)
     }
 
     async fn explain(&self, host: &str) -> Result<Explanation, (Verdict, String)> {

@@ -22,8 +22,8 @@ pub(super) struct Forecast {
     services: Vec<ServiceForecast>,
     /// The clusters whose callers are not covered.
     unanswered: Vec<String>,
-    /// The clusters whose agents are too old to consider relays, caps and ingress gateways.
-    outdated: Vec<String>,
+    /// Always empty, because every supported agent considers relays and caps. Scripts may read the key.
+    outdated: [String; 0],
     /// The clusters that use the drained cluster as a relay.
     relay_for: Vec<String>,
     /// The ingress gateways whose visitors are not known to have another cluster.
@@ -78,12 +78,8 @@ impl Forecast {
             known.iter().flat_map(|(_, it)| &it.drained).filter(|it| *it != cluster).collect_tree();
         let own = answers.get(cluster).and_then(Option::as_ref);
         Self {
-            outdated: known
-                .iter()
-                .filter(|(_, it)| it.relay_for.is_none())
-                .map(|(name, _)| (*name).to_owned())
-                .collect(),
-            relay_for: own.and_then(|it| it.relay_for.clone()).unwrap_or_default(),
+            outdated: [],
+            relay_for: own.map(|it| it.relay_for.clone()).unwrap_or_default(),
             ingress: own.map(|it| it.ingress.clone()).unwrap_or_default(),
             open_streams: Vec::new(),
             incomplete: Vec::new(),
@@ -100,7 +96,7 @@ impl Forecast {
 
     /// Whether the outcomes cover the callers of all clusters.
     pub(super) fn is_complete(&self) -> bool {
-        self.unanswered.is_empty() && self.outdated.is_empty()
+        self.unanswered.is_empty()
     }
 
     pub(super) fn table(&self) -> Table {
@@ -133,21 +129,16 @@ impl Forecast {
             ),
             (format!("{cluster} stays a relay for these clusters until it is switched off"), &self.relay_for),
             ("open WebSockets and streams do not move".to_owned(), &streams.collect()),
-            (
-                "the agents of these clusters are older than 0.6.0 and ignore relays and caps, so the result is incomplete"
-                    .to_owned(),
-                &self.outdated,
-            ),
             (format!("other clusters would deny calls that {cluster} allows"), &self.denied.iter().map(denial).collect()),
             (
-                "the agents of these clusters are older than 0.6.0 or newer than hubctl, so a move may deny callers or lift a \
-                 restriction unnoticed"
+                "the agents of these clusters report no rules that this hubctl can read, so a move may deny callers \
+                 or lift a restriction unnoticed"
                     .to_owned(),
                 &self.unchecked,
             ),
             ("the remaining pods include those of clusters that are drained too".to_owned(), &self.drained),
             (
-                "the agents of these clusters are unreachable or older than 0.5.0, so the result is incomplete"
+                "the agents of these clusters are unreachable, so the result is incomplete"
                     .to_owned(),
                 &self.unanswered,
             ),
@@ -238,19 +229,7 @@ mod tests {
         let rows = forecast.services.iter().map(|it| format!("{} {:?} {}", it.service, it.outcome, it.remaining_pods));
         assert_eq!(Vec::from_iter(rows), ["a/db Fails 0", "a/pinned Fails 2", "a/cache Stays 1", "a/api Moves 3"]);
         assert_eq!(forecast.unanswered, ["south"]);
+        assert!(!forecast.is_complete());
         assert_eq!(forecast.drained, ["north"]);
-    }
-
-    #[test]
-    fn an_agent_that_ignores_relays_makes_the_result_incomplete() {
-        let forecast = |west| {
-            let answers = json!({"east": {"relayFor": ["west"]}, "west": west});
-            Forecast::of("east", &serde_json::from_value(answers).unwrap())
-        };
-        assert!(forecast(json!({"relayFor": []})).is_complete());
-
-        let with_old_agent = forecast(json!({}));
-        assert!(!with_old_agent.is_complete());
-        assert!(with_old_agent.warnings().iter().any(|it| it.ends_with("the result is incomplete: west")));
     }
 }

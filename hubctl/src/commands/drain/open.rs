@@ -53,9 +53,8 @@ async fn ask_all<R: Route>(proxies: Vec<&Listener>, route: &R, subject: &str) ->
     let found: Vec<_> = answers.into_iter().flatten().collect();
 
     let lacking = total - found.len();
-    let gap = (lacking > 0).then(|| {
-        format!("the list of {subject} is incomplete: {lacking} of {total} proxies are unreachable or older than 0.6.0")
-    });
+    let gap = (lacking > 0)
+        .then(|| format!("the list of {subject} is incomplete: {lacking} of {total} proxies are unreachable"));
     Survey { found, gap }
 }
 

@@ -34,7 +34,7 @@ pub(super) async fn ask_gateway<'a>(pod: &UnmeshedPod<'a>, request: &RequestQuer
         }
     }
     let message = format!("{} has no sidecar, and no gateway returned an explanation: {last_error}", pod.name);
-    Err(Hint::error(message, "run `hubctl check`; gateways before 0.6.0 cannot explain such calls"))
+    Err(Hint::error(message, "run `hubctl check`"))
 }
 
 fn bypass_error(pod: &UnmeshedPod<'_>, host: &str) -> anyhow::Error {

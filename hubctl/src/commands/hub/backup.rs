@@ -78,9 +78,6 @@ pub(super) async fn download(admin: &Admin, request: BackupRequest) -> Result<Ve
             Err(error) => error,
         };
         let hint = match error.code() {
-            Some(tonic::Code::Unimplemented) => {
-                "the node's version does not support backups: upgrade at least one node"
-            }
             Some(tonic::Code::PermissionDenied) => "use the credential of an administrator",
             None if !request.stale => "if quorum is lost, use --stale to back up the state of the remaining nodes",
             _ => "see the node's log for details",

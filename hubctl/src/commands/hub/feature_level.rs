@@ -3,6 +3,8 @@
 use anyhow::Result;
 use api::hub::Member;
 use hint::Hint;
+use hub_state::FeatureLevel;
+use mesh::VERSION_MIN;
 use serde_json::json;
 
 use crate::context::Context;
@@ -10,10 +12,7 @@ use crate::output::{self, Table, note};
 
 pub(super) async fn raise(context: &Context) -> Result<u8> {
     let hub = context.hub()?;
-    let raised = hub.raise_feature_level().await.map_err(|error| match error.code() {
-        Some(tonic::Code::Unimplemented) => Hint::error("a node supports only level 1", "upgrade every node first"),
-        _ => error.into(),
-    })?;
+    let raised = hub.raise_feature_level().await?;
     let members = hub.probe_members().await?.members;
     if let Some(oldest) = members.iter().find(|member| supported(member) == Some(raised.level))
         && members.iter().any(|member| supported(member) > Some(raised.level))
@@ -26,12 +25,12 @@ pub(super) async fn raise(context: &Context) -> Result<u8> {
 
 pub(super) async fn show(context: &Context) -> Result<u8> {
     let status = context.hub()?.probe_members().await?;
-    print(context, status.feature_level.max(1), &status.members)
+    print(context, status.feature_level, &status.members)
 }
 
 /// The highest level of a node; `None` if it did not say.
 fn supported(member: &Member) -> Option<u32> {
-    member.reachable.then_some(member.max_feature_level.max(1))
+    member.reachable.then_some(member.max_feature_level)
 }
 
 fn print(context: &Context, level: u32, members: &[Member]) -> Result<u8> {
@@ -44,8 +43,8 @@ fn print(context: &Context, level: u32, members: &[Member]) -> Result<u8> {
         nodes.push(json!({"node": member.id, "version": member.version, "maxFeatureLevel": supported(member)}));
     }
     output::print(context.output, &table, &json!({"featureLevel": level, "maxFeatureLevel": by_all, "nodes": nodes}))?;
-    if let Some(higher) = by_all.filter(|by_all| *by_all > level) {
-        note(&format!("every node supports level {higher}; after --raise, older releases cannot open the data"));
+    if let Some(higher) = by_all.filter(|by_all| *by_all > level.max(FeatureLevel::FLOOR.get())) {
+        note(&format!("every node supports level {higher}; --raise ends the downgrade to {VERSION_MIN}"));
     }
     Ok(0)
 }

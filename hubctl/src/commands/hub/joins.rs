@@ -5,11 +5,10 @@ use api::hub::ListJoinEntriesResponse;
 use serde_json::{Value, json};
 
 use crate::context::Context;
-use crate::failure::explain_old_node;
 use crate::output::{self, Table, note};
 
 pub(super) async fn run(context: &Context) -> Result<u8> {
-    let listed = context.hub()?.list_join_entries().await.map_err(explain_old_node)?;
+    let listed = context.hub()?.list_join_entries().await?;
 
     let mut table = Table::new(&["CLUSTER", "STATE", "ISSUER", "SCOPE"]);
     for entry in &listed.entries {

@@ -1,7 +1,7 @@
 //! `hubctl hub restore`. The new history is made here, once, so that all nodes begin from the same bytes.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
@@ -187,7 +187,7 @@ fn new_history(
     narrowed: &BTreeMap<ClusterName, Scope>,
 ) -> Result<Backup> {
     let nodes = nodes.into_iter().map(|(id, node)| (id, node.into())).collect_tree();
-    let now_ms = u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis())?;
+    let now_ms = identity::now_ms();
     Ok(Backup {
         state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string(), narrowed),
         metadata: Metadata { created_at_ms: now_ms, source: Source::Restored, nodes, ..metadata },

@@ -115,7 +115,7 @@ fn answered(Answer { address, status }: Answer<'_>) -> Value {
     let mut row = json!({
         "node": status.node_id, "address": address, "role": role, "term": status.term,
         "appliedIndex": status.applied_index, "revision": status.revision, "stateDigest": short_digest(status),
-        "featureLevel": status.feature_level.max(1), "historyId": identity::hex(&status.history_id),
+        "featureLevel": status.feature_level, "historyId": identity::hex(&status.history_id),
     });
     if status.disk_free_bytes > 0 {
         row["diskFreeBytes"] = json!(status.disk_free_bytes);
@@ -175,7 +175,7 @@ mod tests {
 
     #[test]
     fn a_full_disk_is_an_error_and_a_nearly_full_disk_a_warning() {
-        // An older node reports neither field.
+        // Free space of 0 means that it is unknown.
         for (free_mib, error, warns) in
             [(0, None, false), (128, None, false), (127, None, true), (7, Some("full"), false)]
         {

@@ -102,7 +102,7 @@ impl Joined<'_> {
     async fn observe(&self, imports: Imports) -> Result<Observed<'_>> {
         let accepted = agent_secrets::api(self.client).get_opt(ACCEPTED).await.map_err(explain)?;
         let text =
-            |(name, bytes): (String, ByteString)| (name, String::from_utf8_lossy(&bytes.0).trim().to_ascii_lowercase());
+            |(name, bytes): (String, ByteString)| (name, text_file::decode_lossy(&bytes.0).trim().to_ascii_lowercase());
         let fingerprints = accepted.and_then(|it| it.data).into_iter().flatten().map(text).collect_tree();
 
         let members =

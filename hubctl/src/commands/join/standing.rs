@@ -34,7 +34,7 @@ pub(super) async fn record(client: &Client, cluster: &str, context: &str) -> Res
     Ok(true)
 }
 
-/// `None` for an agent that is older than 0.5.0, or cannot be asked.
+/// `None` if no agent answers.
 async fn ask(client: &Client) -> Option<Membership> {
     pod_admin::ask_agents(client, &GetMembership).await.into_iter().next()
 }

@@ -5,7 +5,7 @@ use std::io::{ErrorKind, Read as _};
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use hint::Hint;
 use hub_client::OperatorCredential;
 
@@ -26,7 +26,9 @@ pub(super) fn read(path: &Path) -> Result<OperatorCredential> {
 
     let hint = "use the file that `hubctl credential create --names` wrote";
     read.map_err(|error| Hint::error(format!("--credential: cannot read {}: {error}", path.display()), hint))?;
-    identity::versioned::decode(&bytes)
+
+    let text = text_file::decode(&bytes).with_context(|| format!("--credential: cannot read {}", path.display()))?;
+    identity::versioned::decode(text.as_bytes())
         .map_err(|_| Hint::error(format!("--credential: {} is not a credential", path.display()), hint))
 }
 
@@ -62,4 +64,27 @@ pub(super) fn delete_if_asked(options: &JoinMachine, was_member: bool) {
 
 fn is_on_stdin() -> bool {
     std::env::var_os(ON_STDIN_VARIABLE).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::failure::describe;
+
+    #[test]
+    fn a_credential_is_read_however_it_was_saved() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let credential = serde_json::json!({
+            "mesh_id": "demo", "hub_trust_domain": "hub.demo", "hub_roots_pem": "", "cert_pem": "", "key_pem": "a\nb",
+            "api_addresses": [], "join_addresses": [],
+        });
+        for bytes in text_file::testing::saved_forms(&format!("{credential:#}")) {
+            std::fs::write(&file, bytes).unwrap();
+            assert_eq!(read(file.path()).unwrap().key_pem, "a\nb");
+        }
+
+        std::fs::write(&file, b"{\n\xfc").unwrap();
+        let expected = format!("{}: line 2 is not UTF-8\nhint: save the file as UTF-8", file.path().display());
+        assert!(describe(&read(file.path()).unwrap_err()).ends_with(&expected));
+    }
 }

@@ -40,7 +40,7 @@ async fn acknowledging_clients(cluster: &Cluster, subject: &Subject, wanted: Wan
     }
     let mut all = Vec::new();
     for agent in &cluster.agents {
-        let failed = |error| format!("{} is down, or too old to support revocations: {error}", agent.name);
+        let failed = |error| format!("{} does not answer: {error}", agent.name);
         let served = agent.admin.get_document(&GetRevocations, REQUEST_TIMEOUT).await.map_err(failed)?;
         let revision = served_since(&served, subject, wanted).map_err(|why| format!("{} {why}", agent.name))?;
         let clients = agent.admin.get_document(&GetClients, REQUEST_TIMEOUT).await.map_err(failed)?;
@@ -80,10 +80,5 @@ fn remarks(cluster: &Cluster, subject: &Subject, clients: &[Client]) -> String {
     let gateways = cluster.gateways.iter().chain(cluster.edges.iter().map(|edge| &edge.process));
     let expected = sidecars.chain(gateways.map(|gateway| gateway.node.clone()));
     let absent = expected.filter(|node| !connected.contains(node.as_str())).count();
-    let is_older =
-        |client: &&Client| client.kinds.get("Cluster").is_some() && client.kinds.get("Revocations").is_none();
-    let older = if matches!(subject, Subject::Workload(_)) { clients.iter().filter(is_older).count() } else { 0 };
-    let counts = [("disconnected proxies, not notified", absent), ("older proxies, which keep open flows", older)];
-    let remarks = counts.iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}"));
-    remarks.collect::<Vec<_>>().join("; ")
+    if absent == 0 { String::new() } else { format!("disconnected proxies, not notified: {absent}") }
 }

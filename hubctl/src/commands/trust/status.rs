@@ -15,7 +15,7 @@ use crate::output::{self, note};
 
 /// What to do about a cluster that does not acknowledge.
 pub(super) const CLUSTER_HINT: &str = "a cluster does not acknowledge the new root if it is unreachable, has not \
-                                       accepted this cluster, has an agent that is too old, or has lagging proxies \
+                                       accepted this cluster, or has lagging proxies \
                                        (run `hubctl trust status` there); `hubctl trust rotate --force` continues \
                                        without it";
 const WARN_BEFORE: Duration = Duration::from_secs(30 * 24 * 3600);

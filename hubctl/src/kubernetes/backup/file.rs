@@ -8,6 +8,8 @@ use hint::Hint;
 use super::Backup;
 
 const MAGIC: &str = "isthmus-cluster-backup";
+const NOT_TEXT_HINT: &str =
+    "pass a file of `hubctl cluster backup` in UTF-8; restore a backup of the hub with `hubctl hub restore`";
 /// The format that this build reads and writes.
 const FORMAT: u64 = 1;
 /// The version of this build.
@@ -20,10 +22,12 @@ impl Backup {
         Ok(format!("{MAGIC} {FORMAT} {}\n{json}\n", identity::root_hash(json.as_bytes())))
     }
 
-    /// Parses a backup file, and runs all checks that need no cluster. Changed line endings are accepted, because
-    /// secret stores and editors may change them.
+    /// Parses a backup file, and runs all checks that need no cluster. Changed line endings and encodings are accepted,
+    /// because secret stores and editors may change them.
     pub(crate) fn decode(file: &[u8]) -> Result<Self> {
-        let text = String::from_utf8_lossy(file);
+        let text = text_file::decode(file).map_err(|error| {
+            Hint::error(format!("it is not a backup of a cluster: {}", error.message), NOT_TEXT_HINT)
+        })?;
         let (header, json) = text.split_once('\n').unwrap_or((&text, ""));
         let mut words = header.split_whitespace();
         if words.next() != Some(MAGIC) {

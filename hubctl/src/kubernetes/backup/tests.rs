@@ -35,10 +35,10 @@ pub(crate) fn backup() -> Backup {
 }
 
 #[test]
-fn a_file_survives_other_line_endings_but_no_other_change() {
+fn a_file_survives_other_line_endings_and_encodings_but_no_other_change() {
     let file = backup().encode().unwrap();
-    for copy in [file.clone(), file.trim_end().to_owned(), file.replace('\n', "\r\n")] {
-        assert_eq!(Backup::decode(copy.as_bytes()).unwrap().encode().unwrap(), file);
+    for copy in text_file::testing::saved_forms(&file).into_iter().chain([file.trim_end().into()]) {
+        assert_eq!(Backup::decode(&copy).unwrap().encode().unwrap(), file);
     }
 
     for at in 0..file.trim_end().len() {

@@ -155,7 +155,7 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
     member.profile.mesh_config["defaultConfig"]["terminationDrainDuration"] = json!("1m30.5s");
     let annotations = &mut member.profile.edge_gateways[0].pods.annotations;
     annotations.insert("proxy.istio.io/config".to_owned(), "terminationDrainDuration: 2h".to_owned());
-    member.settings.gateway_policies = Some("istio".to_owned());
+    member.settings.gateway_policies = Some("isthmus".to_owned());
     member.settings.dns_cluster_ip = "10.96.0.53".parse().ok();
     let service_annotations = &mut member.profile.edge_gateways[0].service_annotations;
     service_annotations

@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, anyhow};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use hint::Hint;
-use identity::files::certs_to_pem;
+use identity::files::{any_key_to_pem, certs_to_pem};
 use kube::client::AuthError;
 use kube::config::{AuthInfo, Cluster, ExecConfig};
 use secrecy::ExposeSecret as _;
@@ -40,8 +40,8 @@ pub(super) fn load_client_certificate(user: &mut AuthInfo) -> Result<()> {
     let key = key.ok_or_else(|| Hint::error(format!("{} has no key", chain.source), "set client-key"))?;
 
     user.client_certificate_data = Some(chain.certificates()?);
-    let block = pem_blocks::private_key(&key.content).map_err(|error| key.invalid(&error))?;
-    user.client_key_data = Some(STANDARD.encode(block.to_pem()).into());
+    let der = pem_blocks::private_key(&key.content).map_err(|error| key.invalid(&error))?;
+    user.client_key_data = Some(STANDARD.encode(any_key_to_pem(&der)).into());
 
     identity::load_key_pair(&chain.content, &key.content).map(drop).map_err(|error| {
         let what = format!("{} and {} cannot be used: {error}", chain.source, key.source);
@@ -126,6 +126,6 @@ impl Loaded {
     }
 
     fn invalid(&self, error: &pem_blocks::Error) -> anyhow::Error {
-        Hint::error(format!("{} {error}", self.source), PEM_HINT)
+        Hint::error(format!("{} {error}", self.source), error.hint().unwrap_or(PEM_HINT))
     }
 }

@@ -34,7 +34,7 @@ impl TokenFile {
 }
 
 fn read(path: &Path) -> Result<HeaderValue> {
-    bearer(std::fs::read_to_string(path)?.trim())
+    bearer(text_file::read(path)?.trim())
 }
 
 /// The `Authorization` header for a token.

@@ -181,8 +181,10 @@ fn add_variable(template: &mut PodTemplateSpec, variable: Option<&EnvVar>) {
     }
 }
 
+/// Keeps an agent of 0.6.0 strict, because an installation can keep its image. Newer agents do not need the variable.
 fn gateway_policies(settings: &MemberSettings) -> Option<EnvVar> {
-    let value = Some(settings.gateway_policies.clone()?);
+    settings.gateway_policies.as_ref()?;
+    let value = Some("istio".to_owned());
     Some(EnvVar { name: config::mesh_config::GATEWAY_POLICIES_VARIABLE.to_owned(), value, value_from: None })
 }
 

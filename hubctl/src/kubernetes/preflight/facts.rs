@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use anyhow::Result;
 use k8s_openapi::api::authorization::v1::SelfSubjectAccessReview;
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolume, Secret, Service};
-use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::storage::v1::StorageClass;
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, ListParams, PostParams};
 use kube::{Client, Resource, ResourceExt as _};
@@ -44,8 +43,6 @@ pub(crate) struct Facts {
     pub(super) storage: Option<(Vec<StorageClass>, Vec<PersistentVolume>)>,
     /// `<namespace>/<name>` of the Secrets in our namespaces.
     pub(super) secrets: BTreeSet<String>,
-    /// The specs of the NetworkPolicies in `isthmus-system`.
-    pub(super) network_policies: Vec<Value>,
 }
 
 impl Facts {
@@ -59,7 +56,6 @@ impl Facts {
             .await;
         let felix = ApiResource::from_gvk(&GroupVersionKind::gvk("crd.projectcalico.org", "v1", "FelixConfiguration"));
         let calico = Api::<DynamicObject>::all_with(client.clone(), &felix).get("default").await;
-        let policies = list(Api::<NetworkPolicy>::namespaced(client.clone(), SYSTEM_NAMESPACE)).await;
         Ok(Self {
             platform: Platform::detect(&version, &groups, &nodes),
             nodes,
@@ -70,14 +66,7 @@ impl Facts {
             node_ports: node_ports(&list(Api::all(client.clone())).await.unwrap_or_default()),
             storage: list(Api::all(client.clone())).await.zip(list(Api::all(client.clone())).await),
             secrets: secrets(client).await,
-            network_policies: policies.iter().flatten().map(|policy| json!(policy.spec)).collect(),
         })
-    }
-
-    /// Whether the NetworkPolicies of `isthmus-system` name this port.
-    pub(crate) fn policies_name_port(&self, port: u16) -> bool {
-        let rules = self.network_policies.iter().flat_map(|spec| spec["ingress"].as_array()).flatten();
-        rules.flat_map(|rule| rule["ports"].as_array()).flatten().any(|allowed| allowed["port"] == port)
     }
 }
 

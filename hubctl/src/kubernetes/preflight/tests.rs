@@ -15,7 +15,6 @@ fn facts() -> Facts {
         node_ports: [(31443, "isthmus-system/gateway-0".to_owned())].into(),
         storage: None,
         secrets: [].into(),
-        network_policies: Vec::new(),
     }
 }
 

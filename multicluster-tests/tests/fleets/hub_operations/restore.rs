@@ -83,28 +83,30 @@ pub(super) async fn join(scenario: &Scenario, cluster: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hub_of_the_first_release_is_saved_raised_and_restored() {
+async fn an_upgraded_hub_is_restored_at_a_level_that_allows_a_downgrade() {
     let scenario = Released::FIRST.open().await;
     scenario.start(&[ProcessKind::Hub]).await;
+    let floor = Released::LATEST.feature_level;
+    eventually("the hub raises itself", WITHIN, async || {
+        let levels = json(&scenario, "hub feature-level").await;
+        if levels["featureLevel"] == floor { Ok(()) } else { Err(levels.to_string()) }
+    })
+    .await;
+
     let file = scenario.path().join("hub.backup").display().to_string();
-    assert_eq!(json(&scenario, &format!("hub backup {file}")).await["featureLevel"], 1);
+    assert_eq!(json(&scenario, &format!("hub backup {file}")).await["featureLevel"], floor);
     let exports = column(&json(&scenario, "exports").await, "service");
-    let levels = json(&scenario, "hub feature-level").await;
-    assert!(levels["featureLevel"] == 1 && levels["maxFeatureLevel"] == 5, "{levels}");
-    assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], 5);
+    assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], floor + 1);
 
     for node in ["hub-1", "hub-2", "hub-3"] {
         scenario.ok(&["fleet", "kill", node]).await;
     }
     json(&scenario, &format!("hub restore {file} --voters 1")).await;
-    assert_eq!(column(&json(&scenario, "hub status").await, "featureLevel"), "2");
+    assert_eq!(column(&json(&scenario, "hub status").await, "featureLevel"), floor.to_string());
     assert_eq!(column(&json(&scenario, "exports").await, "service"), exports);
     assert!(scenario.path().join("hub-1.before-restore-1/hub.yaml").exists(), "the old data is kept");
 
     let out = scenario.path().join("support.json").display().to_string();
-    let create = ["credential", "create", "support", "--role", "read-only", "--out", &out];
-    assert_says(&scenario.fails(&create).await, "feature-level --raise");
-    json(&scenario, "hub feature-level --raise").await;
-    scenario.ok(&create).await;
+    scenario.ok(&["credential", "create", "support", "--role", "read-only", "--out", &out]).await;
     assert_eq!(column(&json(&scenario, &format!("--operator {out} exports")).await, "service"), exports);
 }

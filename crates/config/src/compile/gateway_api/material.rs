@@ -4,7 +4,7 @@ use federation_crds::gateway_api::Reference;
 use federation_crds::{Kind, Manifest, ManifestKey};
 
 use super::problem::Problem;
-use crate::compile::secrets::{CredentialKind, check_secret, material, without_keys};
+use crate::compile::secrets::{CredentialKind, check_secret, material};
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::{GatewayApi, ROOT_KINDS, ReferenceError, separate_roots};
 use crate::resolve::secrets::ResolvedSecret;
@@ -115,7 +115,7 @@ fn pem_of(resolved: &Resolved<'_>, key: &ManifestKey, room: usize, path: &str) -
         Kind::Secret => resolved.secrets.named(&key.namespace, &key.name).secret.map(|it| material("", it).ca),
         _ => resolved.secrets.config_map(key).map(|map| {
             let text = map.data.as_ref().and_then(|data| data.get("ca.crt"));
-            without_keys(text.map(|it| it.clone().into_bytes()).unwrap_or_default())
+            pem_blocks::without_keys(text.map(|it| it.clone().into_bytes()).unwrap_or_default())
         }),
     };
     let invalid = |wrong: &str, hint| Problem::new(INVALID_ROOTS, path, format!("{key} {wrong}"), hint);

@@ -15,7 +15,7 @@ pub(super) struct Room<'a> {
 }
 
 impl<'a> Room<'a> {
-    /// The configuration of an older proxy must fit into one message of 16 MiB.
+    /// The configuration of a proxy must fit into one message of 16 MiB.
     pub(super) fn of_gateway() -> Self {
         Self { for_each: NAMESPACE_BYTES_MAX, assured: 0, left: 12 << 20, used: BTreeMap::new() }
     }

@@ -24,7 +24,7 @@ use crate::resolve::Resolved;
 use crate::resolve::policy_index::Policy;
 use crate::resolve::stage::Stage;
 
-pub(crate) use listener_ports::translate as translate_ports;
+pub(crate) use listener_ports::{PortNames, translate as translate_ports};
 pub(crate) use peer_authentication::plain_ports;
 
 /// Reports what is wrong with a policy, whether or not it selects a workload.
@@ -80,7 +80,7 @@ pub(crate) fn inbound(
     service_targets::ServiceTargets::read(policies).remove_widening(&mut inbound.authorization, is_gateway, findings);
     if is_gateway {
         inbound.partner_domains = identities::LocalNames::new(resolved).partners(&inbound);
-        inbound.grants_as_istio = resolved.gateways_grant_as_istio && !inbound.authorization.is_empty();
+        inbound.grants_as_istio = !inbound.authorization.is_empty();
     } else if !inbound.authorization.is_empty() || !inbound.rate_limits.is_empty() {
         let root = &resolved.mesh_config.root_namespace;
         inbound.root_namespace = (root != ROOT_NAMESPACE).then(|| root.clone());

@@ -32,8 +32,6 @@ pub struct LocalCluster {
     pub network: Option<String>,
     /// The cluster's DNS domain, unless it is `cluster.local`.
     pub cluster_domain: Option<String>,
-    /// See [`crate::Inventory::gateways_grant_as_istio`].
-    pub gateways_grant_as_istio: bool,
     /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.
     pub unread: BTreeMap<ManifestKey, Unread>,
     /// Objects that were left out, with the reason; part of `/debug/source`.

@@ -34,10 +34,6 @@ impl Cluster {
         Self::of(self.inventory)
     }
 
-    pub(super) fn newly_installed(self) -> Self {
-        Self::of(Inventory { gateways_grant_as_istio: true, ..self.inventory })
-    }
-
     fn of(inventory: Inventory) -> Self {
         let mesh = mesh_info();
         let local = config::local::build(&inventory, &mesh.trust_domain);

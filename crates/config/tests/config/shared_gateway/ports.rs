@@ -57,52 +57,103 @@ fn a_policy_tells_two_services_apart_by_the_ports_of_the_pod() {
 }
 
 #[test]
-fn a_policy_can_name_the_port_of_the_service_or_of_the_pod() {
+fn the_port_of_the_service_restricts_like_the_port_of_the_pod() {
     let rules = [
-        ("DENY", "{to: [{operation: {ports: ['PORT']}}]}", ["403", SHOP]),
-        ("DENY", "{to: [{operation: {notPorts: ['PORT']}}]}", [SHOP, "403"]),
-        ("DENY", "{when: [{key: destination.port, values: ['PORT']}]}", ["403", SHOP]),
-        ("ALLOW", "{to: [{operation: {ports: ['PORT']}}]}", [SHOP, "403"]),
-        ("ALLOW", "{when: [{key: destination.port, notValues: ['PORT']}]}", ["403", SHOP]),
+        ("DENY", "{to: [{operation: {ports: ['PORT']}}]}"),
+        ("DENY", "{when: [{key: destination.port, values: ['PORT']}]}"),
+        ("ALLOW", "{when: [{key: destination.port, notValues: ['PORT']}]}"),
     ];
-    for (action, rule, expected) in rules {
+    for (action, rule) in rules {
         for port in ["80", "8080"] {
             let cluster = Cluster::with(&[public(FROM_ALL), shop_route(), policy(action, &rule.replace("PORT", port))]);
             let requests = ["http://shop.site.test:8080/", "https://shop.site.test:8443/"];
-            assert_eq!(requests.map(|it| cluster.get(it)), expected, "{action} {rule} {port}");
+            assert_eq!(requests.map(|it| cluster.get(it)), ["403", SHOP], "{action} {rule} {port}");
         }
     }
 }
 
 #[test]
-fn a_setting_lets_ports_and_identities_grant_only_what_they_grant_in_istio() {
-    let setting = |value: &str| format!("ConfigMap istio-system/istio mesh: 'isthmus: {{gatewayPolicies: {value}}}'");
+fn only_the_port_of_the_pod_grants_access() {
     for (action, rule, expected) in [
         ("ALLOW", "{to: [{operation: {ports: ['80']}}]}", ["403", "403"]),
+        ("ALLOW", "{to: [{operation: {ports: ['8080']}}]}", [SHOP, "403"]),
         ("ALLOW", "{when: [{key: destination.port, values: ['80', '8443']}]}", ["403", SHOP]),
         ("DENY", "{to: [{operation: {notPorts: ['443']}}]}", ["403", "403"]),
         ("DENY", "{to: [{operation: {notPorts: ['8443']}}]}", ["403", SHOP]),
-        ("DENY", "{to: [{operation: {ports: ['80']}}]}", ["403", SHOP]),
     ] {
-        let cluster = Cluster::with(&[setting("istio"), public(FROM_ALL), shop_route(), policy(action, rule)]);
+        let cluster = Cluster::with(&[public(FROM_ALL), shop_route(), policy(action, rule)]);
         let requests = ["http://shop.site.test:8080/", "https://shop.site.test:8443/"];
         assert_eq!(requests.map(|it| cluster.get(it)), expected, "{action} {rule}");
-    }
-    for (value, is_anonymous) in [("isthmus", false), ("istio", true), ("Istoi", true)] {
-        let view = Cluster::with(&[setting(value), public(FROM_ALL), deny_admin(80)]).view;
-        let listener = &view.workload.as_ref().unwrap().config.gateway.as_ref().unwrap().listeners[0];
-        let peer = "spiffe://west.demo/ns/shop/sa/web".parse().unwrap();
-        assert_eq!(mesh::request::is_anonymous_in_istio(&view, listener, &peer), is_anonymous, "{value}");
     }
 }
 
 #[test]
-fn in_a_new_installation_a_service_port_grants_only_if_mesh_config_says_so() {
-    for (mesh, expected) in [("{}", "403"), ("isthmus: {gatewayPolicies: isthmus}", SHOP)] {
+fn no_value_of_gateway_policies_loosens_a_policy_or_disables_other_settings() {
+    for (value, count) in [("istio", 0), ("isthmus", 1), ("Istoi", 1)] {
+        let mesh = format!("isthmus: {{gatewayPolicies: {value}, mirrorHost: unchanged}}");
         let setting = format!("ConfigMap istio-system/istio mesh: '{mesh}'");
         let allow = policy("ALLOW", "{to: [{operation: {ports: ['80']}}]}");
-        let cluster = Cluster::with(&[setting, public(FROM_ALL), shop_route(), allow]).newly_installed();
-        assert_eq!(cluster.get("http://shop.site.test:8080/"), expected);
+        let cluster = Cluster::with(&[setting.clone(), public(FROM_ALL), shop_route(), allow]);
+        assert_eq!(cluster.get("http://shop.site.test:8080/"), "403", "{value}");
+
+        // A gateway of 0.6.0 is strict only with this field.
+        assert!(cluster.view.workload.as_ref().unwrap().config.inbound.grants_as_istio, "{value}");
+
+        let mut findings = Vec::new();
+        assert!(config::mesh_config::MeshConfig::read(&manifests(&[setting]), &mut findings).mirrors_keep_host);
+        assert_eq!(findings.len(), count, "{findings:?}");
+    }
+}
+
+/// `<path>: <message>; <hint>` of each finding about a value that cannot grant access.
+fn not_granting(objects: &[String]) -> Vec<String> {
+    let findings = Cluster::with(objects).findings().into_iter();
+    let found = findings.filter(|it| it.code.0 == "ISM0026" && it.message.contains("cannot grant access"));
+    found.map(|it| format!("{}: {}; {}", it.path, it.message, it.hint)).collect()
+}
+
+#[test]
+fn each_service_port_that_cannot_grant_is_reported_with_its_replacement() {
+    for (action, rule, replacements) in [
+        ("ALLOW", "{to: [{operation: {ports: ['80']}}]}", &["80 with 8080"][..]),
+        ("ALLOW", "{to: [{operation: {ports: ['80', '443']}}]}", &["443 with 8443", "80 with 8080"]),
+        ("ALLOW", "{when: [{key: destination.port, values: ['80', '8443']}]}", &["80 with 8080"]),
+        ("DENY", "{to: [{operation: {notPorts: ['443']}}]}", &["443 with 8443"]),
+        ("ALLOW", "{to: [{operation: {ports: ['80', '8080']}}]}", &[]),
+        ("ALLOW", "{to: [{operation: {notPorts: ['80']}}]}", &[]),
+        ("DENY", "{to: [{operation: {ports: ['80']}}]}", &[]),
+        ("AUDIT", "{to: [{operation: {notPorts: ['80']}}]}", &[]),
+    ] {
+        let rules = format!("{{to: [{{operation: {{paths: [/a]}}}}]}}, {rule}");
+        let found = not_granting(&[public(FROM_ALL), policy(action, &rules)]);
+
+        assert_eq!(found.len(), replacements.len(), "{action} {rule}: {found:?}");
+        for replacement in replacements {
+            let is_it = |it: &String| it.starts_with("spec.rules[1]: ") && it.contains(replacement);
+            assert!(found.iter().any(is_it), "{action} {rule}: {found:?}");
+        }
+    }
+}
+
+#[test]
+fn an_identity_that_grants_is_reported_unless_the_server_uses_mesh_tls() {
+    for (action, rule, count) in [
+        ("ALLOW", "{from: [{source: {principals: [west.demo/ns/shop/sa/web]}}]}", 1),
+        ("ALLOW", "{from: [{source: {namespaces: [shop]}}, {source: {serviceAccounts: [blog/web]}}]}", 1),
+        ("ALLOW", "{when: [{key: source.namespace, values: [shop]}]}", 1),
+        ("ALLOW", "{when: [{key: 'request.headers[x-forwarded-client-cert]', values: ['*/sa/web']}]}", 1),
+        ("DENY", "{from: [{source: {notTrustDomains: [west.demo]}}]}", 1),
+        ("DENY", "{from: [{source: {namespaces: [shop]}}]}", 0),
+        ("ALLOW", "{from: [{source: {notNamespaces: [shop]}}]}", 0),
+        ("ALLOW", "{from: [{source: {requestPrincipals: ['*']}}]}", 0),
+    ] {
+        let plain = istio_gateway("edge/a", "80 HTTP", "'*'", "");
+        let found = not_granting(&[plain, policy(action, rule)]);
+        assert_eq!(found.len(), count, "{action} {rule}: {found:?}");
+        assert!(found.iter().all(|it| it.contains("port 80 ") && it.contains("ISTIO_MUTUAL")), "{found:?}");
+
+        let mutual = istio_gateway("edge/a", "80 HTTPS", "'*'", "tls: {mode: ISTIO_MUTUAL}");
+        assert_eq!(not_granting(&[mutual, policy(action, rule)]), [""; 0], "{action} {rule}");
     }
 }
 

@@ -50,10 +50,10 @@ proptest! {
         id in prop_oneof![Just("sidecar~default/web-1"), Just("gateway~isthmus-system/gw-1")],
         steps in proptest::collection::vec(step(), 0..60),
     ) {
-        let [mut told, mut looking] = [(); 2].map(|()| Session::new(peer(id), LEVEL));
+        let [mut told, mut looking] = [(); 2].map(|()| Session::new(peer(id)));
         let (mut client, mut current) = (ClientSession::new(node(id)), snapshot(1, &services(&[("s0", 1)])));
         told.handle_snapshot(Arc::clone(&current));
-        let (mut requests, mut replies) = (client.handle_connected(LEVEL), Vec::new());
+        let (mut requests, mut replies) = (client.handle_connected(), Vec::new());
         for step in &steps {
             let mut next = Snapshot { revision: current.revision + 1, ..Snapshot::clone(&current) };
             change(&mut next, step);

@@ -11,7 +11,6 @@ use super::{ClientSession, name, peer, services, settle, sidecar, snapshot};
 use crate::endpoints::is_only_endpoints;
 use crate::kind::Kind;
 use crate::server::{Session, Snapshot};
-use crate::types::LEVEL;
 
 /// An endpoint that no proxy accepts.
 const INVALID: u32 = 256;
@@ -33,11 +32,11 @@ fn with(service: wire::Service) -> Arc<Snapshot> {
     Arc::new(snapshot)
 }
 
-fn connect(client: &mut ClientSession, level: u32) -> Session {
-    let mut server = Session::new(peer("sidecar~default/web-1"), level);
+fn connect(client: &mut ClientSession) -> Session {
+    let mut server = Session::new(peer("sidecar~default/web-1"));
     client.handle_disconnected();
     client.handle_subscribe(name("a"));
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, client, requests);
     server
 }
@@ -68,7 +67,7 @@ fn held(client: &ClientSession) -> Vec<Arc<Service>> {
 #[test]
 fn a_change_of_endpoints_sends_and_parses_no_document() {
     let mut client = sidecar();
-    let mut server = connect(&mut client, LEVEL);
+    let mut server = connect(&mut client);
     assert_eq!(publish(&mut server, &mut client, service(1, 1)), [false; 2]);
     let before = held(&client);
     assert_eq!(publish(&mut server, &mut client, service(1, 2)), [true; 2]);
@@ -79,20 +78,9 @@ fn a_change_of_endpoints_sends_and_parses_no_document() {
 }
 
 #[test]
-fn older_clients_get_whole_services() {
-    for level in [1, 2] {
-        let mut client = sidecar();
-        let mut server = connect(&mut client, level);
-        for endpoint in [1, 2] {
-            assert_eq!(publish(&mut server, &mut client, service(1, endpoint)), [false; 2]);
-        }
-    }
-}
-
-#[test]
 fn the_cache_has_whole_services_and_another_agent_goes_on_from_it() {
     let mut client = sidecar();
-    let mut server = connect(&mut client, LEVEL);
+    let mut server = connect(&mut client);
     publish(&mut server, &mut client, service(1, 1));
     publish(&mut server, &mut client, service(1, 2));
     let cached = client.export().responses();
@@ -101,14 +89,14 @@ fn the_cache_has_whole_services_and_another_agent_goes_on_from_it() {
     let mut restarted = sidecar();
     assert_eq!(restarted.import(&cached), []);
     assert_eq!(held(&restarted), held(&client));
-    let mut other = connect(&mut restarted, LEVEL);
+    let mut other = connect(&mut restarted);
     assert_eq!(publish(&mut other, &mut restarted, service(1, 3)), [true; 2]);
 }
 
 #[test]
 fn what_was_refused_is_sent_whole_when_its_endpoints_change() {
     let mut client = sidecar();
-    let mut server = connect(&mut client, LEVEL);
+    let mut server = connect(&mut client);
     publish(&mut server, &mut client, service(1, 1));
     server.handle_snapshot(with(service(2, INVALID)));
     settle(&mut server, &mut client, Vec::new());
@@ -123,8 +111,8 @@ enum Step {
     DeliverRequest,
     Unsubscribe,
     Subscribe,
-    /// To an agent that is ahead or behind, and that takes the client for one of this level.
-    Move(u32, u32, u32),
+    /// To an agent that is ahead or behind.
+    Move(u32, u32),
 }
 
 fn step() -> impl Strategy<Value = Step> {
@@ -135,7 +123,7 @@ fn step() -> impl Strategy<Value = Step> {
         12 => Just(Step::DeliverRequest),
         1 => Just(Step::Unsubscribe),
         2 => Just(Step::Subscribe),
-        1 => (0..2_u32, endpoint(), 2..=LEVEL).prop_map(|(setting, endpoint, level)| Step::Move(setting, endpoint, level)),
+        1 => (0..2_u32, endpoint()).prop_map(|(setting, endpoint)| Step::Move(setting, endpoint)),
     ]
 }
 
@@ -145,16 +133,16 @@ proptest! {
     #[test]
     fn endpoints_and_configuration_always_belong_together(steps in prop::collection::vec(step(), 1..80)) {
         let mut client = sidecar();
-        let mut server = connect(&mut client, LEVEL);
+        let mut server = connect(&mut client);
         let (mut requests, mut responses, mut published) = (VecDeque::new(), Vec::new(), Vec::new());
         for step in steps.into_iter().chain([Step::Subscribe, Step::DeliverResponses]) {
             responses.extend(std::iter::from_fn(|| server.poll_response()));
-            if let Step::Move(_, _, level) = step {
-                server = connect(&mut client, level);
+            if let Step::Move(..) = step {
+                server = connect(&mut client);
                 (requests, responses) = Default::default();
             }
             match step {
-                Step::Publish(setting, endpoint) | Step::Move(setting, endpoint, _) => {
+                Step::Publish(setting, endpoint) | Step::Move(setting, endpoint) => {
                     published.extend(Service::try_from(&service(setting, endpoint)));
                     server.handle_snapshot(with(service(setting, endpoint)));
                 }

@@ -13,7 +13,6 @@ use super::{ClientSession, node, peer, services, settle, snapshot};
 use crate::kind::Kind;
 use crate::routes::is_only_changes;
 use crate::server::{Session, Snapshot};
-use crate::types::LEVEL;
 
 const NODE: &str = "edge~default/web-1";
 const NAME: &str = "default/web-1";
@@ -55,12 +54,12 @@ fn with(previous: Option<&Arc<Snapshot>>, workload: &Workload) -> Arc<Snapshot> 
     Arc::new(next)
 }
 
-/// Connects to a new agent that has this workload, and takes the client for one of this level.
-fn connect(client: &mut ClientSession, level: u32, workload: &Workload) -> Session {
-    let mut server = Session::new(peer(NODE), level);
+/// Connects to a new agent that has this workload.
+fn connect(client: &mut ClientSession, workload: &Workload) -> Session {
+    let mut server = Session::new(peer(NODE));
     server.handle_snapshot(with(None, workload));
     client.handle_disconnected();
-    let requests = client.handle_connected(LEVEL);
+    let requests = client.handle_connected();
     settle(&mut server, client, requests);
     assert_eq!(client.state().view.workload.as_deref(), Some(workload));
     server
@@ -86,7 +85,7 @@ fn routes(client: &ClientSession) -> Vec<Arc<mesh::model::HostRoutes>> {
 #[test]
 fn a_change_sends_one_host_and_shares_the_others() {
     let mut client = ClientSession::new(node(NODE));
-    let mut server = connect(&mut client, LEVEL, &large(0));
+    let mut server = connect(&mut client, &large(0));
     let before = routes(&client);
     let sent = publish(&mut server, &mut client, &large(1)).unwrap();
     let changes = wire::RouteChanges::decode(&sent.resource.unwrap().value[..]).unwrap();
@@ -95,20 +94,9 @@ fn a_change_sends_one_host_and_shares_the_others() {
 }
 
 #[test]
-fn older_clients_get_the_whole_workload() {
-    for level in 2..crate::routes::LEVEL {
-        let mut client = ClientSession::new(node(NODE));
-        let mut server = connect(&mut client, level, &large(0));
-        let sent = publish(&mut server, &mut client, &large(1)).unwrap().resource.unwrap();
-        assert_eq!(sent.type_url, Kind::Workload.type_url());
-        assert_eq!(sent.value, wire::Workload::from(&large(1)).encode_to_vec());
-    }
-}
-
-#[test]
 fn the_cache_has_the_whole_workload_and_another_agent_continues_from_it() {
     let mut client = ClientSession::new(node(NODE));
-    let mut server = connect(&mut client, LEVEL, &large(0));
+    let mut server = connect(&mut client, &large(0));
     publish(&mut server, &mut client, &large(1));
     let cached = client.export().responses();
     let workloads = cached.iter().find(|response| response.type_url == Kind::Workload.type_url()).unwrap();
@@ -119,7 +107,7 @@ fn the_cache_has_the_whole_workload_and_another_agent_continues_from_it() {
     let mut restarted = ClientSession::new(node(NODE));
     assert_eq!(restarted.import(&cached), []);
     let before = routes(&restarted);
-    let mut other = connect(&mut restarted, LEVEL, &large(1));
+    let mut other = connect(&mut restarted, &large(1));
     assert!(Arc::ptr_eq(&before[0], &routes(&restarted)[0]), "nothing is sent again");
     assert!(is_only_changes(&publish(&mut other, &mut restarted, &large(2)).unwrap()));
 }
@@ -133,7 +121,7 @@ fn a_client_that_rejected_or_omitted_something_gets_the_whole_workload() {
     ];
     for (damage, hosts) in damages.into_iter().zip([100, 100, 99]) {
         let mut client = ClientSession::new(node(NODE));
-        let mut server = connect(&mut client, LEVEL, &large(0));
+        let mut server = connect(&mut client, &large(0));
         server.handle_snapshot(with(server.snapshot(), &large(1)));
         let mut response = server.poll_response().unwrap();
         let body = &mut response.resources[0].resource.as_mut().unwrap().value;
@@ -153,11 +141,11 @@ proptest! {
         versions in vec(("[ab]", vec(vec((0..12_u16, 0..2_u8), 0..6), 0..4), proptest::bool::weighted(0.1)), 1..12),
     ) {
         let mut client = ClientSession::new(node(NODE));
-        let mut server = connect(&mut client, LEVEL, &gateway("", &[]));
+        let mut server = connect(&mut client, &gateway("", &[]));
         for (locality, servers, moves) in versions {
             let workload = gateway(&locality, &servers);
             if moves {
-                server = connect(&mut client, LEVEL, &workload);
+                server = connect(&mut client, &workload);
             }
             publish(&mut server, &mut client, &workload);
             prop_assert_eq!(server.snapshot(), Some(&with(None, &workload)));

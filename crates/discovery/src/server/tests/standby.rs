@@ -10,9 +10,9 @@ fn an_evicted_service_comes_from_the_standby_copy_until_the_agent_returns() {
     let mut copy = StandbyCopy::default();
     copy.apply(Generation::new(Arc::clone(&before)).update_for(&mut Vec::new())).expect("it applies");
     let connect = |client: &mut ClientSession, snapshot| {
-        let mut server = Session::new(peer(NODE), LEVEL);
+        let mut server = Session::new(peer(NODE));
         server.handle_snapshot(snapshot);
-        let requests = client.handle_connected(LEVEL);
+        let requests = client.handle_connected();
         settle(&mut server, client, requests);
     };
     let mut client = ClientSession::new(node(NODE));

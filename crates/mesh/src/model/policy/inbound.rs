@@ -23,7 +23,7 @@ pub struct InboundPolicy {
     /// Tokens to verify. A request with an invalid token is rejected; one without a token has no claims.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tokens: Vec<Arc<TokenRule>>,
-    /// Where the keys of `tokens` are fetched. An older proxy would reject all tokens of a rule that had this field.
+    /// Where the keys of `tokens` are fetched.
     #[serde(default, skip_serializing_if = "<[KeyServer]>::is_empty")]
     pub key_servers: Arc<[KeyServer]>,
     /// Authorization policies; their order does not matter.
@@ -51,7 +51,8 @@ pub struct InboundPolicy {
     /// All workloads of these namespaces may report their clients (MeshConfig `isthmus.trustedProxyNamespaces`).
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub trusted_proxy_namespaces: BTreeSet<String>,
-    /// At a gateway, ports and identities grant only what they grant in Istio (MeshConfig `isthmus.gatewayPolicies`).
+    /// Set for every gateway that has authorization policies. Only gateways of 0.6.0 read it: without it, they let a
+    /// mesh identity grant access at a port without `ISTIO_MUTUAL`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub grants_as_istio: bool,
     /// The trust domains outside the mesh that a gateway's rules name. Only their client certificates can gain access.
@@ -356,8 +357,7 @@ impl<T> AnyNot<T> {
 }
 
 /// Placeholder for the caller's own trust domain in compiled principals and trust domains. It matches only when a
-/// request that has moved is evaluated as it would be in the caller's cluster (ADR 39). No identity can have this name,
-/// so it matches nothing on older proxies.
+/// request that has moved is evaluated as it would be in the caller's cluster (ADR 39). No identity can have this name.
 pub const HOME_TRUST_DOMAIN: &str = "(home)";
 
 /// The `source` of an authorization rule. Principals are without `spiffe://`; the compiler has replaced `cluster.local`

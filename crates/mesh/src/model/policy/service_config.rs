@@ -79,8 +79,8 @@ pub struct ServiceEntryConfig {
     /// The server's certificate must have one of these names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subject_alt_names: Vec<String>,
-    /// Which connections belong to the host, for each port that is not HTTP. An older agent does not say: an address or
-    /// the SNI is then enough.
+    /// Which connections belong to the host, for each port that is not HTTP. For a port that is not listed, an
+    /// address or the SNI is enough.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub connections: BTreeMap<u16, ConnectionMatch>,
     /// Unix seconds of the ServiceEntry's creation. Set only if another namespace defines the same host.

@@ -29,7 +29,7 @@ use crate::model::{
 use attributes::Readings;
 use rule::{granting_rule, restricting_rule};
 
-pub use doubts::{Doubts, Forwarder, imitates_member, is_anonymous_at_home, is_anonymous_in_istio, trusts_forwarder};
+pub use doubts::{Doubts, Forwarder, imitates_member, is_anonymous_in_istio, trusts_forwarder};
 pub use federated::policy_for_peer;
 pub use home::{Home, HomeReport};
 pub use inbound::{

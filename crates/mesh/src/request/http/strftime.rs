@@ -2,43 +2,40 @@
 
 use std::time::Duration;
 
-const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
+use jiff::Timestamp;
+use jiff::fmt::strtime;
+use jiff::tz::TimeZone;
+
+/// The specifiers that mean the same in Envoy and in `jiff`. `%n` is left out, because it would break a header or a log line.
+const SPECIFIERS: &[u8] = b"%AaBbCDdeFGgHhIjklMmpRSsTUuVWwYyZz";
 
 /// Formats a time since the Unix epoch. An unknown specifier is copied.
 pub(crate) fn format_time(format: &str, since: Duration) -> String {
-    let stamp = rfc3339(since);
     if format.is_empty() {
-        return stamp;
+        return rfc3339(since);
     }
-    let nanos = format!("{:09}", since.subsec_nanos());
-    let month = stamp[5..7].parse::<usize>().ok().and_then(|month| MONTHS.get(month.checked_sub(1)?));
-    let (mut text, mut rest) = (String::new(), format);
+
+    let time = Timestamp::UNIX_EPOCH.checked_add(since).unwrap_or(Timestamp::MAX).to_zoned(TimeZone::UTC);
+    strtime::format(to_jiff_format(format), &time).unwrap_or_default()
+}
+
+/// Translates Envoy's fractions of a second, and escapes unknown specifiers.
+fn to_jiff_format(format: &str) -> String {
+    let mut translated = String::new();
+    let mut rest = format;
     while let Some((before, after)) = rest.split_once('%') {
-        text.push_str(before);
-        let (value, length) = match after.as_bytes() {
-            [b'Y', ..] => (&stamp[..4], 1),
-            [b'y', ..] => (&stamp[2..4], 1),
-            [b'm', ..] => (&stamp[5..7], 1),
-            [b'b', ..] => (month.copied().unwrap_or_default(), 1),
-            [b'd', ..] => (&stamp[8..10], 1),
-            [b'H', ..] => (&stamp[11..13], 1),
-            [b'M', ..] => (&stamp[14..16], 1),
-            [b'S', ..] => (&stamp[17..19], 1),
-            [b'F', ..] => (&stamp[..10], 1),
-            [b'T', ..] => (&stamp[11..19], 1),
-            [b'E', b'3', b'S', ..] => (&stamp[17..23], 3),
-            [b'z', ..] => ("+0000", 1),
-            [b'Z', ..] => ("UTC", 1),
-            [b'f', ..] => (nanos.as_str(), 1),
-            [digits @ b'1'..=b'9', b'f', ..] => (&nanos[..usize::from(digits - b'0')], 2),
-            [b's', ..] => (&*since.as_secs().to_string(), 1),
-            [b'%', ..] => ("%", 1),
+        let (specifier, length) = match after.as_bytes() {
+            // The `%f` of `jiff` drops trailing zeros.
+            [b'f', ..] => ("9f", 1),
+            [b'1'..=b'9', b'f', ..] => (&after[..2], 2),
+            [b'E', b'3', b'S', ..] => ("S.%3f", 3),
+            [letter, ..] if SPECIFIERS.contains(letter) => (&after[..1], 1),
             _ => ("%", 0),
         };
-        text.push_str(value);
+        translated.extend([before, "%", specifier]);
         rest = &after[length..];
     }
-    text + rest
+    translated + rest
 }
 
 /// `2026-11-23T00:51:05.123Z`, of a time since the Unix epoch; proleptic Gregorian (Howard Hinnant, "chrono-compatible
@@ -73,6 +70,30 @@ pub fn rfc3339_ascii(since: Duration) -> [u8; 24] {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn formats_mean_what_they_mean_in_envoy() {
+        let cases = [
+            (0, "%Y %y %m %b %d %H %M %S", "2026 26 11 Nov 23 00 51 05"),
+            (0, "%a %FT%T%z %Z %s", "Mon 2026-11-23T00:51:05+0000 UTC 1795395065"),
+            (0, "%f %3f %E3S", "000000000 000 05.000"),
+            (120_000_000, "%f %1f %6f", "120000000 1 120000"),
+            (999_999_999, "%3f %E3S", "999 05.999"),
+            (0, "%%f %n %q %0f %ü 100%", "%f %n %q %0f %ü 100%"),
+        ];
+        for (nanos, format, expected) in cases {
+            assert_eq!(format_time(format, Duration::new(1_795_395_065, nanos)), expected);
+        }
+    }
+
+    #[test]
+    fn every_specifier_is_formatted() {
+        for letter in SPECIFIERS {
+            let format = format!("%{}", char::from(*letter));
+            let text = format_time(&format, Duration::ZERO);
+            assert!(!text.is_empty() && text != format, "{format}");
+        }
+    }
 
     #[test]
     fn times_are_rfc_3339() {

@@ -21,8 +21,7 @@ use crate::model::{
 pub struct OwnCall<'a> {
     /// The host as the URL or the provider names it.
     pub name: &'a str,
-    /// What the agent resolved the host to. `None` if the agent is older, or if only an issuer's discovery document names
-    /// the host.
+    /// What the agent resolved the host to. `None` if only an issuer's discovery document names the host.
     pub target: Option<&'a CallTarget>,
     /// What the call is for.
     pub purpose: CallPurpose<'a>,
@@ -76,18 +75,13 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
         None => (call.name, owner),
     };
     let mut decision = RouteDecision::undecided_without_client(view, request);
-    if call.target.is_none() && call.purpose == CallPurpose::Provider {
-        // An older agent does not say which ServiceEntry is meant, and the provider must work during an upgrade.
-        let to = Destination::new(request.host.clone(), Some(request.port));
-        destination::decide(&Context::new(view, request), &to, None, &mut decision);
-    } else {
-        if https {
-            let tls = Box::new(OriginateTls { sni: Some(call.name.to_owned()), ..OriginateTls::default() });
-            decision.policy = Arc::new(TrafficPolicy { tls: ClientTls::Originate(tls), ..TrafficPolicy::default() });
-        }
-        let scope = CallScope { name, owner, entries_of, https };
-        decide(&Context::of_call(view, request, scope), scope, &mut decision);
+    if https {
+        let tls = Box::new(OriginateTls { sni: Some(call.name.to_owned()), ..OriginateTls::default() });
+        decision.policy = Arc::new(TrafficPolicy { tls: ClientTls::Originate(tls), ..TrafficPolicy::default() });
     }
+    let scope = CallScope { name, owner, entries_of, https };
+    decide(&Context::of_call(view, request, scope), scope, &mut decision);
+
     // To pass through is to dial the request's authority, which in the check of an authorizer is the client's choice.
     if decision.outcome == RouteOutcome::Passthrough {
         let target = Target::Hostname {

@@ -70,7 +70,7 @@ impl Detour {
         let of_attempt = decision.retry.per_try_timeout.filter(|it| !it.is_zero());
         let left = of_request.into_iter().chain(of_attempt).min()?;
 
-        // Reserve at least half of the time, because sidecars of 0.5.0 report no latency.
+        // Reserve at least half of the time, because the usual latency may be unknown.
         Some(left.saturating_sub(self.usual_latency.mul_f64(APPLICATION_MARGIN)).min(left / 2))
     }
 
@@ -121,7 +121,7 @@ impl Detour {
     }
 }
 
-/// A cluster without a round trip has no usable path, or older gateways lead to it.
+/// A cluster without a round trip has no usable path.
 fn keep_nearest(loads: &mut [Load], round_trips: &[Option<Duration>]) {
     let usable = loads.iter().zip(round_trips).filter(|(load, _)| load.is_preferred());
     let Some(nearest) = usable.filter_map(|(_, trip)| *trip).min() else { return };

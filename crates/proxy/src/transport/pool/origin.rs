@@ -113,7 +113,7 @@ pub async fn connect(
         if let Some(version) = target.policy.proxy_protocol {
             let source = target.source.map_or_else(|| stream.local_addr(), Ok).map_err(failed)?;
             let header = proxy_protocol::header(version, source, target.dialled.unwrap_or(target.address));
-            stream.write_all(&header).await.map_err(failed)?;
+            stream.write_all(&header.map_err(failed)?).await.map_err(failed)?;
         }
         match &target.policy.tls {
             ClientTls::Originate(tls) => {

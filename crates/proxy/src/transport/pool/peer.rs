@@ -174,13 +174,13 @@ impl PeerConnection {
     }
 
     pub(crate) fn note_accepted_flow(&self) {
-        *super::self.accepted_flow_at.lock() = Some(Instant::now());
+        *self.accepted_flow_at.lock() = Some(Instant::now());
     }
 
     /// Whether the peer has accepted a flow within the last round trip. That shows that the connection is alive as
     /// reliably as a new handshake would.
     pub(crate) fn has_just_answered(&self) -> bool {
-        super::self.accepted_flow_at.lock().is_some_and(|at| at.elapsed() < self.round_trip)
+        self.accepted_flow_at.lock().is_some_and(|at| at.elapsed() < self.round_trip)
     }
 
     /// Whether a peer in another cluster has been silent.

@@ -54,7 +54,6 @@ impl ReverseConnection {
             instance: context.instance,
             tenure: context.current_view().holder_epoch().into(),
             place: paths.holders.place,
-            ..ReverseHello::default()
         };
         heartbeat::send_hello(&mut io, &hello).await.map_err(|error| error.to_string())?;
 

@@ -1,7 +1,7 @@
 //! The bytes of every command, outcome, row and rejection at each feature level.
 //!
 //! The file of a released level never changes; `hub_state::format` says how to add a field. `ISTHMUS_WRITE_GOLDEN=1`
-//! writes the files that are missing. `level-1.txt` is what commit 1db5370 makes of the same commands.
+//! writes the files that are missing.
 
 mod samples;
 

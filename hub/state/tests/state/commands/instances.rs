@@ -47,7 +47,7 @@ fn a_newcomer_waits_while_the_holders_gateways_are_reached() {
 }
 
 #[test]
-fn a_log_entry_of_0_5_0_about_a_stalled_holder_applies_as_it_did() {
+fn a_stored_log_entry_about_a_stalled_holder_applies_as_it_did() {
     let mut instances = held_by_blue();
     assert_eq!(instances.claim(&claim("green"), at(true, Stalled, 20)), Waiting);
     assert!(instances.fenced[0].is_waiting && instances.fenced[0].witness.is_none());

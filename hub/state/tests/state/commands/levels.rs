@@ -1,6 +1,6 @@
 //! Raising the feature level, and restoring.
 
-use hub_state::{Action, FeatureLevel, HistoryId, NodeChange, RowError, State, format};
+use hub_state::{Action, FeatureLevel, HistoryId, NodeChange, Retired, RowError, State, format};
 
 use crate::commands::support::*;
 
@@ -22,6 +22,60 @@ fn raising_the_level_versions_every_row_and_admits_new_actions() {
     assert_eq!(refusal(apply(&mut state, Action::ChangeNode { id: 3, change: NodeChange::AddVoter })), "invalid");
 }
 
+fn at(level: FeatureLevel) -> State {
+    let mut state = two_members();
+    revision(apply(&mut state, Action::RaiseFeatureLevel { level, history_id: HistoryId([7; 16]) }));
+    state
+}
+
+#[test]
+fn a_tagged_command_does_what_its_form_at_the_floor_does() {
+    let forms = requests(FeatureLevel::FLOOR).into_iter().zip(requests(FeatureLevel::LATEST));
+
+    for (plain, tagged) in forms {
+        revision(apply(&mut at(FeatureLevel::FLOOR), plain.clone()));
+        assert_eq!(tagged.feature_level(), FeatureLevel::TAGGED);
+
+        let [expected, found] = [plain, tagged].map(|action| apply(&mut at(FeatureLevel::LATEST), action));
+        assert_eq!(found, expected);
+    }
+}
+
+#[test]
+fn no_tagged_command_enters_the_log_at_the_floor() {
+    let state = at(FeatureLevel::FLOOR);
+
+    for action in requests(FeatureLevel::LATEST) {
+        let wrapped = Action::OfInstance {
+            cluster: cluster("east"),
+            instance: "blue".to_owned(),
+            retired: Retired::default(),
+            action: Box::new(action.clone()),
+        };
+        for action in [action, wrapped] {
+            assert_eq!(
+                state.check_before_proposing(&action).unwrap_err().to_string(),
+                "this needs feature level 6, and the hub is at 5; hint: upgrade every hub node, then run `hubctl hub \
+                 feature-level --raise`; raising ends the downgrade to 0.6.0"
+            );
+        }
+    }
+}
+
+#[test]
+fn nobody_is_told_to_end_the_downgrade_for_a_level_that_the_hub_reaches_by_itself() {
+    let text = two_members().check_before_proposing(&REMOVAL).unwrap_err().to_string();
+    assert!(text.contains("by itself") && !text.contains("--raise"), "{text}");
+}
+
+#[test]
+fn a_restore_keeps_the_level_of_its_backup_from_the_floor_on() {
+    for level in [FeatureLevel::FLOOR, FeatureLevel::LATEST] {
+        let restored = at(level).restored(HistoryId([1; 16]), 1_800_000_000_000, "me", &[].into());
+        assert!(restored.rows().values().all(|row| format::level_of(row) == Ok(level)), "{level}");
+    }
+}
+
 #[test]
 fn rows_of_a_later_release_are_not_taken_for_damage() {
     let level = FeatureLevel::new(FeatureLevel::LATEST.get() + 1);
@@ -39,7 +93,7 @@ fn each_restore_continues_with_revisions_and_addresses_of_its_own() {
             let restored =
                 backup.clone().restored(history_id, 1_800_000_000_000 + u64::from(attempt) * 1000, "me", &[].into());
             let mut state = State::from_rows(restored.rows()).unwrap();
-            assert_eq!((state.feature_level(), state.history_id()), (FeatureLevel::VERSIONED, Some(history_id)));
+            assert_eq!((state.feature_level(), state.history_id()), (FeatureLevel::FLOOR, Some(history_id)));
             assert_eq!(state.resources(), backup.resources());
             assert!(!state.is_node_removed(3) && state.audit().next().unwrap().action.starts_with("restore"));
             assert!(state.revision() > last_revision + 500_000);

@@ -201,7 +201,7 @@ fn a_count_changes_nothing_if_it_is_accounted_for_or_may_be_a_lie() {
         ("hubctl has found one of two", &narrowed, "east", 2, RestrictionCheck::Lost),
         ("a restricted member", &narrowed, "west2", 2, RestrictionCheck::Unconfirmed),
         ("a hub that was never restored", &latest(), "east", 9, RestrictionCheck::Complete),
-        ("a backup of an older level", &restored(&versioned(), &[]), "east", 1, RestrictionCheck::Unconfirmed),
+        ("a backup of an older level", &restored(&versioned(), &[]), "east", 1, RestrictionCheck::Lost),
         (
             "no member has all rights",
             &restored(&latest(), &[("east", limited()), ("west2", limited())]),

@@ -33,7 +33,7 @@ fn a_member_cannot_change_its_trust_domain() {
 }
 
 #[test]
-fn a_state_that_the_first_release_damaged_loads_and_is_mended_by_a_join() {
+fn a_state_that_level_1_damaged_loads_and_is_mended_by_a_join() {
     for raised in [false, true] {
         let mut state = two_members();
         assert_eq!(try_join(&mut state, "east", "other.demo", EAST), Ok(()));

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use hub_state::{
-    Action, ApplyResult, Claim, Command, FactContent, FeatureLevel, HistoryId, Instance, IssuedCredential, Join, Key,
-    Leave, LeaveStep, NewToken, Operation, OperatorRole, Role, SignedFact, State, Statement,
+    Action, ApplyResult, Ceiling, Claim, Command, CredentialRequest, DrainOptions, DrainRequest, FactContent,
+    FeatureLevel, HistoryId, Instance, IssuedCredential, Join, Key, Leave, LeaveStep, NewToken, Operation,
+    OperatorRole, Role, SignedFact, State, Statement, TokenRequest,
 };
 use mesh::model::{ClusterName, Scope, TrustDomain};
 
@@ -194,4 +195,29 @@ pub(crate) fn site_credential(name: &str, key: u8, max_joins: u32) -> Action {
 
 pub(crate) fn claim(id: &str) -> Claim {
     Claim { instance: Instance { id: id.to_owned(), description: "host".to_owned() }, ..Claim::default() }
+}
+
+/// Every command that has several forms, with and without each option, in the form for this level.
+pub(crate) fn requests(level: FeatureLevel) -> Vec<Action> {
+    let rights = || scope(["a", "b/c", "", "*"]);
+
+    let tokens =
+        [("x", false, None), ("y", true, None), ("z", true, Some(rights()))].map(|(id, reuses_name, scope)| {
+            let Action::CreateToken(token) = token(id, "south", "south.demo") else { unreachable!() };
+            TokenRequest { token, reuses_name, scope }.into_action(level)
+        });
+
+    let Action::CreateSiteCredential { credential, roots, limits, .. } = site_credential("any", 4, 9) else {
+        unreachable!()
+    };
+    let ceiling = |sites| Some(Ceiling { scope: rights(), sites });
+    let credentials = [("x", None), ("y", ceiling(None)), ("z", ceiling(Some(limits)))].map(|(name, ceiling)| {
+        let credential = IssuedCredential { name: name.parse().unwrap(), ..credential.clone() };
+        CredentialRequest { credential, roots: roots.clone(), ceiling }.into_action(level)
+    });
+
+    let drains = [DrainOptions { all: false, for_ms: Some(60_000) }, DrainOptions::default()]
+        .map(|options| DrainRequest { cluster: cluster("east"), role: east(), over_ms: 5, options }.into_action(level));
+
+    tokens.into_iter().chain(credentials).chain(drains).collect()
 }

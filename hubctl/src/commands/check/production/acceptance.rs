@@ -12,7 +12,7 @@ pub(super) fn judge(imports: &Imports) -> Judged {
     let has_peer = imports.clusters.iter().any(|it| it.bundle.present && !unaccepted.contains(&it.cluster.as_str()));
 
     match imports.manual_acceptance {
-        None => (Verdict::Warn, "not tested: the agent does not report it; hint: upgrade it to 0.6.0".to_owned()),
+        None => (Verdict::Warn, "not tested: the agent does not report it".to_owned()),
         Some(false) => {
             (Verdict::Fail, "auto, so the hub can add members; hint: set config.agent.acceptance to manual".to_owned())
         }

@@ -108,7 +108,7 @@ mod tests {
         assert_eq!(verdict(&[page(900_000, 50_000), page(90, 90)]), Some(Verdict::Ok));
         assert_eq!(verdict(&[page(900_000, 50_000), page(900_000, 890_000)]), Some(Verdict::Warn));
         assert_eq!(verdict(&[page(90, 90)]), None);
-        assert_eq!(verdict(&[String::new()]), None, "a gateway of 0.5.0");
+        assert_eq!(verdict(&[String::new()]), None, "a page without the metrics");
     }
 
     #[test]

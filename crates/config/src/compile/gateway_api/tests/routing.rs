@@ -1,6 +1,6 @@
 //! Where requests go.
 
-use mesh::model::{HttpRule, RetryCondition, document_for_level_1};
+use mesh::model::{HttpRule, RetryCondition};
 
 use super::*;
 
@@ -242,11 +242,8 @@ fn istio_keeps_the_requests_of_a_shared_port_that_no_route_takes() {
 fn a_proxy_that_does_not_know_these_servers_runs_none_of_their_rules() {
     let cluster = Cluster::with(&[PLAIN, &route("r", "{path: {type: Exact, value: /}}", "a")]);
     let document = serde_json::to_string(&cluster.compiled.workloads[POD]).unwrap();
-    let (for_level_1, _) = document_for_level_1::<WorkloadConfig>(document.as_bytes()).unwrap();
-    for document in [for_level_1, document.replace("isolated-http", "unknown").into_bytes()] {
-        let (config, _) = read_document::<WorkloadConfig>(&document).unwrap();
-        assert_eq!(config.gateway.unwrap().listeners[0].servers, []);
-    }
+    let (config, _) = read_document::<WorkloadConfig>(document.replace("isolated-http", "unknown").as_bytes()).unwrap();
+    assert_eq!(config.gateway.unwrap().listeners[0].servers, []);
 }
 
 #[test]

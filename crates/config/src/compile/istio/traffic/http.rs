@@ -17,7 +17,7 @@ use super::retries::retries;
 use crate::finding::codes;
 use crate::mesh_config::MeshConfig;
 
-/// Proxies trust the headers with this prefix, and older proxies would let a rule set them.
+/// Proxies trust the headers with this prefix, so no rule may set them.
 const INTERNAL_PREFIX: &str = "x-isthmus-";
 
 /// Compiles a rule; `None` if none of its actions, or none of its conditions, compiles.

@@ -170,7 +170,7 @@ fn connections(entry: &ServiceEntry, ports: &[ServicePort]) -> BTreeMap<u16, Con
     ports.iter().filter(|port| !port.protocol.is_http()).map(|port| (port.number, by(port.number))).collect_tree()
 }
 
-/// Age matters only between entries for one host, and an older proxy reports a field that it does not know.
+/// Age matters only between entries for one host.
 fn drop_needless_ages(entries: &mut BTreeMap<ServiceName, Service>) {
     let mut namespaces: BTreeMap<String, usize> = BTreeMap::new();
     for name in entries.keys() {

@@ -73,7 +73,7 @@ impl<'a> Readings<'a> {
 
         let at_home = doubts.home.as_deref().map(|home| {
             let read = || read().at_home(request, home);
-            Box::new(if home.peer_identity {
+            Box::new(if doubts.peer_identity {
                 ClusterReadings::also_anonymous(read)
             } else if doubts.forwarded_headers || home.report.is_plain_text {
                 ClusterReadings::also_as_claimed(read, request)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::home::Home;
 use super::unmeshed_client::UnmeshedClient;
-use crate::model::{InboundPolicy, Listener, ServerTlsMode, SpiffeId, View, Workload};
+use crate::model::{InboundPolicy, Listener, ServerTlsMode, SpiffeId, View};
 use crate::request::ClientCertificate;
 
 /// The uncertain facts of a request. Policies must allow it whichever way they are read.
@@ -53,27 +53,10 @@ pub fn trusts_forwarder(view: &View, peer: Option<&SpiffeId>, forwarder: Forward
     is_trusted && !view.is_federated(peer)
 }
 
-/// Whether a mesh peer calls an ingress gateway of its own cluster at a port without `ISTIO_MUTUAL`, where Istio has no mesh
-/// mTLS. Egress gateways and callers from other clusters rely on the identity at every port, unless MeshConfig says
-/// otherwise.
-pub fn is_anonymous_in_istio(view: &View, listener: &Listener, peer: &SpiffeId) -> bool {
-    let is_local = view.mesh.as_ref().is_some_and(|mesh| mesh.trust_domain == *peer.trust_domain());
-    is_anonymous(view, listener, is_local)
-}
-
-/// Whether Istio would not know the caller's identity at the same gateway in the caller's own cluster. See
-/// [`is_anonymous_in_istio`].
-pub fn is_anonymous_at_home(view: &View, listener: &Listener) -> bool {
-    is_anonymous(view, listener, true)
-}
-
-fn is_anonymous(view: &View, listener: &Listener, is_local: bool) -> bool {
-    let is_ingress = |gateway: &Workload| {
-        let role = gateway.labels.get("gateway.isthmus.dev/role").or(gateway.labels.get("istio"));
-        role.is_some_and(|role| role.contains("ingress"))
-    };
-    view.workload.as_deref().is_some_and(|it| it.config.inbound.grants_as_istio || (is_local && is_ingress(it)))
-        && listener.servers.iter().flat_map(|server| &server.tls).all(|tls| tls.mode != ServerTlsMode::IstioMutual)
+/// Whether Istio would not know the identity of a mesh peer at a gateway's listener. Istio uses mesh mTLS only at a port
+/// with an `ISTIO_MUTUAL` server.
+pub fn is_anonymous_in_istio(listener: &Listener) -> bool {
+    listener.servers.iter().flat_map(|server| &server.tls).all(|tls| tls.mode != ServerTlsMode::IstioMutual)
 }
 
 /// Whether a certificate that a Gateway's own roots verified has a name in the trust domain of another cluster.

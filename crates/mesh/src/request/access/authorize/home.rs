@@ -33,9 +33,6 @@ impl HomeReport {
 pub struct Home {
     /// What the client's proxy has reported.
     pub report: HomeReport,
-    /// Whether Istio would not know the peer's identity at home. Replaces
-    /// [`Doubts::peer_identity`](super::Doubts::peer_identity).
-    pub peer_identity: bool,
     /// The values that `connection.sni` may have at home. Replaces
     /// [`Doubts::server_names`](super::Doubts::server_names), unless it is `None`.
     pub server_names: Option<Arc<[String]>>,

@@ -78,8 +78,8 @@ impl<'a> MeshIdentity<'a> {
 }
 
 impl LocalPrincipals {
-    /// Whether `wanted` matches the identity by a name of the local trust domain. `cluster.local` counts too: agents
-    /// before 0.6.0 write no [`HOME_TRUST_DOMAIN`], but they keep `cluster.local` in the lists that restrict.
+    /// Whether `wanted` matches the identity by a name of the local trust domain. `cluster.local` counts too: a list
+    /// can have it as an alias, without [`HOME_TRUST_DOMAIN`].
     fn matches(&self, part: Part, wanted: &StringMatch) -> bool {
         match (part, wanted) {
             (Part::Principal, StringMatch::Exact(text) | StringMatch::Prefix(text))

@@ -285,7 +285,6 @@ impl Request {
             "names" => self.doubts.server_names = Some(value.split_terminator(',').map(Into::into).collect()),
             "home" => self.home().report.address = value.parse().ok(),
             "home-plain" => self.home().report.is_plain_text = true,
-            "home-plain-server" => self.home().peer_identity = true,
             "home-names" => self.home().server_names = Some(value.split_terminator(',').map(Into::into).collect()),
             "claims" => {
                 let all: Map<String, Value> = serde_json::from_str(value).unwrap_or_else(|_| panic!("{word}"));

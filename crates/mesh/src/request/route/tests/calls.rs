@@ -62,6 +62,7 @@ fn only_the_service_entry_that_the_agent_chose_answers_a_call() {
         "*.corp.example:80 security.example:80"
     );
     assert_eq!(call(config, url, OUTSIDE, None), "refuse no-endpoint");
+    assert_eq!(call(config, url, None, None), "refuse no-endpoint");
     assert_eq!(call(config, url, entry("deleted", "authz.corp.example"), None), "refuse no-endpoint");
     assert_eq!(call(config, gone, service("gone"), None), "refuse no-endpoint");
     // Keys come from the address in DNS instead.

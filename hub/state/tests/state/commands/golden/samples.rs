@@ -50,6 +50,11 @@ pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
         actions.push(Action::JoinUnattended { join: join("f", "listed"), scope: Some(scope(["a", "", "", "*"])) });
     }
 
+    if level >= FeatureLevel::TAGGED {
+        actions.push(Action::RaiseFeatureLevel { level: FeatureLevel::TAGGED, history_id: HistoryId([7; 16]) });
+        actions.extend(requests(level));
+    }
+
     actions
 }
 

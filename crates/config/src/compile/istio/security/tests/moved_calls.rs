@@ -195,8 +195,8 @@ fn policy_in(cluster: &str, manifests: &str) -> InboundPolicy {
     workload(&compile_in(mesh, &manifests_with(manifests)), "default/backend-0").inbound.clone()
 }
 
-/// The policy as an agent of 0.5.0 compiles it: without the values in [`HOME_TRUST_DOMAIN`].
-fn as_released(policy: &InboundPolicy) -> InboundPolicy {
+/// The policy without the values in [`HOME_TRUST_DOMAIN`].
+fn without_home(policy: &InboundPolicy) -> InboundPolicy {
     fn remove_home(value: &mut serde_json::Value) {
         if let Some(list) = value.as_array_mut() {
             let is_value = |it: &serde_json::Value| ["exact", "prefix", "text"].iter().any(|key| it.get(key).is_some());
@@ -218,22 +218,19 @@ proptest! {
     #[test]
     fn a_moved_call_meets_exactly_the_restrictions_of_both_clusters(manifests in manifests()) {
         let [east, west] = ["east", "west"].map(|cluster| policy_in(cluster, &manifests));
-        let released_west = as_released(&west);
+        let west_alone = without_home(&west);
         let report = Some(HomeReport { address: CALLER_ADDRESS.parse().ok(), is_plain_text: false });
 
         for call in Call::all() {
             let at_home = call.decide(&east, CALLER_ADDRESS, None);
-            let released = call.decide(&released_west, GATEWAY_ADDRESS, None);
+            let in_west = call.decide(&west_alone, GATEWAY_ADDRESS, None);
             let moved = call.decide(&west, GATEWAY_ADDRESS, report);
             let asks = |decision: &AccessDecision| !decision.external_authorizers.is_empty();
 
-            prop_assert_eq!(moved.outcome, at_home.outcome.and(released.outcome), "{:?}", call);
-            prop_assert_eq!(moved.audit, at_home.audit || released.audit, "{:?}", call);
-            prop_assert_eq!(asks(&moved), asks(&at_home) || asks(&released), "{:?}", call);
-            prop_assert_eq!(&call.decide(&west, GATEWAY_ADDRESS, None), &released, "unmarked {:?}", call);
-
-            let with_older_agent = call.decide(&released_west, GATEWAY_ADDRESS, report);
-            prop_assert!(with_older_agent.outcome.is_err() || released.outcome.is_ok(), "{:?}", call);
+            prop_assert_eq!(moved.outcome, at_home.outcome.and(in_west.outcome), "{:?}", call);
+            prop_assert_eq!(moved.audit, at_home.audit || in_west.audit, "{:?}", call);
+            prop_assert_eq!(asks(&moved), asks(&at_home) || asks(&in_west), "{:?}", call);
+            prop_assert_eq!(&call.decide(&west, GATEWAY_ADDRESS, None), &in_west, "unmarked {:?}", call);
         }
     }
 }

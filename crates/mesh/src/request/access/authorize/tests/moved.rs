@@ -29,7 +29,7 @@ fn a_report_grants_nothing() {
 }
 
 #[test]
-fn the_rules_of_an_older_agent_still_restrict() {
+fn cluster_local_also_means_the_callers_trust_domain() {
     check_all(&[
         ("DENY from principals=west.demo/ns/a/sa/web,cluster.local/ns/a/sa/web", "peer=a/web home", "deny"),
         ("DENY from trustDomains=west.demo,cluster.local", "peer=a/web home", "deny"),
@@ -55,7 +55,12 @@ fn what_the_callers_cluster_would_not_know_grants_nothing() {
     check_all(&[
         ("ALLOW from namespaces=a", "peer=a/web home", "allow"),
         ("ALLOW from namespaces=a", "peer=a/web home-plain", "deny"),
-        ("ALLOW from namespaces=a", "peer=a/web home-plain-server", "deny"),
+        ("ALLOW from namespaces=a", "peer=a/web home plain-server", "deny"),
+        (
+            "ALLOW from namespaces=a; from ipBlocks=10.2.0.1",
+            "ip=10.2.0.1 peer=a/web home=10.1.0.7 plain-server",
+            "deny",
+        ),
         ("ALLOW when connection.sni=one", "tcp peer=a/web names=one home", "allow"),
         ("ALLOW when connection.sni=one", "tcp peer=a/web names=one home-names=one,two", "deny"),
     ]);

@@ -1,4 +1,0 @@
-# README.md describes all values.
-# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
-image: isthmus:0.1.0
-serviceType: node-port
