@@ -228,7 +228,7 @@ pub struct WatchResponse {
     /// API addresses of all hub nodes, in the first message and after changes.
     #[prost(string, repeated, tag = "5")]
     pub hub_addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// The history that `revision` belongs to; empty at feature level 1.
+    /// The history that `revision` belongs to; empty until the hub has raised its initial feature level.
     #[prost(bytes = "vec", tag = "6")]
     pub history_id: ::prost::alloc::vec::Vec<u8>,
     /// The next message continues `put` and `deleted`. Apply nothing before the last page.
@@ -245,7 +245,7 @@ pub struct RenewLeaseRequest {
     pub min_version: u32,
     #[prost(uint32, tag = "2")]
     pub max_version: u32,
-    /// Absent from agents before 0.5.0.
+    /// Absent if the agent only reads its quota.
     #[prost(message, optional, tag = "3")]
     pub claim: ::core::option::Option<InstanceClaim>,
 }
@@ -281,19 +281,9 @@ pub struct InstanceClaim {
     pub mark_count: u64,
     #[prost(fixed64, tag = "10")]
     pub marked_at_ns: u64,
-    /// Only 0.5.0 sends and reads the remaining fields.
+    /// Always 0. The hub recognizes an unsupported agent by any other value.
     #[prost(uint64, tag = "11")]
     pub uptime_ms: u64,
-    #[prost(bool, tag = "12")]
-    pub leads: bool,
-    #[prost(bool, tag = "13")]
-    pub is_new: bool,
-    #[prost(fixed32, repeated, tag = "14")]
-    pub gateways: ::prost::alloc::vec::Vec<u32>,
-    #[prost(bool, tag = "15")]
-    pub has_replicas: bool,
-    #[prost(uint64, tag = "16")]
-    pub passed_over_tenure: u64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RenewLeaseResponse {
@@ -315,11 +305,6 @@ pub struct RenewLeaseResponse {
     /// The claim was ignored, because the instance has shown a later checkpoint.
     #[prost(bool, tag = "7")]
     pub is_outdated: bool,
-    /// Only 0.5.0 sends and reads these two fields.
-    #[prost(bool, tag = "8")]
-    pub is_mark_due: bool,
-    #[prost(bool, tag = "9")]
-    pub awaits_mark: bool,
     /// The responding node's history and revision, by which a client recognizes a hub that has been replaced.
     #[prost(bytes = "vec", tag = "10")]
     pub history_id: ::prost::alloc::vec::Vec<u8>,
@@ -340,7 +325,7 @@ pub struct CreateTokenRequest {
     /// services that are exported to that name.
     #[prost(bool, tag = "4")]
     pub reuse_name: bool,
-    /// Needs feature level 4. An older node ignores it, so check the response.
+    /// The member's rights; absent = all that the caller may give.
     #[prost(message, optional, tag = "5")]
     pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
 }
@@ -423,7 +408,7 @@ pub struct JoinRequest {
     #[prost(message, optional, tag = "9")]
     pub last_scope: ::core::option::Option<super::super::trust::v1::Scope>,
     /// In place of `token`, for a cluster in the hub's `joins`: a Kubernetes token of the agent's service account, for the audience
-    /// "isthmus.dev/join/<mesh id>/<cluster>/<SHA-256 of the root that signed the bundle, in hex>". Needs feature level 5.
+    /// "isthmus.dev/join/<mesh id>/<cluster>/<SHA-256 of the root that signed the bundle, in hex>".
     /// In every join without `token`, the token id in `proof` is "unattended".
     #[prost(string, tag = "10")]
     pub service_account_token: ::prost::alloc::string::String,
@@ -451,7 +436,7 @@ pub struct DrainClusterRequest {
     /// At most a week; 0 = at once.
     #[prost(uint64, tag = "2")]
     pub over_ms: u64,
-    /// Needs feature level 4. Leave `cluster` empty then, so that an older node rejects the request and does not drain without end.
+    /// For an evacuation or a drill. Its `cluster` replaces the one above.
     #[prost(message, optional, tag = "3")]
     pub options: ::core::option::Option<DrainOptions>,
 }
@@ -535,10 +520,9 @@ pub struct StatusResponse {
     /// SHA-256 over the applied rows: equal on nodes with the same applied index.
     #[prost(bytes = "vec", tag = "8")]
     pub state_digest: ::prost::alloc::vec::Vec<u8>,
-    /// 0 from a node of the first release, which is at level 1.
     #[prost(uint32, tag = "9")]
     pub feature_level: u32,
-    /// Empty at feature level 1.
+    /// As in WatchResponse.
     #[prost(bytes = "vec", tag = "10")]
     pub history_id: ::prost::alloc::vec::Vec<u8>,
     #[prost(uint64, tag = "11")]
@@ -628,7 +612,7 @@ pub struct AddMemberRequest {
     /// The node replicates without a vote.
     #[prost(bool, tag = "6")]
     pub learner: bool,
-    /// Nodes in other locations reach this one at its advertised address. Needs feature level 5.
+    /// Nodes in other locations reach this one at its advertised address.
     #[prost(string, tag = "7")]
     pub location: ::prost::alloc::string::String,
 }
@@ -1333,7 +1317,7 @@ pub mod hub_client {
                 .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "UndrainCluster"));
             self.inner.unary(req, path, codec).await
         }
-        /// Gives the cluster a range for the global addresses of its pods, unless it has one. Needs feature level 5.
+        /// Gives the cluster a range for the global addresses of its pods, unless it has one.
         pub async fn claim_pod_range(
             &mut self,
             request: impl tonic::IntoRequest<super::ClaimPodRangeRequest>,
@@ -1618,7 +1602,6 @@ pub mod hub_client {
                 .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "SetQuota"));
             self.inner.unary(req, path, codec).await
         }
-        /// Both need feature level 4.
         pub async fn set_scope(
             &mut self,
             request: impl tonic::IntoRequest<super::SetScopeRequest>,
@@ -1741,7 +1724,7 @@ pub mod hub_server {
             tonic::Response<super::MembershipChange>,
             tonic::Status,
         >;
-        /// Gives the cluster a range for the global addresses of its pods, unless it has one. Needs feature level 5.
+        /// Gives the cluster a range for the global addresses of its pods, unless it has one.
         async fn claim_pod_range(
             &self,
             request: tonic::Request<super::ClaimPodRangeRequest>,
@@ -1823,7 +1806,6 @@ pub mod hub_server {
             &self,
             request: tonic::Request<super::SetQuotaRequest>,
         ) -> std::result::Result<tonic::Response<super::ClusterQuota>, tonic::Status>;
-        /// Both need feature level 4.
         async fn set_scope(
             &self,
             request: tonic::Request<super::SetScopeRequest>,
@@ -3777,7 +3759,7 @@ pub struct AgentCertificate {
     /// The age of the report.
     #[prost(uint64, tag = "4")]
     pub age_ms: u64,
-    /// The addresses of current nodes that the agent has stored. Agents before 0.6.0 report none.
+    /// The addresses of current nodes that the agent has stored.
     #[prost(string, repeated, tag = "5")]
     pub stored_addresses: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
@@ -4447,10 +4429,10 @@ pub struct CreateCredentialRequest {
     /// A PKCS #10 signing request, DER. Only its key is used.
     #[prost(bytes = "vec", tag = "4")]
     pub csr: ::prost::alloc::vec::Vec<u8>,
-    /// The widest scope of a token creator's tokens. Needs feature level 4; an older node ignores it.
+    /// The widest scope of a token creator's tokens.
     #[prost(message, optional, tag = "5")]
     pub ceiling: ::core::option::Option<super::super::trust::v1::Scope>,
-    /// Makes it a credential that sites share. Needs a ceiling, and feature level 5; an older node ignores it.
+    /// Makes it a credential that sites share. Needs a ceiling.
     #[prost(message, optional, tag = "6")]
     pub sites: ::core::option::Option<SiteLimits>,
 }
@@ -4553,7 +4535,7 @@ pub mod hub_credentials_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// The credentials of operators. Served on the API listener. Changes need feature level 3.
+    /// The credentials of operators. Served on the API listener.
     #[derive(Debug, Clone)]
     pub struct HubCredentialsClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -4716,7 +4698,7 @@ pub mod hub_credentials_client {
             self.inner.unary(req, path, codec).await
         }
         /// For a credential with `sites`: creates a token and redeems it in one step. It admits only names that no member
-        /// has or had. Needs feature level 5.
+        /// has or had.
         pub async fn join_with_credential(
             &mut self,
             request: impl tonic::IntoRequest<super::JoinRequest>,
@@ -4810,7 +4792,7 @@ pub mod hub_credentials_server {
             tonic::Status,
         >;
         /// For a credential with `sites`: creates a token and redeems it in one step. It admits only names that no member
-        /// has or had. Needs feature level 5.
+        /// has or had.
         async fn join_with_credential(
             &self,
             request: tonic::Request<super::JoinRequest>,
@@ -4824,7 +4806,7 @@ pub mod hub_credentials_server {
             tonic::Status,
         >;
     }
-    /// The credentials of operators. Served on the API listener. Changes need feature level 3.
+    /// The credentials of operators. Served on the API listener.
     #[derive(Debug)]
     pub struct HubCredentialsServer<T> {
         inner: Arc<T>,

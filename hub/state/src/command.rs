@@ -12,7 +12,7 @@ use crate::key::Key;
 use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
 use crate::refusal::Refusal;
-use crate::requests::{CredentialRequest, DrainRequest, TokenRequest};
+use crate::requests::{CredentialRequest, DrainRequest, NewToken, TokenRequest};
 use crate::resource::{Resource, SignedFact};
 use crate::retired::Retired;
 use crate::sites::SiteLimits;
@@ -383,21 +383,6 @@ pub enum LeaveStep {
     Withdraw,
     /// Record, bundle, gateways and lease are removed.
     Remove,
-}
-
-/// A token to be stored.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NewToken {
-    /// The public half, which names the token.
-    pub id: String,
-    /// SHA-256 of the secret half.
-    pub secret_sha256: [u8; 32],
-    /// The cluster that it is for.
-    pub cluster: ClusterName,
-    /// The cluster's trust domain.
-    pub trust_domain: TrustDomain,
-    /// Its expiry, in Unix milliseconds.
-    pub expires_at_ms: u64,
 }
 
 /// A join whose proof and self-signed bundle the shell has verified.

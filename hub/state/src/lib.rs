@@ -29,6 +29,7 @@ mod credential;
 mod drain;
 mod feature_level;
 pub mod format;
+mod forms;
 mod history;
 mod indexes;
 mod instances;
@@ -57,8 +58,7 @@ pub use address::{AddressRecord, SWEEP_INTERVAL, SWEEPS_UNTIL_RELEASE};
 pub use authorize::{Role, Verb, authorize};
 pub use claims::{ClaimDecision, ClaimTime};
 pub use command::{
-    Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, NewToken, Operation, Outcome,
-    RowChange,
+    Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, Operation, Outcome, RowChange,
 };
 pub use credential::{
     Credential, CredentialState, IssuedCredential, Operator, OperatorRole, ROOT_HOLDER, SHARED_CREDENTIAL,
@@ -78,7 +78,7 @@ pub use quota::{
 };
 pub use record::NodeChange;
 pub use refusal::Refusal;
-pub use requests::{Ceiling, CredentialRequest, DrainRequest, TokenRequest};
+pub use requests::{Ceiling, CredentialRequest, DrainRequest, NewToken, TokenRequest};
 pub use resource::{ClusterRecord, FactContent, MemberDetails, Resource, Resources, SignedFact, Statement, Value};
 pub use retired::Retired;
 pub use row::RowError;

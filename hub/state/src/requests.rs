@@ -1,18 +1,27 @@
 //! The payloads of the commands that have several forms.
-//!
-//! Each `into_action` chooses the form for a hub at the given level: the tagged form if the level has it, and otherwise
-//! the variant that the previous release applies in the same way.
 
-use mesh::model::{ClusterName, Scope};
+use mesh::model::{ClusterName, Scope, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::authorize::Role;
-use crate::command::{Action, NewToken};
 use crate::credential::IssuedCredential;
 use crate::drain::DrainOptions;
-use crate::feature_level::FeatureLevel;
 use crate::sites::SiteLimits;
-use crate::tagged::Tagged;
+
+/// A token to be stored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NewToken {
+    /// The public half, which names the token.
+    pub id: String,
+    /// SHA-256 of the secret half.
+    pub secret_sha256: [u8; 32],
+    /// The cluster that it is for.
+    pub cluster: ClusterName,
+    /// The cluster's trust domain.
+    pub trust_domain: TrustDomain,
+    /// Its expiry, in Unix milliseconds.
+    pub expires_at_ms: u64,
+}
 
 /// A join token to be stored, and what it permits.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,18 +34,6 @@ pub struct TokenRequest {
     /// The member's rights.
     #[serde(default, skip_serializing_if = "is_default")]
     pub scope: Option<Scope>,
-}
-
-impl TokenRequest {
-    /// The command for a hub at this level.
-    pub fn into_action(self, level: FeatureLevel) -> Action {
-        match self {
-            request if level >= FeatureLevel::TAGGED => Action::IssueToken(Tagged(request)),
-            Self { token, reuses_name, scope: Some(scope) } => Action::CreateScopedToken { token, reuses_name, scope },
-            Self { token, reuses_name: true, scope: None } => Action::CreateTokenReusingName(token),
-            Self { token, reuses_name: false, scope: None } => Action::CreateToken(token),
-        }
-    }
 }
 
 /// A named credential to be stored, and its limits.
@@ -61,22 +58,6 @@ pub struct Ceiling {
     pub sites: Option<SiteLimits>,
 }
 
-impl CredentialRequest {
-    /// The command for a hub at this level.
-    pub fn into_action(self, level: FeatureLevel) -> Action {
-        match self {
-            request if level >= FeatureLevel::TAGGED => Action::IssueCredential(Tagged(request)),
-            Self { credential, roots, ceiling: None } => Action::CreateCredential { credential, roots },
-            Self { credential, roots, ceiling: Some(Ceiling { scope, sites: None }) } => {
-                Action::CreateCredentialWithCeiling { credential, roots, ceiling: scope }
-            }
-            Self { credential, roots, ceiling: Some(Ceiling { scope, sites: Some(limits) }) } => {
-                Action::CreateSiteCredential { credential, roots, ceiling: scope, limits }
-            }
-        }
-    }
-}
-
 /// A drain, an evacuation or a drill to be started.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DrainRequest {
@@ -89,19 +70,6 @@ pub struct DrainRequest {
     /// Who moves, and for how long.
     #[serde(default, skip_serializing_if = "is_default")]
     pub options: DrainOptions,
-}
-
-impl DrainRequest {
-    /// The command for a hub at this level.
-    pub fn into_action(self, level: FeatureLevel) -> Action {
-        match self {
-            request if level >= FeatureLevel::TAGGED => Action::StartDrain(Tagged(request)),
-            Self { cluster, role, over_ms, options } if is_default(&options) => {
-                Action::Drain { cluster, role, over_ms }
-            }
-            Self { cluster, role, over_ms, options } => Action::DrainWithOptions { cluster, role, over_ms, options },
-        }
-    }
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {

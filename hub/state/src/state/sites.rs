@@ -4,9 +4,9 @@ use mesh::model::{ClusterName, CredentialName, Scope};
 
 use super::apply_context::ApplyContext;
 use super::names;
-use crate::command::NewToken;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
+use crate::requests::NewToken;
 use crate::sites::SiteLimits;
 use crate::state::State;
 

@@ -4,10 +4,11 @@ use mesh::model::{ClusterName, Scope, TrustDomain};
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::{credentials, scopes, sites};
-use crate::command::{Command, NewToken};
+use crate::command::Command;
 use crate::quota::TOKENS_KEPT;
 use crate::record::Record;
 use crate::refusal::Refusal;
+use crate::requests::NewToken;
 use crate::state::State;
 use crate::token::{Token, TokenState};
 

@@ -8,8 +8,9 @@ use mesh::model::Scope;
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::names::{NameState, check_name_is_free};
 use super::{join, tokens};
-use crate::command::{Command, Join, NewToken};
+use crate::command::{Command, Join};
 use crate::refusal::Refusal;
+use crate::requests::NewToken;
 use crate::state::State;
 
 /// What an unattended join would do.

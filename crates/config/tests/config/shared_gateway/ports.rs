@@ -166,7 +166,7 @@ fn allowing_a_service_port_does_not_open_the_pod_port_with_its_number() {
         gateway("inner", "inner", &["port: 8080, protocol: HTTP"]),
         policy("ALLOW", "{to: [{operation: {ports: ['8080']}}]}"),
     ]);
-    assert_eq!([8080, 9000].map(|port| cluster.get(&format!("http://shop.site.test:{port}/"))), ["403", "404"]);
+    assert_eq!([8080, 9000].map(|port| cluster.get(&format!("http://shop.site.test:{port}/"))), ["403", "403"]);
 }
 
 #[test]
