@@ -90,6 +90,11 @@ impl Section<'_> {
     /// Decodes the block. The library's messages are dropped, because they quote the content.
     pub(crate) fn decode<T: PemObject>(&self) -> Result<T, Error> {
         let label = self.label.unwrap_or_default().to_owned();
+        // The library takes a block that was pasted as one line for a BEGIN line with an unknown label.
+        if !self.text.starts_with(&format!("{BEGIN}{label}-----\n")) {
+            return Err(Error::NoBegin(label));
+        }
+
         T::from_pem_slice(self.text.as_bytes()).map_err(|error| match error {
             pem::Error::IllegalSectionStart { .. } | pem::Error::NoItemsFound => Error::NoBegin(label),
             pem::Error::MissingSectionEnd { .. } => Error::Unterminated(label),

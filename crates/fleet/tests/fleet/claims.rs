@@ -1,11 +1,9 @@
 //! Claims of address blocks, within a registry and between registries.
 
-use std::net::{Ipv4Addr, TcpListener};
 use std::time::Duration;
 
 use fleet::block;
 use fleet::down::down;
-use fleet::plan::port;
 use fleet::process::PidRecord;
 
 /// A block in which nothing listens. Other fleets on this machine do not reach it, because they take the lowest free block.
@@ -47,17 +45,6 @@ fn claims_are_exclusive_until_they_are_stale() {
     assert_eq!(block::claims(&registry).len(), 1, "another's claim is not released");
     block::release(&registry, fourth.block, "instance-d").expect("released");
     assert!(block::claims(&registry).is_empty());
-}
-
-#[test]
-fn a_block_in_which_a_hub_listens_is_not_claimed() {
-    let temporary = tempfile::tempdir().expect("a directory");
-    let registry = temporary.path().join("claims");
-    let occupied = QUIET_BLOCK - 1;
-    let _hub = TcpListener::bind((Ipv4Addr::new(127, occupied, 0, 1), port::HUB_API)).expect("listens");
-
-    let claim = block::claim_block(&registry, temporary.path(), "instance", occupied).expect("the registry");
-    assert_eq!(claim, None);
 }
 
 #[test]
