@@ -16,10 +16,8 @@ build() {
   echo "building $commit in $kept" >&2
   mkdir -p "$kept/source" "$kept/bin"
   git archive "$commit" | tar --extract --touch -C "$kept/source"
-  # This checkout's target directory already has most of the dependencies. Its binaries stay as they are.
-  local shared
-  shared=$(realpath -m "${CARGO_TARGET_DIR:-target}")
-  (cd "$kept/source" && CARGO_TARGET_DIR="$kept/target" CARGO_BUILD_BUILD_DIR="$shared" CARGO_INCREMENTAL=0 \
+  # With the commit's own toolchain and dependencies, so it shares nothing with this checkout's build.
+  (cd "$kept/source" && CARGO_TARGET_DIR="$kept/target" CARGO_INCREMENTAL=0 \
     CARGO_PROFILE_DEV_DEBUG=false cargo build --quiet --locked --bins)
   # hubctl last: it says that all are there.
   find "$kept/target/debug" -maxdepth 1 -name 'isthmus-*' -executable -exec mv -t "$kept/bin" {} +

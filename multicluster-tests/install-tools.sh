@@ -53,6 +53,7 @@ declare -A debian=(
   [iperf3]=iperf3
   [iptables-legacy]=iptables
   [java]=default-jre-headless
+  [java-17]=openjdk-17-jre-headless
   [jq]=jq
   [mkfs.ext4]=e2fsprogs
   [mvn]=maven
@@ -95,7 +96,7 @@ declare -A recipes=(
   [aarch64-unknown-linux-gnu]="rustup target add aarch64-unknown-linux-gnu"
   [actionlint]="from_conda_forge actionlint=1.7.12 actionlint"
   [cargo-deny]="rust_tool cargo-deny 0.19.0"
-  [cassandra]="from_maven_central cassandra"
+  [cassandra]=cassandra_5
   [cosign]="from_conda_forge cosign=3.0.4 cosign"
   [database-clients]=database_clients
   [docker-registry]="unpack_package docker-registry"
@@ -104,7 +105,7 @@ declare -A recipes=(
   [helm]=helm_4
   [istio-oracle]="python_packages istio-oracle multicluster-tests/istio-oracle/requirements.txt"
   [jaeger-all-in-one]="from_conda_forge jaeger-all-in-one=1.31 jaeger-all-in-one"
-  [kafka]="from_maven_central kafka"
+  [kafka]="from_maven_central kafka java"
   [kind]=kind_and_node_image
   [kube-apiserver]="from_conda_forge kubernetes-server=1.34 kube-apiserver"
   [mdbook]="rust_tool mdbook 0.5.2"
@@ -122,7 +123,7 @@ declare -A recipes=(
 )
 # Debian's programs that a recipe runs.
 declare -A prerequisites=(
-  [cassandra]="java mvn" [database-clients]=python3 [istio-oracle]=python3 [kafka]="java mvn" [mypy]=python3
+  [cassandra]="java-17 mvn" [database-clients]=python3 [istio-oracle]=python3 [kafka]="java mvn" [mypy]=python3
   [python-packages]=python3 [ruff]=python3
 )
 
@@ -154,6 +155,7 @@ is_installed() {
   case $1 in
   # Debian keeps the server's programs off the PATH.
   postgresql) has psql && { has initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null; } ;;
+  java-17) java_17 >/dev/null ;;
   python3) python3 -c 'import ensurepip' 2>/dev/null ;;
   *) has "$1" ;;
   esac
@@ -232,20 +234,25 @@ database_clients() {
 }
 
 # Downloads the jars of a Java server. The program NAME runs Java with these jars, and exists only when they are complete.
-from_maven_central() { # NAME
+from_maven_central() { # NAME JAVA
   local prefix=$tools/$1 pom=multicluster-tests/scripts/clustered/$1.pom.xml
   [ -x "$tools/bin/$1" ] && cmp --silent "$pom" "$prefix/pom.xml" && return
   echo "installing $1 from Maven Central"
   rm -rf "$prefix" "${tools:?}/bin/$1"
   install -D --mode 644 "$pom" "$prefix/pom.xml"
   mvn --batch-mode --quiet --file "$prefix/pom.xml" -DincludeScope=runtime -DoutputDirectory="$prefix/lib" \
-    org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
-  wrap "$1" java -cp "$prefix/lib/*"
+    org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
+  wrap "$1" "$2" -cp "$prefix/lib/*"
 }
+
+java_17() { compgen -G '/usr/lib/jvm/java-17-openjdk-*/bin/java'; }
+
+# Cassandra 5 needs the security manager, which Java 25 does not have.
+cassandra_5() { from_maven_central cassandra "$(java_17)"; }
 
 is_at_least() { printf '%s\n' "$1" "$2" | sort --version-sort --check=quiet; } # MINIMUM VERSION
 
-# From 1.21 on, Go fetches the version that a module needs. Debian 12 has 1.19.
+# The modules need Go 1.27. From 1.21 on, Go fetches that version itself. Debian 12 has 1.19.
 go_toolchain() {
   has go && is_at_least go1.21 "$(go env GOVERSION)" && return
   has micromamba || fail "not installed: Go 1.21 or newer" "put it on the PATH, or install micromamba"
@@ -262,9 +269,9 @@ helm_4() {
 
 # Debian 12's Node.js is too old for the console's tools.
 node_js() {
-  has npm && is_at_least v20.19 "$(node --version)" && return
-  has micromamba || fail "not installed: Node.js 20.19 or newer" "put it on the PATH, or install micromamba"
-  from_conda_forge nodejs=22 node npm npx
+  has npm && is_at_least v26 "$(node --version)" && return
+  has micromamba || fail "not installed: Node.js 26 or newer" "put it on the PATH, or install micromamba"
+  from_conda_forge nodejs=26 node npm npx
 }
 
 kind_and_node_image() {

@@ -40,7 +40,7 @@ jobs:
           fi
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version-file: .python-version
       - name: Free disk space and install the cross tools
         run: |
           sudo rm -rf /usr/local/lib/android /usr/share/dotnet

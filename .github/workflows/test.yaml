@@ -19,6 +19,9 @@ jobs:
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - name: Free disk space and raise limits for the build and two kind clusters
         run: |
           sudo rm -rf /usr/local/lib/android /usr/share/dotnet

@@ -102,7 +102,7 @@ mod tests {
     fn a_location_survives_whatever_it_is_called() {
         for advertised in [None, Some(("lb:1", "lb:2"))] {
             let expected = HubNode { location: Some("arn:aws:eks:a,b/west".to_owned()), ..node(advertised) };
-            assert_eq!(postcard::from_bytes::<HubNode>(&postcard::to_stdvec(&expected).unwrap()).unwrap(), expected);
+            assert_eq!(postcard::from_bytes::<HubNode>(&postcard::to_vec(&expected).unwrap()).unwrap(), expected);
         }
     }
 
@@ -118,14 +118,14 @@ mod tests {
     #[test]
     fn a_node_without_advertised_addresses_is_stored_as_in_earlier_builds() {
         let stored = b"\x0ahub-0:7443\x0ahub-0:7444".to_vec();
-        assert_eq!(postcard::to_stdvec(&node(None)).unwrap(), stored);
+        assert_eq!(postcard::to_vec(&node(None)).unwrap(), stored);
         assert_eq!(postcard::from_bytes::<HubNode>(&stored).unwrap(), node(None));
     }
 
     #[test]
     fn advertised_addresses_survive_and_leave_the_form_as_it_was() {
         let expected = node(Some(("203.0.113.5:30443", "203.0.113.5:30444")));
-        let stored = postcard::to_stdvec(&expected).unwrap();
+        let stored = postcard::to_vec(&expected).unwrap();
         assert_eq!(postcard::from_bytes::<HubNode>(&stored).unwrap(), expected);
         let (api, join): (String, String) = postcard::from_bytes(&stored).unwrap();
         assert_eq!((api.as_str(), join.as_str()), ("hub-0:7443", "hub-0:7444,203.0.113.5:30444,203.0.113.5:30443"));

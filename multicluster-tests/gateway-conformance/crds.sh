@@ -3,8 +3,6 @@
 set -euo pipefail
 channel=${1:?"usage: crds.sh standard|experimental"}
 cd "$(dirname "$0")"
-# shellcheck source=multicluster-tests/gateway-conformance/toolchain.sh
-. ./toolchain.sh
 
 go mod download sigs.k8s.io/gateway-api
 files=("$(go list -m -f '{{.Dir}}' sigs.k8s.io/gateway-api)/config/crd/$channel"/gateway.*.yaml)

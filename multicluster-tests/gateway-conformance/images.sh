@@ -5,8 +5,6 @@
 set -euo pipefail
 base=${1:?"usage: images.sh BASE"}
 cd "$(dirname "$0")"
-# shellcheck source=multicluster-tests/gateway-conformance/toolchain.sh
-. ./toolchain.sh
 suite=sigs.k8s.io/gateway-api/conformance
 
 context=$(mktemp -d)

@@ -1,6 +1,6 @@
 module isthmus/otel-collector
 
-go 1.24.0
+go 1.27.0
 
 require (
 	go.opentelemetry.io/collector/component v1.45.0

@@ -68,7 +68,7 @@ fn service(
         is_defined_locally: false,
         ports: vec![ServicePort { name: "http".into(), number: 80, protocol: Protocol::Grpc }],
         endpoints: vec![endpoint],
-        export: Some(ExportPolicy::Only(clusters.iter().cloned().collect())).filter(|_| !clusters.is_empty()),
+        export: (!clusters.is_empty()).then(|| ExportPolicy::Only(clusters.iter().cloned().collect())),
         config: Arc::default(),
         imports: clusters.into_iter().map(|name| (name, import.clone())).collect(),
     }

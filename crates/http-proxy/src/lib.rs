@@ -61,8 +61,12 @@ impl ProxyRoute {
             entry => entry.trim_start_matches('*'),
         });
         // It also treats an invalid URL like an exception, so the two are matched separately.
-        Matcher::builder().https("proxy.invalid").no(Vec::from_iter(exceptions).join(",")).build().intercept(&uri)?;
-        let proxy = Matcher::builder().https(escape_user_info(url.trim())).build().intercept(&uri);
+        Matcher::builder()
+            .https("proxy.invalid")
+            .no(Vec::from_iter(exceptions).join(","))
+            .build_lossy()
+            .intercept(&uri)?;
+        let proxy = Matcher::builder().https(escape_user_info(url.trim())).build_lossy().intercept(&uri);
         // Without its host, a URL has the password where the port belongs.
         let has_valid_port = |uri: &Uri| uri.port().is_some() || uri.authority().map(|it| it.as_str()) == uri.host();
         Some(Self { proxy: proxy.filter(|it| has_valid_port(it.uri())), server: uri.authority()?.to_string() })

@@ -79,6 +79,7 @@ pub(crate) struct Upgrade {
 }
 
 /// Sends the request over `io` and returns the response; if the server agrees, both streams are joined.
+#[expect(clippy::result_large_err, reason = "the error returns the record, which the caller completes")]
 pub(crate) async fn forward_upgrade(
     io: BoxedStream,
     upgrade: Upgrade,

@@ -12,8 +12,7 @@ pub(crate) fn checksum(parts: &[&[u8]]) -> u16 {
 
 /// The checksum of a text after `old` was replaced by `new`, both of an even length.
 pub(crate) fn updated(checksum: u16, old: &[u8], new: &[u8]) -> u16 {
-    let words =
-        |bytes: &[u8]| bytes.chunks_exact(2).map(|pair| u64::from(u16::from_be_bytes([pair[0], pair[1]]))).collect();
+    let words = |bytes: &[u8]| bytes.as_chunks().0.iter().map(|pair| u64::from(u16::from_be_bytes(*pair))).collect();
     let (old, new): (Vec<u64>, Vec<u64>) = (words(old), words(new));
     let without: u64 = old.iter().map(|word| 0xffff - word).sum();
     !fold(u64::from(!checksum) + without + new.iter().sum::<u64>())

@@ -27,8 +27,8 @@ fn hash(key: &[u8], value: &[u8]) -> [u64; 4] {
     context.update(value);
     let digest = context.finish();
     let mut words = [0; 4];
-    for (word, bytes) in words.iter_mut().zip(digest.as_ref().chunks_exact(8)) {
-        *word = bytes.iter().fold(0, |sum, byte| (sum << 8) | u64::from(*byte));
+    for (word, bytes) in words.iter_mut().zip(digest.as_ref().as_chunks().0) {
+        *word = u64::from_be_bytes(*bytes);
     }
     words
 }

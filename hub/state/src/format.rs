@@ -49,8 +49,8 @@ pub enum FormatError {
 #[expect(clippy::expect_used, reason = "postcard fails only on sequences without a length, and the hub has none")]
 pub fn encode<T: Serialize + ?Sized>(level: FeatureLevel, value: &T) -> Vec<u8> {
     let encoded = match level > FeatureLevel::INITIAL {
-        true => postcard::to_stdvec(&(MARKER, level, value)),
-        false => postcard::to_stdvec(value),
+        true => postcard::to_vec(&(MARKER, level, value)),
+        false => postcard::to_vec(value),
     };
     encoded.expect("sequences have lengths")
 }

@@ -36,8 +36,8 @@ pub(crate) struct Route<'a> {
 
 /// Downloads the Gateway API's module, and returns the directory of its standard CRDs.
 pub(crate) fn download_crds() -> PathBuf {
-    let mut go = Command::new("bash");
-    go.args(["-ec", ". ./toolchain.sh; go mod download -json sigs.k8s.io/gateway-api"]);
+    let mut go = Command::new("go");
+    go.args(["mod", "download", "-json", "sigs.k8s.io/gateway-api"]);
     let output = go.current_dir(repository().join("multicluster-tests/gateway-conformance")).output();
     let module: Value = serde_json::from_slice(&output.expect("go runs").stdout).expect("JSON");
     PathBuf::from(module["Dir"].as_str().unwrap_or_else(|| panic!("{module}"))).join("config/crd/standard")

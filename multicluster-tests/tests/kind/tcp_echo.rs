@@ -38,7 +38,7 @@ impl TcpEcho {
         // Send without waiting for the echoes: after a pause, curl reads its socket again only when it gets more input.
         let sender = AbortOnDropHandle::new(tokio::spawn(async move {
             let mut ticks = tokio::time::interval(Duration::from_millis(50));
-            for number in 1_u64.. {
+            for number in 1..=u64::MAX {
                 ticks.tick().await;
                 input.write_all(format!("{number}\n").as_bytes()).await.expect("the connection is open");
             }

@@ -1,6 +1,5 @@
 //! The cluster's own bundle endpoint. It is open while MeshConfig asks for it, to anybody: a bundle is public.
 
-use std::convert::Infallible;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
@@ -65,13 +64,14 @@ impl Endpoint {
         loop {
             let settings = Settings::of(&content.borrow_and_update());
             tokio::select! {
-                never = self.keep_open(settings.as_ref()) => match never {},
+                () = self.keep_open(settings.as_ref()) => {}
                 changed = content.wait_for(|content| Settings::of(content) != settings) => if changed.is_err() { return },
             }
         }
     }
 
-    async fn keep_open(&self, settings: Option<&Settings>) -> Infallible {
+    /// Never returns.
+    async fn keep_open(&self, settings: Option<&Settings>) {
         self.status.send_replace(None);
         let Some(settings) = settings else { return std::future::pending().await };
         loop {

@@ -54,6 +54,7 @@ impl Http1Client {
     }
 
     /// Sends a request and waits for the head of its final response. Interim responses go to [`interim::forward`].
+    #[expect(clippy::result_large_err, reason = "the error returns the request, so that it can be retried")]
     pub(crate) fn send(
         &mut self,
         request: Request<Body>,

@@ -25,7 +25,7 @@ struct Scene {
 impl Scene {
     async fn new(protocol: Protocol, is_dialled_up: bool) -> Self {
         let dialled_ip = address();
-        let dialled = Some(TcpListener::bind((dialled_ip, PORT)).await.unwrap()).filter(|_| is_dialled_up);
+        let dialled = is_dialled_up.then_some(TcpListener::bind((dialled_ip, PORT)).await.unwrap());
         let endpoint = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let at = endpoint.local_addr().unwrap();
         let mut view = ViewBuilder::cluster("east").endpoints("api", protocol, &[at.ip()], at.port(), None);

@@ -15,7 +15,7 @@ pub(crate) fn format_time(format: &str, since: Duration) -> String {
         return rfc3339(since);
     }
 
-    let time = Timestamp::UNIX_EPOCH.checked_add(since).unwrap_or(Timestamp::MAX).to_zoned(TimeZone::UTC);
+    let time = Timestamp::UNIX_EPOCH.checked_add(since).unwrap_or(Timestamp::MAX).to_zoned_datetime(TimeZone::UTC);
     strtime::format(to_jiff_format(format), &time).unwrap_or_default()
 }
 

@@ -78,7 +78,7 @@ impl Spillover {
     pub(crate) fn try_acquire(&self, limit: Option<u32>) -> Option<InFlightGuard> {
         let limit = limit.unwrap_or(u32::MAX);
         let below = |count: u32| (count < limit).then(|| count.saturating_add(1));
-        self.in_flight.fetch_update(Ordering::Relaxed, Ordering::Relaxed, below).ok()?;
+        self.in_flight.try_update(Ordering::Relaxed, Ordering::Relaxed, below).ok()?;
         Some(InFlightGuard(self.in_flight.clone()))
     }
 

@@ -65,7 +65,7 @@ impl Taps {
             if !matches(&tap.filter, record) {
                 continue;
             }
-            let allowed = tap.allowance.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+            let allowed = tap.allowance.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
             match allowed.ok().and_then(|_| tap.lines.try_reserve().ok()) {
                 Some(place) => {
                     place.send(encoded.get_or_insert_with(|| line(&TapItem::Event { event: event(record) })).clone());
