@@ -229,9 +229,7 @@ pub fn binaries() -> PathBuf {
         if let Some(directory) = std::env::var_os(PROGRAMS_VARIABLE) {
             return directory.into();
         }
-        // target/<profile>/{deps,examples}/<this> -> target/<profile>
-        let this = std::env::current_exe().expect("the path of the test");
-        let directory = this.ancestors().nth(2).expect("a target directory").to_owned();
+        let directory = fleet::executable::own_directory().expect("a target directory");
         let mut build = fleet::executable::cargo();
         build.args(["build", "--quiet", "--bins", "--manifest-path"]);
         build.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../Cargo.toml"));

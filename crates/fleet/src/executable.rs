@@ -13,6 +13,21 @@ pub fn own_path() -> Result<PathBuf> {
     Ok(if path.exists() { path } else { without_deleted_mark(&path).to_owned() })
 }
 
+/// The directory of the programs that were built or installed with the running executable.
+pub fn own_directory() -> Result<PathBuf> {
+    programs_of(&own_path()?).map(Path::to_owned).context("the running executable has no directory")
+}
+
+/// Cargo keeps programs in `<profile>`, examples in `<profile>/examples`, and tests in `<profile>/build/<package>/<hash>/out`.
+fn programs_of(executable: &Path) -> Option<&Path> {
+    let directory = executable.parent()?;
+    match directory.ancestors().nth(3) {
+        Some(build) if directory.ends_with("out") && build.ends_with("build") => build.parent(),
+        _ if directory.ends_with("examples") => directory.parent(),
+        _ => Some(directory),
+    }
+}
+
 /// Linux appends this mark to the path of an executable whose file was replaced.
 fn without_deleted_mark(path: &Path) -> &Path {
     path.as_os_str().as_bytes().strip_suffix(b" (deleted)").map_or(path, |bytes| Path::new(OsStr::from_bytes(bytes)))
@@ -42,6 +57,14 @@ mod tests {
     fn a_replaced_executable_keeps_its_path() {
         for path in ["/t/hubctl (deleted)", "/t/hubctl"] {
             assert_eq!(without_deleted_mark(Path::new(path)), Path::new("/t/hubctl"));
+        }
+    }
+
+    #[test]
+    fn tests_and_examples_find_the_programs_of_their_profile() {
+        for executable in ["hubctl", "examples/compare", "build/isthmus-hub/0f/out/hub-0f"] {
+            let profile = Path::new("/target/debug");
+            assert_eq!(programs_of(&profile.join(executable)), Some(profile), "{executable}");
         }
     }
 

@@ -22,8 +22,8 @@ pub const PLAYGROUND: &str = "isthmus-playground";
 pub const BINARIES: [&str; 6] =
     ["isthmus-hub", "isthmus-agent", "isthmus-gateway", "isthmus-sidecar", "isthmus-dns", PLAYGROUND];
 
-/// Finds the directory of the executables: `ISTHMUS_BIN_DIR`; else that of the running one (one level up from cargo's `deps`,
-/// where test executables live), `libexec/isthmus` beside it, or one in `PATH`.
+/// Finds the directory of the executables: `ISTHMUS_BIN_DIR`; else that of the running one, `libexec/isthmus` beside it,
+/// or one in `PATH`.
 pub fn find_binaries() -> Result<PathBuf> {
     if let Some(directory) = std::env::var_os(ENV_BIN_DIR) {
         let directory = std::path::absolute(directory)?;
@@ -34,7 +34,7 @@ pub fn find_binaries() -> Result<PathBuf> {
         let message = format!("{ENV_BIN_DIR}: {} has no {}", directory.display(), missing.join(", "));
         return Err(Hint::error(message, "set it to the directory that contains the executables, or unset it"));
     }
-    let own = beside_executable()?;
+    let own = crate::executable::own_directory()?;
     let path = std::env::var_os("PATH").unwrap_or_default();
     with_binaries(&own, std::env::split_paths(&path)).ok_or_else(|| {
         let message = format!("neither {} nor ../libexec/isthmus nor PATH has {}", own.display(), BINARIES.join(", "));
@@ -50,19 +50,11 @@ fn with_binaries(own: &Path, path: impl Iterator<Item = PathBuf>) -> Option<Path
     candidates.find(|directory| BINARIES.iter().all(|name| directory.join(name).is_file()))
 }
 
-/// The directory of the running executable, or the one above cargo's `deps`.
-fn beside_executable() -> Result<PathBuf> {
-    let executable = crate::executable::own_path()?;
-    let directory = executable.parent().context("the running executable has no directory")?;
-    let is_deps = directory.file_name().is_some_and(|name| name == "deps");
-    Ok(directory.parent().filter(|_| is_deps).unwrap_or(directory).to_owned())
-}
-
 impl Fleet {
     /// The path of an executable: with the others, or beside the running one, where an installed `hubctl` is.
     pub(crate) fn executable(&self, name: &str) -> Result<PathBuf> {
         let with_others = self.state.binaries.join(name);
-        if with_others.is_file() { Ok(with_others) } else { Ok(beside_executable()?.join(name)) }
+        if with_others.is_file() { Ok(with_others) } else { Ok(crate::executable::own_directory()?.join(name)) }
     }
 
     /// How to start a process.
