@@ -51,9 +51,11 @@ fn with_binaries(own: &Path, path: impl Iterator<Item = PathBuf>) -> Option<Path
 }
 
 impl Fleet {
-    /// The path of an executable: with the others, or beside the running one, where an installed `hubctl` is.
+    /// The path of an executable: in `ISTHMUS_BIN_DIR`, or else with those that the fleet was started with. One that is not
+    /// there is beside the running one, where an installed `hubctl` is.
     pub(crate) fn executable(&self, name: &str) -> Result<PathBuf> {
-        let with_others = self.state.binaries.join(name);
+        let is_chosen = std::env::var_os(ENV_BIN_DIR).is_some();
+        let with_others = if is_chosen { find_binaries()?.join(name) } else { self.state.binaries.join(name) };
         if with_others.is_file() { Ok(with_others) } else { Ok(crate::executable::own_directory()?.join(name)) }
     }
 
