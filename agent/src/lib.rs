@@ -7,7 +7,7 @@
 //! * The configuration of a proxy is [`compile`]d from complete inputs by a pure function.
 //! * The hub is trusted with nothing that a cluster signs: every imported fact is verified against the bundle that this
 //!   agent accepted, and a serial that went back is rejected, also after a restart ([`imports`]).
-//! * A file that does not parse changes nothing; its previous content stays in effect.
+//! * A rejected object keeps its last valid version. A restriction without one gets a [`::config::Substitute`].
 //! * Serials are persisted before they are used.
 //! * The CA's key never leaves its directory, and every SVID is issued to whoever presented the workload's secret.
 //!

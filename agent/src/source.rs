@@ -3,9 +3,10 @@
 //! Writers replace files by a rename; a file that is read half written does not parse, or parses to less, until the
 //! next poll.
 
+mod file;
 mod files;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,15 +15,15 @@ use std::time::Duration;
 use config::local::{HostAnswers, MeshAddresses, with_host_answers};
 use config::resolve::lost::Losses;
 use config::{LocalCluster, SharedInventory};
-use federation_crds::{FILE_MAX, TlsTarget};
+use federation_crds::{FILE_MAX, Manifest};
 use mesh::model::{ServiceName, TrustDomain};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::GatewayConfig;
 use crate::state::{self, StateError};
+use file::TOO_LARGE;
 pub use files::Files;
-use files::TOO_LARGE;
 
 /// How often the directory is read.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -36,8 +37,8 @@ pub struct Content {
     pub local: Arc<LocalCluster>,
     /// The files that contain them, each with the hash of its text.
     pub digests: BTreeMap<String, String>,
-    /// The backends that get no traffic, because only a rejected file demands TLS for them.
-    pub unprotected_backends: BTreeSet<TlsTarget>,
+    /// The substitutes for the rejected objects of those files.
+    pub substitutes: Vec<Manifest>,
     /// The east-west gateways.
     pub gateways: Vec<GatewayConfig>,
     /// Clusterset addresses that the cluster allocated itself. Other services have those of the hub.
@@ -79,24 +80,20 @@ impl Content {
     /// Reads the files.
     pub fn of(files: &Files, trust_domain: &TrustDomain) -> Self {
         let inventory = Arc::new(files.inventory().into());
-        let unprotected_backends = files.unprotected_backends();
-        Self { digests: files.digests(), unprotected_backends, ..Self::new(inventory, trust_domain) }
+        Self { digests: files.digests(), substitutes: files.substitutes(), ..Self::new(inventory, trust_domain) }
     }
 
     /// Reads the files again; `None` if what is in effect there is what this was read from.
     pub(crate) fn updated(&self, files: &Files, trust_domain: &TrustDomain) -> Option<Self> {
         let digests = files.digests();
-        let unprotected_backends = files.unprotected_backends();
-        if digests == self.digests
-            && unprotected_backends == self.unprotected_backends
-            && files.lost() == self.inventory.lost
-        {
+        let substitutes = files.substitutes();
+        if digests == self.digests && substitutes == self.substitutes && files.lost() == self.inventory.lost {
             return None;
         }
         let inventory = Arc::new(self.inventory.followed_by(files.inventory()));
         Some(Self {
             digests,
-            unprotected_backends,
+            substitutes,
             gateways: self.gateways.clone(),
             ..self.followed_by(inventory, trust_domain)
         })

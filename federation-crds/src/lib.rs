@@ -7,7 +7,7 @@
 //! * Nothing is ignored silently: an unknown kind of the mesh, an unknown field and a value of the wrong type are errors.
 //!   Objects of other kinds are handed back apart.
 //! * What a release accepted stays in effect ([`Purpose::Run`]).
-//! * All errors of a text are reported at once. A text with an error is rejected as a whole, so nothing is partly applied.
+//! * All errors of a text are reported at once. An object with an error is rejected as a whole, and is handed back as [`Rejected`].
 //! * Validation and compilation read the same value of a [`Parsed`] field, so they agree on what its text means.
 //! * `crds/*.yaml` is generated from the types here; a test fails when it is out of date.
 //!
@@ -40,19 +40,20 @@ pub use error::{ManifestError, ManifestErrors, ValidationError};
 pub use fields::fields;
 pub use manifest::{Kind, Manifest, ManifestKey};
 pub use mcs::{
-    EXPORT_ROUTING_ANNOTATION, EXPORT_TO_ANNOTATION, EXTERNAL_ANNOTATION, POD_ADDRESSES_ANNOTATION, ServiceExport,
-    ServiceImport, UNMESHED_ACCOUNT_ANNOTATION, UNMESHED_ANNOTATION, UNMESHED_CLIENTS_ANNOTATION, Unmeshed,
-    allows_external, export_to, has_global_addresses, identifies_clients, unmeshed,
+    EXPORT_ROUTING_ANNOTATION, EXPORT_TO_ANNOTATION, EXTERNAL_ANNOTATION, FREE_NAME_ANNOTATION,
+    POD_ADDRESSES_ANNOTATION, ServiceExport, ServiceImport, UNMESHED_ACCOUNT_ANNOTATION, UNMESHED_ANNOTATION,
+    UNMESHED_CLIENTS_ANNOTATION, Unmeshed, allows_external, export_to, has_global_addresses, identifies_clients,
+    needs_free_name, unmeshed,
 };
 pub use parse::{
-    FILE_MAX, Purpose, Reading, TlsTarget, admit_served, decode, is_of_other_kind, parse_manifests, parse_served,
-    parse_served_or_closed, parse_untyped, read_manifests, split_json, too_large, yaml_options,
+    FILE_MAX, Purpose, Reading, Rejected, Validation, admit_served, decode, is_of_other_kind, parse_manifests,
+    parse_served, parse_untyped, read_field, read_manifests, read_manifests_with, split_json, too_large, yaml_options,
 };
 pub use parsed::{OptionalField, Parsed, Syntax, texts};
 pub use patterns::{CostlyPattern, costly_pattern};
 pub use suggest::nearest;
 pub use unsupported_kinds::advice as advice_for_kind;
-pub use validate::{external_host_name, validate, validate_manifest_set};
+pub use validate::{can_match_workload, external_host_name, restricting_principal, validate, validate_manifest_set};
 
 /// `core/v1` kinds.
 pub use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Secret, Service};

@@ -105,6 +105,14 @@ macro_rules! kinds {
                 }
             }
 
+            /// An object that the mesh has made itself, and that need not pass validation. `None` if it has a wrong type.
+            pub fn unvalidated(kind: Kind, object: Value) -> Option<Self> {
+                let object = crate::schema::without_nulls(object);
+                match kind {
+                    $(Kind::$kind => serde_json::from_value::<$kind>(object).ok().map(|it| Self::$kind(it.into())),)+
+                }
+            }
+
             /// Reads an object of a kind, if it matches the kind's schema.
             pub(crate) fn read(kind: Kind, value: &Value, errors: &mut FieldErrors) -> Option<Self> {
                 match kind {

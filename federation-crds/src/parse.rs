@@ -2,9 +2,10 @@
 
 mod documents;
 mod other_kinds;
+mod rejected;
+mod salvage;
 mod served;
 mod text;
-mod tls_targets;
 mod values;
 
 use std::collections::BTreeMap;
@@ -20,9 +21,10 @@ use documents::Document;
 
 pub use documents::split_json;
 pub use other_kinds::is_of_other_kind;
-pub use served::{admit_served, parse_served, parse_served_or_closed};
+pub use rejected::Rejected;
+pub use salvage::read_field;
+pub use served::{admit_served, parse_served};
 pub use text::{FILE_MAX, decode, too_large};
-pub use tls_targets::TlsTarget;
 pub use values::yaml_options;
 
 /// What manifests are read for.
@@ -44,8 +46,10 @@ pub struct Reading {
     pub manifests: Vec<Manifest>,
     /// The objects of kinds that do not concern the mesh.
     pub others: Vec<Value>,
-    /// Why the text is rejected, if it is.
+    /// Why objects are rejected, or the whole text.
     pub errors: Vec<ManifestError>,
+    /// What can still be read of the rejected objects.
+    pub rejected: Vec<Rejected>,
     /// Admission rules that are broken, with [`Purpose::Run`].
     pub warnings: Vec<ManifestError>,
 }
@@ -65,14 +69,25 @@ pub fn parse_manifests(text: &str, origin: &str) -> Result<Vec<Manifest>, Manife
 /// Reads a text of YAML documents or JSON objects to its end; `origin` (a file name) is part of the errors. Empty documents
 /// are skipped, and a list counts as its items.
 pub fn read_manifests(text: &str, origin: &str, purpose: Purpose) -> Reading {
+    read_manifests_with(text, origin, purpose, |_, _| Ok(()))
+}
+
+/// An additional validation of an object. Its second argument is the origin.
+pub type Validation = fn(&Manifest, &str) -> Result<(), ManifestErrors>;
+
+/// As [`read_manifests`], with a validation of content that this crate cannot read, such as MeshConfig.
+pub fn read_manifests_with(text: &str, origin: &str, purpose: Purpose, validation: Validation) -> Reading {
     if text.len() > FILE_MAX {
         return Reading { errors: too_large(origin).0, ..Reading::default() };
     }
-    let mut parser = ManifestParser { origin, purpose, reading: Reading::default(), seen: BTreeMap::new() };
+    let mut parser = ManifestParser { origin, purpose, validation, reading: Reading::default(), seen: BTreeMap::new() };
     for document in documents::split(text) {
         match objects_of(&document, origin) {
             Ok(objects) => objects.into_iter().for_each(|object| parser.object(&document, object)),
-            Err(errors) => parser.reading.errors.extend(errors.0),
+            Err(errors) => {
+                parser.reading.errors.extend(errors.0);
+                parser.reading.rejected.extend(Rejected::of_text(document.text));
+            }
         }
     }
     parser.reading
@@ -98,6 +113,7 @@ fn objects_of(document: &Document<'_>, origin: &str) -> Result<Vec<Value>, Manif
 struct ManifestParser<'a> {
     origin: &'a str,
     purpose: Purpose,
+    validation: Validation,
     reading: Reading,
     /// Key of an object → its document.
     seen: BTreeMap<crate::ManifestKey, usize>,
@@ -114,7 +130,12 @@ impl ManifestParser<'_> {
         }
         let value = schema::without_nulls(value);
         let mut errors = FieldErrors::default();
-        if let Some(manifest) = read(&value, &mut errors).filter(|_| errors.is_usable()) {
+        let manifest = read(&value, &mut errors);
+        if let Some(Err(ManifestErrors(found))) = manifest.as_ref().map(|it| (self.validation)(it, self.origin)) {
+            found.into_iter().for_each(|error| errors.add(error.path, error.message, error.hint));
+        }
+
+        if let Some(manifest) = manifest.filter(|_| errors.is_usable()) {
             match self.seen.insert(manifest.key(), document.number) {
                 None => self.reading.manifests.push(manifest),
                 Some(first) => errors.add(
@@ -124,6 +145,10 @@ impl ManifestParser<'_> {
                 ),
             }
         }
+        if !errors.is_usable() {
+            self.reading.rejected.extend(Rejected::of_value(value.clone()));
+        }
+
         for error in errors.0 {
             let tolerated = error.admission_only && self.purpose == Purpose::Run;
             let list = if tolerated { &mut self.reading.warnings } else { &mut self.reading.errors };

@@ -1,6 +1,8 @@
 //! Checks a value against the schema of its kind, as an apiserver with strict field validation does. Reports all unknown
 //! fields, wrong types, missing fields and values outside of an enumeration, with their paths.
 
+pub(crate) mod respell;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
@@ -135,7 +137,14 @@ fn check_type(schema: &Value, value: &Value, path: &str, errors: &mut FieldError
         return true;
     }
     let wanted = wanted.iter().copied().find(|wanted| *wanted != "null").unwrap_or("null");
+    // Errors are logged, and a text in place of a list or a long number in place of a text can be an API key.
+    let found = match (wanted, value) {
+        ("array" | "object", Value::String(_)) => "a string".to_owned(),
+        ("array" | "object" | "string", Value::Number(_)) if is_long_number(value) => "a number".to_owned(),
+        _ => describe(value),
+    };
     let hint = match (wanted, value) {
+        ("string", Value::Number(_)) if is_long_number(value) => "put it in quotes".to_owned(),
         ("string", Value::Number(_) | Value::Bool(_)) => format!("put it in quotes: \"{value}\""),
         ("integer", Value::String(text)) if text.parse::<i64>().is_ok() => "remove the quotes".to_owned(),
         ("integer", Value::Number(number)) if number.is_f64() => "round it to an integer".to_owned(),
@@ -144,8 +153,13 @@ fn check_type(schema: &Value, value: &Value, path: &str, errors: &mut FieldError
         }
         _ => example(wanted).to_owned(),
     };
-    errors.add(path, format!("must be {}, not {}", article(wanted), describe(value)), hint);
+    errors.add(path, format!("must be {}, not {found}", article(wanted)), hint);
     false
+}
+
+/// Whether a number has more digits than a port.
+fn is_long_number(number: &Value) -> bool {
+    number.to_string().len() > 5
 }
 
 /// An example of a value of a type.

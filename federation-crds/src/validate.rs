@@ -30,6 +30,7 @@ use std::collections::BTreeMap;
 use crate::error::{FieldError, FieldErrors, ManifestErrors, ValidationError};
 use crate::manifest::{Kind, Manifest};
 
+pub use admission::{can_match_workload, restricting_principal};
 pub use external_host::external_host_name;
 pub(crate) use rules::{is_label, is_subdomain};
 
@@ -71,7 +72,7 @@ pub(crate) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
         Manifest::ServiceExport(export) => mcs::check_export(export, errors),
         Manifest::ServiceImport(import) => mcs::check_import(import, errors),
         Manifest::Secret(secret) => tls_secret::check(secret, errors),
-        // ConfigMaps belong to users, except MeshConfig, which is checked when it is compiled.
+        // ConfigMaps belong to users, except MeshConfig, which the crate `config` validates.
         Manifest::ConfigMap(_) | Manifest::Namespace(_) => {}
         Manifest::VirtualService(object) => virtual_service::check(object, errors),
         Manifest::DestinationRule(object) => destination_rule::check(object, errors),

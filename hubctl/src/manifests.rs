@@ -5,9 +5,10 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use config::analyze::ClusterManifests;
+use config::analyze::{ClusterManifests, beside_rejected, rejected, substituted};
+use config::{Substitute, read_manifests};
 use federation_crds::{
-    FILE_MAX, Manifest, ManifestError, ManifestKey, Purpose, Reading, decode, read_manifests, validate_manifest_set,
+    FILE_MAX, Kind, Manifest, ManifestError, ManifestKey, Purpose, Reading, decode, validate_manifest_set,
 };
 use hint::Hint;
 use mesh::CollectTree as _;
@@ -86,6 +87,7 @@ pub(crate) fn parse_each(texts: &[SourceText], purpose: Purpose) -> Reading {
         all.manifests.extend(read.manifests.into_iter().filter(|manifest| seen.insert(manifest.key())));
         all.others.extend(read.others);
         all.errors.extend(read.errors);
+        all.rejected.extend(read.rejected);
         all.warnings.extend(read.warnings);
     }
     all.errors.extend(twice.err().into_iter().flat_map(|errors| errors.0));
@@ -140,16 +142,25 @@ pub(crate) fn unnamed_mesh() -> Result<MeshInfo> {
     })
 }
 
-/// Every object of a directory source, with `newer` on top. A file that the agent rejects is left out, and is a finding.
+/// Every object of a directory source, with `newer` on top. An object that the agent rejects is left out, and is a finding.
 pub(crate) fn of_directory(mesh: MeshInfo, directory: &Path, newer: &[Manifest]) -> ClusterManifests {
     let (mut manifests, mut seen, mut found) = (Vec::new(), BTreeSet::new(), Vec::new());
     for path in files_of(directory, &["yaml", "yml"]) {
         let Ok(bytes) = std::fs::read(&path) else { continue };
         let origin = path.display().to_string();
-        match decode(&bytes, &origin).and_then(|text| read_manifests(&text, &origin, Purpose::Run).into_manifests()) {
-            Ok(parsed) => manifests.extend(parsed.into_iter().filter(|manifest| seen.insert(manifest.key()))),
-            Err(errors) => found.extend(errors.0.iter().map(config::analyze::rejected)),
-        }
+        let read = match decode(&bytes, &origin) {
+            Ok(text) => read_manifests(&text, &origin, Purpose::Run),
+            Err(errors) => Reading { errors: errors.0, ..Reading::default() },
+        };
+
+        found.extend(read.errors.iter().map(rejected));
+        found.extend(read.rejected.iter().filter_map(substituted));
+        found.extend(read.manifests.iter().filter(|_| !read.errors.is_empty()).map(|it| beside_rejected(it, &origin)));
+
+        // The analysis of the other objects depends on MeshConfig, such as on its root namespace.
+        let mesh_config = read.rejected.iter().filter(|it| it.kind == Kind::ConfigMap).filter_map(Substitute::of);
+        let in_effect = read.manifests.into_iter().chain(mesh_config.map(|it| it.manifest));
+        manifests.extend(in_effect.filter(|manifest| seen.insert(manifest.key())));
     }
     ClusterManifests::new(mesh, overlay(manifests, newer.to_vec())).with_found(found, newer)
 }

@@ -4,7 +4,7 @@
 //! * Lost contact deletes nothing: what was last seen stays in effect until a complete list says otherwise.
 //! * Nothing is handed over until every kind was listed once. Secrets, which users name, delay that only briefly.
 //! * An object that is rejected keeps its last valid content, also across restarts ([`last_valid`]). An object of the
-//!   Gateway API does not.
+//!   Gateway API does not. A restriction without valid content gets a [`config::Substitute`].
 //! * Of Secrets and ConfigMaps, only those are read that the configuration names.
 //!
 //! [`observed`] is the pure state, [`follow`] feeds it, and [`objects`] is the result.

@@ -45,7 +45,6 @@ fn a_new_backend_tls_policy_in_a_bad_file_closes_its_backend() {
         ("/v1", "/v9"),
         ("web}]", "web]"),
         ("\n  validation", "\n\tvalidation"),
-        ("System}\n", "System}\n---\nkind: Nonsense\n"),
     ];
     let domain = "east.demo".parse().expect("valid");
     for (right, wrong) in mistakes {
@@ -59,6 +58,43 @@ fn a_new_backend_tls_policy_in_a_bad_file_closes_its_backend() {
             assert_eq!(is_closed(&content), expected, "{text}");
         }
     }
+}
+
+/// The objects in effect; a substitute has a star.
+fn in_effect(files: &Files) -> Vec<String> {
+    let name = |it: &Manifest| format!("{}{}", it.key().name, if config::is_substitute(it) { "*" } else { "" });
+    files.inventory().manifests.iter().map(name).collect()
+}
+
+#[test]
+fn each_object_of_a_file_with_errors_has_its_own_last_valid_version() {
+    let valid = UNREADABLE.replace("later: 1, other: 2", "");
+    let second = UNREADABLE.replace("name: a", "name: b");
+    let mut files = Files::default();
+    for (documents, expected) in [
+        (&[UNREADABLE, SERVICE][..], &["web", "a*"][..]),
+        (&[&valid, &second], &["web", "a", "b*"]),
+        (&[UNREADABLE, &second], &["web", "a", "b*"]),
+        (&[&valid, UNREADABLE], &["web", "a", "a:0*"]),
+        (&[&valid], &["a"]),
+    ] {
+        let text = documents.join("---\n");
+        for _ in ["read", "restarted"] {
+            files.handle_scan(scan_of(&[("a.yaml", &text)]));
+            assert_eq!(in_effect(&files), expected, "{text}");
+            files = Files::restore(files.texts());
+            assert_eq!(files.lost(), []);
+        }
+    }
+}
+
+#[test]
+fn an_invalid_mesh_config_that_a_release_recorded_is_not_lost() {
+    let text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\n\
+                data: {mesh: 'outboundTrafficPolicy: {mode: REGISTRY}'}\n";
+    let mut files = Files::restore([("a.yaml".to_owned(), text.to_owned())].into());
+    files.handle_scan(scan_of(&[("a.yaml", text)]));
+    assert_eq!((in_effect(&files), files.lost()), (vec!["istio*".to_owned()], Vec::new()));
 }
 
 #[test]
@@ -134,7 +170,7 @@ fn of_a_stored_text_that_is_refused_now_the_rest_stays_until_the_file_is_mended(
             let inventory = files.inventory();
             let lost: Vec<_> = inventory.lost.iter().flat_map(|lost| &lost.object).map(ToString::to_string).collect();
             assert_eq!(lost, ["AuthorizationPolicy default/a"]);
-            assert_eq!(inventory.manifests.len(), 1);
+            assert_eq!(inventory.manifests.iter().filter(|it| !config::is_substitute(it)).count(), 1);
         }
         files.handle_scan(scan_of(decision));
         assert_eq!(files.inventory().lost, []);

@@ -23,10 +23,13 @@ mod gateways;
 mod hidden_hosts;
 mod hosts;
 mod http_only_rules;
+mod identities;
 mod istio_differences;
+mod members;
 pub mod migration;
 mod moved_calls;
 mod mtls;
+mod namesakes;
 mod objects;
 mod pods;
 mod references;
@@ -37,10 +40,11 @@ mod unmeshed_exports;
 
 pub use crate::finding::codes;
 pub use analyzer::{Analyzer, of_running_cluster};
-pub use clusters::{ClusterManifests, analyze_mesh, check_key_pairs, imports};
+pub use clusters::{ClusterManifests, analyze_mesh, check_key_pairs, imports, names_unknown_members};
 
-pub use effect::{not_in_effect, rejected};
+pub use effect::{beside_rejected, not_in_effect, rejected, substituted};
 pub use excerpt::Gaps;
+pub use members::Members;
 
 #[cfg(test)]
 mod tests;

@@ -6,6 +6,7 @@ mod kubernetes;
 mod lost;
 mod shared;
 pub(crate) mod slices;
+mod substitute;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -19,6 +20,7 @@ pub use configuration::{Configuration, is_route};
 pub use lost::{LostObject, Outline};
 pub use shared::SharedInventory;
 pub use slices::Slices;
+pub use substitute::{Substitute, is_substitute};
 
 /// Istio's annotation with the settings of one pod's proxy.
 pub(crate) const PROXY_CONFIG_ANNOTATION: &str = "proxy.istio.io/config";

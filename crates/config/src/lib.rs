@@ -11,7 +11,8 @@
 //!
 //! The agent compiles; `hubctl analyze` and `hubctl fleet apply` use the same functions.
 //!
-//! It does not parse manifests (`federation_crds` reads and validates single objects) and does not fetch them.
+//! It does not fetch manifests. `federation_crds` parses and validates single objects, and [`read_manifests`] adds the
+//! validation of MeshConfig.
 //!
 //! Invariants:
 //! * Compilation is total: validated objects always compile, and configuration without effect is a [`Finding`].
@@ -47,7 +48,11 @@ pub use compile::secrets::read_secret;
 pub use compile::{Compiler, compile, gateway_api};
 pub use finding::{Code, Finding, Severity};
 pub use finding_set::FindingSet;
-pub use inventory::{Configuration, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, Unread, is_route};
+pub use inventory::{
+    Configuration, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, Substitute, Unread, is_route,
+    is_substitute,
+};
+pub use mesh_config::read_manifests;
 pub use object::{key_of, reference_of};
 pub use resolve::gateways::GATEWAY_ROLE_LABEL;
 pub use resolve::host_names::host_names;

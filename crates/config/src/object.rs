@@ -6,6 +6,9 @@ use mesh::model::{Labels, Namespace, ObjectRef, ServiceName};
 
 use crate::finding::{Code, Finding, Severity, codes};
 
+/// Istio's injector adds it to every pod. Isthmus only implies it, because Istio's clients would send such a pod their mTLS.
+pub(crate) const IMPLIED_LABEL: (&str, &str) = ("security.istio.io/tlsMode", "istio");
+
 /// The reference to an object in findings and origins.
 pub(crate) fn reference(kind: Kind, metadata: &ObjectMeta) -> ObjectRef {
     reference_of(ManifestKey::of(kind, metadata))

@@ -3,7 +3,8 @@
 use std::fs::{self, DirEntry};
 
 use anyhow::{Context as _, Result};
-use federation_crds::{FILE_MAX, Manifest, Purpose, decode, read_manifests, too_large};
+use config::read_manifests;
+use federation_crds::{FILE_MAX, Manifest, Purpose, decode, too_large};
 use hint::Hint;
 
 use crate::directory::Directory;

@@ -14,18 +14,6 @@ pub fn parse_served(kind: Kind, object: Value, origin: &str) -> Result<Manifest,
     parse(kind, object, origin, FieldErrors::is_usable)
 }
 
-/// As [`parse_served`], but a BackendTLSPolicy that cannot be read keeps its targets. It is then invalid, so they get no
-/// traffic. If it were left out, they would get plain text.
-pub fn parse_served_or_closed(kind: Kind, object: Value, origin: &str) -> Result<Manifest, ManifestErrors> {
-    if kind != Kind::BackendTlsPolicy {
-        return parse_served(kind, object, origin);
-    }
-    let known = |it: &Value| json!({"group": it["group"], "kind": it["kind"], "name": it["name"], "sectionName": it["sectionName"]});
-    let targets: Vec<Value> = object["spec"]["targetRefs"].as_array().into_iter().flatten().map(known).collect();
-    let closed = json!({"metadata": object["metadata"], "spec": {"targetRefs": targets}});
-    parse_served(kind, object, origin).or_else(|errors| parse_served(kind, closed, origin).map_err(|_| errors))
-}
-
 /// As [`parse_served`], for an object that is not stored yet: admission rules hold too.
 pub fn admit_served(kind: Kind, object: Value, origin: &str) -> Result<Manifest, ManifestErrors> {
     parse(kind, object, origin, |errors| errors.0.is_empty())

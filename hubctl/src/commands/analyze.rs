@@ -1,6 +1,7 @@
 //! `hubctl analyze`: what is wrong with a configuration as a whole, before or after it is applied.
 
 mod from_istio;
+mod imports;
 mod snapshot;
 
 use anyhow::Result;
@@ -22,6 +23,7 @@ pub(super) async fn run(context: &Context, options: &Analyze) -> Result<u8> {
     }
     let mut read = manifests::parse_each(&manifests::read(&options.files)?, Purpose::Analyze);
     let refused = std::mem::take(&mut read.errors);
+    read.rejected.iter().filter_map(config::analyze::substituted).for_each(|effect| note(&effect.to_string()));
     if read.manifests.is_empty() && !refused.is_empty() {
         return Err(manifests::refusal(&refused));
     }
@@ -79,5 +81,6 @@ async fn clusters(
     {
         cluster.add_pods(&read.others);
     }
+    imports::check(&installation, &mut clusters, only.as_ref()).await;
     Ok((clusters, only))
 }

@@ -2,14 +2,18 @@
 
 mod agent_outage;
 mod federation;
+mod inherited;
 mod instances;
+mod mistakes;
 mod moved_calls;
 mod open_flows;
 mod policy_changes;
 mod psql;
 mod renewal;
 mod revocation;
+mod sameness;
 mod scopes;
+mod secret_markers;
 mod sites;
 mod stolen;
 mod support;

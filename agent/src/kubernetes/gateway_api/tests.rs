@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use config::Inventory;
-use federation_crds::{Kind, parse_served_or_closed};
+use federation_crds::{Kind, Rejected, parse_served};
 use k8s_openapi::jiff::Timestamp;
 use kube::runtime::watcher::Event;
 use mesh::model::MeshInfo;
@@ -64,8 +64,11 @@ fn compile(objects: &[Value]) -> InForce {
         holder_epoch: mesh::model::HolderEpoch::Untracked,
     };
     let kind = |object: &Value| api_kind(object).or_else(|| Kind::find("", object["kind"].as_str()?));
-    let manifests =
-        objects.iter().filter_map(|object| parse_served_or_closed(kind(object)?, object.clone(), "test").ok());
+    let manifests = objects.iter().filter_map(|object| {
+        let kind = kind(object)?;
+        let substitute = || Some(config::Substitute::of(&Rejected::new(kind, object.clone())?)?.manifest);
+        parse_served(kind, object.clone(), "test").ok().or_else(substitute)
+    });
     let inventory = Inventory::from_manifests(manifests.collect());
     let local = config::local::build(&inventory, &mesh.trust_domain);
     let input =

@@ -112,7 +112,7 @@ pub(crate) fn plan(
         // The rejected generation is unknown, and an earlier generation may be in effect.
         let manifest = match inputs.refused.contains_key(&key) {
             true => None,
-            false => Some(inputs.in_force.inventory.manifests.get(&key)?),
+            false => Some(inputs.in_force.inventory.manifests.get(&key).filter(|it| !config::is_substitute(it))?),
         };
         let generation = manifest.and_then(|manifest| manifest.metadata().generation);
         let previous = known.get(&key).map_or(&[][..], Vec::as_slice);

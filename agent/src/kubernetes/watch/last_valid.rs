@@ -6,7 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use config::{Configuration, SharedInventory};
+use config::mesh_config::is_mesh_config;
+use config::{Configuration, SharedInventory, is_substitute};
 use federation_crds::{Kind, Manifest, ManifestKey, parse_served};
 use mesh::CollectTree as _;
 use serde::{Deserialize, Serialize};
@@ -68,11 +69,15 @@ impl LastValid {
     /// deleted object can stay, because no later one has its UID.
     pub(super) fn with_changes(&self, before: &Configuration, after: &Configuration) -> Option<Self> {
         let mut next = self.clone();
-        for key in after.changed_since(before).into_iter().filter(|key| key.kind.descriptor().is_configuration()) {
+        for key in after
+            .changed_since(before)
+            .into_iter()
+            .filter(|key| after.get(key).or(before.get(key)).is_some_and(is_stored))
+        {
             if self.objects.contains_key(&name(key)) {
                 return None;
             }
-            let json = after.get(key).and_then(|manifest| manifest.to_json().ok());
+            let json = after.get(key).filter(|it| is_stored(it)).and_then(|manifest| manifest.to_json().ok());
             next.recent.objects.extend(json.map(|json| (name(key), json.to_string())));
         }
         (next.recent.objects.values().map(String::len).sum::<usize>() <= RECENT_MAX).then_some(next)
@@ -91,8 +96,8 @@ impl LastValid {
         for manifest in inventory.manifests.iter() {
             // Services are many, and few of their fields can be rejected. Endpoints go out of date, and Secrets stay
             // secret.
-            let is_wanted = manifest.kind().descriptor().is_configuration()
-                || (manifest.kind() == Kind::Service && refused.contains_key(&manifest.key()));
+            let is_wanted =
+                is_stored(manifest) || (manifest.kind() == Kind::Service && refused.contains_key(&manifest.key()));
             let json = is_wanted.then(|| manifest.to_json().ok()).flatten();
             all.extend(json.map(|json| (manifest.key(), json.to_string())));
         }
@@ -118,6 +123,12 @@ impl LastValid {
             recent: Recent::default(),
         }
     }
+}
+
+/// Whether an object is stored before any version of it is rejected.
+fn is_stored(manifest: &Manifest) -> bool {
+    let is_configuration = manifest.kind().descriptor().is_configuration() || is_mesh_config(manifest);
+    is_configuration && !is_substitute(manifest)
 }
 
 fn name(key: &ManifestKey) -> String {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use admin_api::agent::FileStatus;
-use config::{LostObject, Outline, SharedInventory};
+use config::{Configuration, LostObject, Outline, SharedInventory};
 use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::CollectTree as _;
 use mesh::model::ObjectRef;
@@ -71,6 +71,7 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
             manifests.set(&object, observed.content(&watch, &key).and_then(as_manifest));
         }
     }
+    set_substitutes(observed, &mut manifests);
     let cluster_domain = crate::kubernetes::cluster_domain::detected();
     SharedInventory {
         manifests,
@@ -81,6 +82,22 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
         cluster_domain,
         allows_all_external_hosts: false,
         unread: previous.unread.clone(),
+    }
+}
+
+/// Replaces the previous substitutes with those of the objects that are rejected now.
+fn set_substitutes(observed: &mut Observed, manifests: &mut Configuration) {
+    let rejected = observed.watches().flat_map(|(_, watched)| watched.refused());
+    let wanted = rejected.filter_map(|(_, object)| object.substitute());
+    let wanted: BTreeMap<_, _> = wanted.map(|it| (it.key(), it.clone())).collect_tree();
+
+    for key in std::mem::replace(&mut observed.substituted, wanted.keys().cloned().collect()) {
+        if !wanted.contains_key(&key) && manifests.get(&key).is_some_and(config::is_substitute) {
+            manifests.set(&key, None);
+        }
+    }
+    for (key, substitute) in &wanted {
+        manifests.set(key, Some(substitute));
     }
 }
 
@@ -104,7 +121,7 @@ fn lost(observed: &Observed) -> Vec<LostObject> {
         lost.extend(watched.refused().filter_map(|(key, object)| {
             let (Refusal { error, outline, .. }, (namespace, name)) = (object.lost()?.clone(), key.split_once('/')?);
             let object = ObjectRef { kind: kind.to_string(), namespace: namespace.into(), name: name.into() };
-            Some(LostObject { object: Some(object), error, outline: Some(outline) })
+            Some(LostObject { object: Some(object), error, outline: Some(*outline) })
         }));
     }
     lost
@@ -133,6 +150,7 @@ pub(super) fn objects(observed: &Observed, previous: &[GatewayConfig]) -> Object
         file: format!("pods/{}/{pod}", mesh::model::SYSTEM_NAMESPACE),
         objects: 0,
         error: Some(format!("the gateway is skipped: {why}")),
+        is_rejected: false,
     });
     let status = observed.watches().flat_map(|(watch, watched)| status(watch, watched));
     let status: Vec<FileStatus> = status.chain(unreachable).collect();
@@ -185,11 +203,12 @@ fn status(watch: &Watch, watched: &Watched) -> Vec<FileStatus> {
         (None, false) => Some("the API server has not listed these objects yet".to_owned()),
         (None, true) => None,
     };
-    let mut lines = vec![FileStatus { file: watch.to_string(), objects: in_force, error }];
+    let mut lines = vec![FileStatus { file: watch.to_string(), objects: in_force, error, is_rejected: false }];
     lines.extend(watched.refused().map(|(key, object)| FileStatus {
         file: format!("{watch}/{key}"),
         objects: usize::from(object.in_force.is_some()),
         error: object.refused.as_ref().map(|refusal| refusal.error.clone()),
+        is_rejected: true,
     }));
     lines
 }

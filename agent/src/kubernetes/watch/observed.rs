@@ -38,12 +38,14 @@ pub(super) enum Change {
 }
 
 /// Why the content of an object is not in effect.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq)]
 pub(super) struct Refusal {
     pub(super) error: String,
     /// An earlier content counts only if it had the same UID. Otherwise it is of an object that was deleted.
     pub(super) uid: Option<String>,
-    pub(super) outline: Outline,
+    pub(super) outline: Box<Outline>,
+    /// What is in effect if the object has no valid version.
+    pub(super) substitute: Option<Manifest>,
 }
 
 impl From<String> for Refusal {
@@ -69,6 +71,8 @@ pub(super) struct Observed {
     revision: u64,
     /// The objects of the watches that were removed since [`Observed::take_changed`].
     removed: BTreeMap<Watch, BTreeSet<String>>,
+    /// The keys of the substitutes in the newest inventory.
+    pub(super) substituted: Vec<ManifestKey>,
 }
 
 /// The objects of one watch.
@@ -102,6 +106,11 @@ impl Object {
     /// The rejection, if the object was in effect before this agent started and no version of it is in effect now.
     pub(super) fn lost(&self) -> Option<&Refusal> {
         self.refused.as_deref().filter(|refusal| self.in_force.is_none() && lost::is_marked(&refusal.error))
+    }
+
+    /// What is in effect instead of the object.
+    pub(super) fn substitute(&self) -> Option<&Manifest> {
+        self.refused.as_ref().filter(|_| self.in_force.is_none())?.substitute.as_ref()
     }
 
     fn uid(&self) -> Option<&String> {
@@ -281,6 +290,7 @@ impl Watched {
         };
         let object = self.objects.entry(key.clone()).or_default();
         let was_in_force = object.was_in_force();
+        let previous_substitute = object.substitute().cloned();
         let is_replaced = refused.as_ref().is_some_and(|refusal| refusal.uid.as_ref() != object.uid());
         if is_replaced {
             if std::mem::take(object).in_force.is_some() {
@@ -300,14 +310,18 @@ impl Watched {
             object.in_force = content;
             self.changed.insert(key);
         }
-        (changed || (is_replaced && was_in_force) || (status && object.lost().is_some()), status)
+        let has_other_substitute = object.substitute() != previous_substitute.as_ref();
+        (
+            changed || has_other_substitute || (is_replaced && was_in_force) || (status && object.lost().is_some()),
+            status,
+        )
     }
 
     fn forget(&mut self, key: &str) -> (bool, bool) {
         let Some((key, object)) = self.objects.remove_entry(key) else { return (false, false) };
         self.refused.remove(&key);
         self.changed.insert(key);
-        (object.was_in_force(), true)
+        (object.was_in_force() || object.substitute().is_some(), true)
     }
 
     fn is_known(&self, watch: &Watch) -> bool {

@@ -1,8 +1,8 @@
 //! From an object of the API server to what the mesh reads of it.
 
-use config::Outline;
+use config::{Outline, Substitute};
 use federation_crds::{
-    ConfigMap, EndpointSlice, Kind, Manifest, Namespace, Secret, Service, parse_served_or_closed, validate,
+    ConfigMap, EndpointSlice, Kind, Manifest, Namespace, Rejected, Secret, Service, parse_served, validate,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::core::{DynamicObject, PartialObjectMeta};
@@ -73,24 +73,37 @@ pub(super) fn node(node: &impl Resource) -> Content {
 pub(super) fn custom(kind: Kind, object: DynamicObject) -> Read {
     let mut value = object.data;
     let was_in_force = lost::was_in_force(&value["status"]);
-    let (uid, outline) = (object.metadata.uid.clone(), Outline::of(kind, &value["spec"]));
+    let (uid, outline) = (object.metadata.uid.clone(), Box::new(Outline::of(kind, &value["spec"])));
     let metadata = serde_json::to_value(metadata(object.metadata)).map_err(|error| error.to_string())?;
     if let Value::Object(members) = &mut value {
         members.insert("metadata".to_owned(), metadata);
     }
-    let manifest = parse_served_or_closed(kind, value, ORIGIN).map_err(|errors| errors.to_string());
+    let error = match parse_served(kind, value.clone(), ORIGIN) {
+        Ok(manifest) => return Ok(Some(Content::Manifest(manifest))),
+        Err(errors) => errors.to_string(),
+    };
+
+    let substitute = substitute(Rejected::new(kind, value));
     if is_of_gateway_api(kind) {
         // A rejection without a UID keeps no earlier content: the object's conditions must describe what is in effect.
-        return Ok(Some(Content::Manifest(manifest?)));
+        return Err(Refusal { substitute, ..error.into() });
     }
-    let manifest = manifest.map_err(|error| if was_in_force { lost::marked(error) } else { error });
-    Ok(Some(Content::Manifest(manifest.map_err(|error| Refusal { error, uid, outline })?)))
+    Err(Refusal { error: if was_in_force { lost::marked(error) } else { error }, uid, outline, substitute })
 }
 
 fn checked(manifest: Manifest) -> Read {
-    let refusal = |error: String| Refusal { uid: manifest.metadata().uid.clone(), ..error.into() };
-    validate(&manifest, ORIGIN).map_err(|errors| refusal(errors.to_string()))?;
-    Ok(Some(Content::Manifest(manifest)))
+    match validate(&manifest, ORIGIN).and_then(|()| config::mesh_config::validate(&manifest, ORIGIN)) {
+        Ok(()) => Ok(Some(Content::Manifest(manifest))),
+        Err(errors) => Err(Refusal {
+            uid: manifest.metadata().uid.clone(),
+            substitute: substitute(Rejected::of_manifest(&manifest)),
+            ..errors.to_string().into()
+        }),
+    }
+}
+
+fn substitute(rejected: Option<Rejected>) -> Option<Manifest> {
+    Some(Substitute::of(&rejected?)?.manifest)
 }
 
 /// The members that users write, and those that tell objects apart. The others change without a change of the object.

@@ -69,6 +69,7 @@ fn manifests(objects: &Objects) -> Vec<String> {
         .inventory
         .iter()
         .flat_map(|inventory| inventory.all_manifests())
+        .filter(|object| !config::is_substitute(object))
         .map(|object| object.key().to_string())
         .collect()
 }

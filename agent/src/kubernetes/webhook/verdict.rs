@@ -31,7 +31,9 @@ pub(super) fn verdict(kind: Kind, object: &DynamicObject, old: Option<&DynamicOb
         Err(ManifestErrors(errors)) => errors,
     };
     let shown = errors.iter().take(MAX_ERRORS);
-    let same = old.filter(|old| old.data["spec"] == object.data["spec"]).and_then(|old| check(kind, old).err());
+    let same = old
+        .filter(|old| ["spec", "data"].iter().all(|it| old.data[it] == object.data[it]))
+        .and_then(|old| check(kind, old).err());
     if same.is_some_and(|ManifestErrors(known)| is_subsequence(&errors, &known)) {
         return Verdict::Tolerated(shown.map(|error| describe(error, "; ")).collect());
     }
@@ -52,7 +54,10 @@ fn check(kind: Kind, object: &DynamicObject) -> Result<Option<Manifest>, Manifes
         Kind::ConfigMap => serde_json::from_value(value).map(Manifest::ConfigMap),
         _ => return admit_served(kind, value, "").map(Some),
     };
-    built_in.ok().map(|manifest| validate(&manifest, "").map(|()| manifest)).transpose()
+    let Ok(manifest) = built_in else { return Ok(None) };
+    validate(&manifest, "")?;
+    config::mesh_config::validate(&manifest, "")?;
+    Ok(Some(manifest))
 }
 
 fn is_subsequence(some: &[ManifestError], all: &[ManifestError]) -> bool {

@@ -49,6 +49,9 @@ pub struct FileStatus {
     pub objects: usize,
     /// Why the newest content is not in effect; the previous content is.
     pub error: Option<String>,
+    /// Whether the error is about what users have written, and not about a watch or a gateway.
+    #[serde(rename = "rejected", skip_serializing_if = "std::ops::Not::not")]
+    pub is_rejected: bool,
 }
 
 /// An object that cannot be read.

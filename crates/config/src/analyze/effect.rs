@@ -1,11 +1,12 @@
 //! Objects that a cluster has and its proxies do not get.
 
-use federation_crds::ManifestError;
+use federation_crds::{Manifest, ManifestError, Rejected};
 use mesh::model::ObjectRef;
 use serde_json::Value;
 
 use crate::finding::{Finding, codes};
-use crate::object::finding;
+use crate::inventory::Substitute;
+use crate::object::{finding, reference_of};
 
 /// Reasons of a false condition that are no fault of the object, or that are found by reading it.
 const EXCUSED: [&str; 3] = ["Pending", "NotDiscovered", "Invalid"];
@@ -16,6 +17,22 @@ pub fn rejected(error: &ManifestError) -> Finding {
     let (kind, (namespace, name)) = named.unwrap_or(("Manifest", ("", &error.origin)));
     let object = ObjectRef { kind: kind.into(), namespace: namespace.into(), name: name.into() };
     finding(&object, &error.path, codes::REJECTED, &error.message).hint(&error.hint)
+}
+
+/// What is in effect instead of a rejected restriction that has no last valid version.
+pub fn substituted(rejected: &Rejected) -> Option<Finding> {
+    let Substitute { effect, .. } = Substitute::of(rejected)?;
+    let name = rejected.name.clone().unwrap_or_default();
+    let object = ObjectRef { kind: rejected.kind.to_string(), namespace: rejected.namespace.clone(), name };
+    let message = format!("is rejected; without a last valid version, it {effect}");
+    Some(finding(&object, "", codes::EFFECT_OF_MISTAKE, message).hint("fix or delete the object"))
+}
+
+/// The finding for a valid object in a file that has errors.
+pub fn beside_rejected(manifest: &Manifest, file: &str) -> Finding {
+    let message = format!("applies, although {file} has errors");
+    let hint = "fix the errors, or remove the object if it must not apply yet";
+    finding(&reference_of(manifest.key()), "", codes::EFFECT_OF_MISTAKE, message).hint(hint)
 }
 
 /// What the agent's conditions say against the current generation of a valid object, as the API server returns it.

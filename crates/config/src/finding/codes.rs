@@ -111,8 +111,7 @@ codes! {
     SUBSET_NOT_EVERYWHERE = "ISM0006", "SubsetMatchesNothing", Warning:
         "A subset's labels match no endpoint in the cluster and no endpoint group that other clusters export to it.";
     MESH_CONFIG = "ISM0007", "MeshConfigUnreadable", Error:
-        "A MeshConfig field is unknown or has an invalid value, so its default stays in effect unless the finding \
-         says otherwise.";
+        "A MeshConfig field is unknown, and is ignored, or it has an invalid value, and MeshConfig is rejected.";
     TARGET_IN_OTHER_NAMESPACE = "ISM0008", "TargetInOtherNamespace", Error:
         "A policy targets a Gateway whose pods are in another namespace. It does not apply to those pods.";
     CAPTURES_FOREIGN_HOST = "ISM0009", "CapturesForeignHost", Warning:
@@ -121,7 +120,8 @@ codes! {
     NOT_DISCOVERED = "ISM0010", "NamespaceNotDiscovered", Info:
         "An object is ignored because no discoverySelector in MeshConfig matches its namespace.";
     REJECTED = "ISM0011", "ObjectRejected", Error:
-        "The cluster contains an invalid object. The object's last valid version, if any, stays in effect.";
+        "The cluster contains an invalid object. The object's last valid version stays in effect. Without one, a \
+         restriction denies what it may have meant.";
     NOT_IN_EFFECT = "ISM0012", "ObjectNotInEffect", Error:
         "An object is valid, but the agent reports that it is not in effect: it is on hold, or it is an export \
          that was rejected or has no Service.";
@@ -180,6 +180,20 @@ codes! {
     EXPORT_INCOMPLETE = "ISM0032", "ExportIncomplete", Warning:
         "Other clusters cannot reach every pod or subset of an exported Service: it is headless and has no ports, or it \
          has more pods or endpoint groups than an export can list.";
+    FIELDS_INHERITED = "ISM0033", "FieldsInherited", Info:
+        "A ClusterTrafficPolicy omits fields, and inherits other values than their defaults from another policy.";
+    RESTRICTS_EVERY_MEMBER = "ISM0034", "RestrictsEveryMember", Info:
+        "An AuthorizationPolicy restricts `cluster.local` or an alias of it, so the restriction applies to callers from \
+         every member.";
+    UNKNOWN_MEMBER = "ISM0035", "UnknownMember", Warning:
+        "An object names a cluster or a trust domain that no known member has. The name is misspelled, or the member has \
+         not joined yet.";
+    OUTSIDE_CLUSTERSET = "ISM0036", "ServiceOutsideClusterset", Warning:
+        "A Service has the name of a service that another member exports, but is neither exported nor global. The \
+         clusterset name does not reach it.";
+    EFFECT_OF_MISTAKE = "ISM0037", "EffectOfRejectedObject", Warning:
+        "A rejected restriction denies traffic unless it has a last valid version, or a valid object applies although \
+         another object in its file is rejected.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

@@ -37,11 +37,9 @@ impl LostObject {
 impl Outline {
     /// Reads a `spec` of any content.
     pub fn of(kind: Kind, spec: &Value) -> Self {
-        let labels = match kind {
-            Kind::Gateway => &spec["selector"],
-            Kind::Sidecar => &spec["workloadSelector"]["labels"],
-            _ => &spec["selector"]["matchLabels"],
-        };
+        let selector = &spec[if kind == Kind::Sidecar { "workloadSelector" } else { "selector" }];
+        // Authors confuse the forms that the kinds have.
+        let labels = selector.get("matchLabels").or_else(|| selector.get("labels")).unwrap_or(selector);
         let label = |(key, value): (&String, &Value)| Some((key.clone(), value.as_str()?.to_owned()));
         let labels: Labels = labels.as_object().into_iter().flatten().filter_map(label).collect_tree();
         let targets = match (&spec["targetRef"], &spec["targetRefs"]) {

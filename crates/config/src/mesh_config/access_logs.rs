@@ -62,7 +62,7 @@ enum Encoding {
 }
 
 /// Reads `accessLogFile`, `accessLogEncoding` and `accessLogFormat`.
-pub(super) fn read(telemetry: &mut MeshTelemetry, members: &Map<String, Value>, reader: &mut FieldReader<'_>) {
+pub(super) fn read(telemetry: &mut MeshTelemetry, members: &Map<String, Value>, reader: &mut FieldReader) {
     telemetry.log_file = match reader.member::<String>(members, "accessLogFile").as_deref() {
         None => LogFile::Unset,
         Some("" | "/dev/null") => LogFile::Disabled,
@@ -89,7 +89,7 @@ pub(super) fn read(telemetry: &mut MeshTelemetry, members: &Map<String, Value>, 
 }
 
 impl RawFileLog {
-    pub(super) fn provider(self, path: &str, reader: &mut FieldReader<'_>) -> Option<LogProvider> {
+    pub(super) fn provider(self, path: &str, reader: &mut FieldReader) -> Option<LogProvider> {
         reader.other_fields(path, &self.other);
         let output = output(&self.path, &format!("{path}.path"), reader)?;
         let path = format!("{path}.logFormat");
@@ -106,7 +106,7 @@ impl RawFileLog {
 }
 
 impl RawCollectorLog {
-    pub(super) fn provider(self, path: &str, reader: &mut FieldReader<'_>) -> Option<LogProvider> {
+    pub(super) fn provider(self, path: &str, reader: &mut FieldReader) -> Option<LogProvider> {
         let collector = self.connection.collector("/v1/logs", path, reader)?;
         let (body, labels) = self.log_format.read(&format!("{path}.logFormat"), reader);
         let mut attributes = BTreeMap::new();
@@ -123,14 +123,14 @@ impl RawCollectorLog {
 }
 
 impl RawFormat {
-    fn read(self, path: &str, reader: &mut FieldReader<'_>) -> (Option<Template>, Labels) {
+    fn read(self, path: &str, reader: &mut FieldReader) -> (Option<Template>, Labels) {
         reader.other_fields(path, &self.other);
         let text = (!self.text.is_empty()).then(|| text(&self.text, &format!("{path}.text"), reader));
         (text, checked(self.labels, &format!("{path}.labels"), reader))
     }
 }
 
-fn output(file: &str, path: &str, reader: &mut FieldReader<'_>) -> Option<LogOutput> {
+fn output(file: &str, path: &str, reader: &mut FieldReader) -> Option<LogOutput> {
     match file {
         "" | "/dev/stdout" => Some(LogOutput::Stdout),
         "/dev/stderr" => Some(LogOutput::Stderr),
@@ -143,7 +143,7 @@ fn output(file: &str, path: &str, reader: &mut FieldReader<'_>) -> Option<LogOut
 }
 
 /// The log ends each entry with a line break, so the format does not.
-fn text(format: &str, path: &str, reader: &mut FieldReader<'_>) -> Template {
+fn text(format: &str, path: &str, reader: &mut FieldReader) -> Template {
     let template = Template::new(format.trim_end_matches('\n'));
     if let Some((message, hint)) = unsupported_operators([&template]) {
         reader.ineffective(path, &message, hint);
@@ -151,7 +151,7 @@ fn text(format: &str, path: &str, reader: &mut FieldReader<'_>) -> Template {
     template
 }
 
-fn checked(labels: Labels, path: &str, reader: &mut FieldReader<'_>) -> Labels {
+fn checked(labels: Labels, path: &str, reader: &mut FieldReader) -> Labels {
     if let Some((message, hint)) = unsupported_operators(labels.values().flat_map(JsonTemplate::templates)) {
         reader.ineffective(path, &message, hint);
     }

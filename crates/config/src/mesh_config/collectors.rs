@@ -69,12 +69,12 @@ struct RawHeader {
 }
 
 impl RawOtlp {
-    pub(super) fn tracer(&self, name: &str, path: &str, reader: &mut FieldReader<'_>) -> Option<TracingProvider> {
+    pub(super) fn tracer(&self, name: &str, path: &str, reader: &mut FieldReader) -> Option<TracingProvider> {
         Some(tracer(name, self.collector("/v1/traces", path, reader)?, ContextFormat::W3c, self.max_tag_length))
     }
 
     /// `http_path` is the default request path of OTLP over HTTP.
-    pub(super) fn collector(&self, http_path: &str, path: &str, reader: &mut FieldReader<'_>) -> Option<Collector> {
+    pub(super) fn collector(&self, http_path: &str, path: &str, reader: &mut FieldReader) -> Option<Collector> {
         reader.other_fields(path, &self.other);
         let destination = reader.checked(path, destination(&self.service, self.port))?;
         match (&self.http, &self.grpc) {
@@ -96,7 +96,7 @@ impl RawOtlp {
 }
 
 impl RawZipkin {
-    pub(super) fn tracer(&self, name: &str, path: &str, reader: &mut FieldReader<'_>) -> Option<TracingProvider> {
+    pub(super) fn tracer(&self, name: &str, path: &str, reader: &mut FieldReader) -> Option<TracingProvider> {
         let destination = reader.checked(path, destination(&self.service, self.port))?;
         let protocol = CollectorProtocol::Zipkin { path: self.transport.request_path(ZIPKIN_PATH, path, reader)? };
         let collector = self.transport.collector(destination, protocol, path, reader)?;
@@ -122,7 +122,7 @@ fn tracer(name: &str, collector: Collector, context: ContextFormat, max_tag_leng
 }
 
 impl RawTransport {
-    fn request_path(&self, default: &str, path: &str, reader: &mut FieldReader<'_>) -> Option<String> {
+    fn request_path(&self, default: &str, path: &str, reader: &mut FieldReader) -> Option<String> {
         let given = self.path.as_deref().filter(|given| !given.is_empty()).unwrap_or(default);
         if !given.bytes().all(|byte| byte.is_ascii_graphic()) {
             return reader.checked(path, Err(("path", format!("invalid path {given:?}"), "percent-encode the path")));
@@ -135,7 +135,7 @@ impl RawTransport {
         destination: ProviderAddress,
         protocol: CollectorProtocol,
         path: &str,
-        reader: &mut FieldReader<'_>,
+        reader: &mut FieldReader,
     ) -> Option<Collector> {
         reader.other_fields(path, &self.other);
         let timeout = reader.checked(path, timeout(&self.timeout))?;

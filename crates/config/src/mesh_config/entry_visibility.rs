@@ -53,13 +53,13 @@ impl EntryVisibility {
 }
 
 /// `None` if the setting is only for ambient mode. A setting that cannot be read may forbid any entry, so it hides all.
-pub(super) fn read(value: &Value, path: &str, reader: &mut FieldReader<'_>) -> Option<EntryVisibility> {
+pub(super) fn read(value: &Value, path: &str, reader: &mut FieldReader) -> Option<EntryVisibility> {
     if matches!(value["applyToSidecars"], Value::Null | Value::Bool(false)) {
         reader.ineffective(path, "applies only to Istio's ambient mode", "set applyToSidecars: true");
         return None;
     }
     Some(typed_field::deserialize(path, value).unwrap_or_else(|error| {
-        reader.invalid(&error.path, &error.message, "correct the field; until then, no ServiceEntry is visible");
+        reader.invalid(&error.path, &error.message, "see Istio's MeshConfig reference");
         EntryVisibility { default_visibility: Limit::None, ..EntryVisibility::default() }
     }))
 }

@@ -25,7 +25,7 @@ struct Grant {
 }
 
 /// Reads the list. An invalid element allows nothing, and leaves the other elements in effect.
-pub(super) fn read(value: &Value, path: &str, reader: &mut FieldReader<'_>) -> ExternalHosts {
+pub(super) fn read(value: &Value, path: &str, reader: &mut FieldReader) -> ExternalHosts {
     if !value.is_array() && !value.is_null() {
         reader.invalid(path, "is not a list", FORMAT);
     }
@@ -41,7 +41,7 @@ pub(super) fn read(value: &Value, path: &str, reader: &mut FieldReader<'_>) -> E
     allowed
 }
 
-fn valid_hosts(hosts: Vec<String>, path: &str, reader: &mut FieldReader<'_>) -> Vec<String> {
+fn valid_hosts(hosts: Vec<String>, path: &str, reader: &mut FieldReader) -> Vec<String> {
     let mut valid = Vec::new();
     for (index, host) in hosts.into_iter().enumerate() {
         match federation_crds::external_host_name(&host) {

@@ -7,7 +7,8 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
-use crate::finding::{Finding, codes};
+use super::settings::ROOT_NAMESPACE;
+use crate::finding::{Code, Finding, codes};
 use crate::{object, typed_field};
 
 /// Field, what is wrong with it, and what to write instead.
@@ -17,14 +18,40 @@ pub(super) type InvalidField = (&'static str, String, &'static str);
 pub(super) type OtherFields = BTreeMap<String, Value>;
 
 /// Reads fields and records findings.
-pub(super) struct FieldReader<'a> {
-    pub(super) origin: &'a ObjectRef,
-    pub(super) findings: &'a mut Vec<Finding>,
+#[derive(Default)]
+pub(super) struct FieldReader {
+    pub(super) findings: Vec<Finding>,
+    /// The findings for which MeshConfig is rejected.
+    pub(super) errors: Vec<Finding>,
 }
 
-impl FieldReader<'_> {
+impl FieldReader {
+    /// Reports an invalid value of a known field, which rejects MeshConfig.
     pub(super) fn invalid(&mut self, path: &str, message: &str, hint: &str) {
-        self.findings.push(object::finding(self.origin, path, codes::MESH_CONFIG, message).hint(hint));
+        self.errors.push(finding(path, codes::MESH_CONFIG, message, hint));
+        self.unsupported(path, message, hint);
+    }
+
+    /// Reports a field or a value that a version of Istio may accept, so the rest of MeshConfig applies.
+    pub(super) fn unsupported(&mut self, path: &str, message: &str, hint: &str) {
+        self.findings.push(finding(path, codes::MESH_CONFIG, message, hint));
+    }
+
+    /// Reports the unknown members of an object that has only the `known` ones. A typo of the first of them is invalid
+    /// if that field is missing, because the default would take the place of its value.
+    pub(super) fn only_members(&mut self, path: &str, value: &Value, known: &[&str]) {
+        let hint = format!("valid fields: {}", known.join(", "));
+        let Some(members) = value.as_object() else { return self.invalid(path, "is not an object", &hint) };
+
+        let missing = known.first().copied().filter(|main| !members.contains_key(*main));
+        for name in members.keys().filter(|name| !known.contains(&name.as_str())) {
+            match federation_crds::nearest(name, missing) {
+                Some(meant) => {
+                    self.invalid(&format!("{path}.{name}"), "unknown field", &format!("did you mean {meant}?"))
+                }
+                None => self.unsupported(&format!("{path}.{name}"), "unknown field", &hint),
+            }
+        }
     }
 
     pub(super) fn without_effect(&mut self, path: &str, hint: &str) {
@@ -33,7 +60,7 @@ impl FieldReader<'_> {
 
     /// Reports a value that Istio may accept, but that has no effect or only part of its effect.
     pub(super) fn ineffective(&mut self, path: &str, message: &str, hint: &str) {
-        self.findings.push(object::finding(self.origin, path, codes::WITHOUT_EFFECT, message).hint(hint));
+        self.findings.push(finding(path, codes::WITHOUT_EFFECT, message, hint));
     }
 
     /// Reports telemetry fields that are not read. They are not errors, because each version of Istio adds some.
@@ -62,6 +89,11 @@ impl FieldReader<'_> {
         let typed = typed_field::deserialize(path, value);
         typed.map_err(|error| self.invalid(&error.path, &error.message, "see Istio's MeshConfig reference")).ok()
     }
+}
+
+fn finding(path: &str, code: Code, message: &str, hint: &str) -> Finding {
+    let origin = ObjectRef { kind: "ConfigMap".into(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() };
+    object::finding(&origin, path, code, message).hint(hint)
 }
 
 /// A number of MeshConfig, which is a Protobuf message in JSON: numbers may be strings.

@@ -93,8 +93,9 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
 ];
 
 /// Reads all of them.
-pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader: &mut FieldReader<'_>) {
-    for (name, value) in members {
+pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader: &mut FieldReader) {
+    // Templates leave keys without a value, which Istio takes for absent.
+    for (name, value) in members.iter().filter(|(_, value)| !value.is_null()) {
         let path = format!("data.mesh.{name}");
         match name.as_str() {
             "rootNamespace" => root_namespace(config, value, &path, reader),
@@ -116,7 +117,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "h2UpgradePolicy" => config.upgrade_to_http2 = reader.typed(&path, value) == Some(UpgradePolicy::Upgrade),
             "defaultConfig" => default_config(config, value, &path, reader),
             "pathNormalization" => path_normalization(config, value, &path, reader),
-            "defaultHttpRetryPolicy" => default_retry(config, value, &path, reader),
+            "defaultHttpRetryPolicy" => config.default_retry = super::retries::read(value, &path, reader),
             "defaultServiceExportTo" => config.export_defaults.services = export_to(value, &path, reader),
             "defaultVirtualServiceExportTo" => {
                 config.export_defaults.virtual_services = export_to(value, &path, reader)
@@ -138,14 +139,14 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
     super::telemetry::read(&mut config.telemetry, members, reader);
 }
 
-fn unsupported(name: &str, path: &str, reader: &mut FieldReader<'_>) {
+fn unsupported(name: &str, path: &str, reader: &mut FieldReader) {
     match IGNORED_FIELDS.iter().find(|(names, _)| names.contains(&name)) {
         Some((_, hint)) => reader.without_effect(path, hint),
-        None => reader.invalid(path, "unknown field", &format!("valid fields: {}", SUPPORTED_FIELDS.join(", "))),
+        None => reader.unsupported(path, "unknown field", &format!("valid fields: {}", SUPPORTED_FIELDS.join(", "))),
     }
 }
 
-fn root_namespace(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+fn root_namespace(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader) {
     let Some(name) = reader.typed::<String>(path, value).filter(|name| !name.is_empty()) else { return };
     match mesh::model::Namespace::new(name.as_str()) {
         Ok(_) => config.root_namespace = name,
@@ -153,7 +154,7 @@ fn root_namespace(config: &mut MeshConfig, value: &Value, path: &str, reader: &m
     }
 }
 
-fn check_trust_domain(config: &MeshConfig, reader: &mut FieldReader<'_>) {
+fn check_trust_domain(config: &MeshConfig, reader: &mut FieldReader) {
     if config.istio_trust_domain.as_ref().is_some_and(|name| !config.trust_domain_aliases.contains(name)) {
         reader.ineffective(
             "data.mesh.trustDomain",
@@ -163,49 +164,34 @@ fn check_trust_domain(config: &MeshConfig, reader: &mut FieldReader<'_>) {
     }
 }
 
-/// A misspelled `attempts` would turn all retries off, so an unknown field keeps the default.
-fn default_retry(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
-    const FIELDS: [&str; 6] =
-        ["attempts", "perTryTimeout", "retryOn", "retryRemoteLocalities", "retryIgnorePreviousHosts", "backoff"];
-    match value.as_object().into_iter().flat_map(Map::keys).find(|name| !FIELDS.contains(&name.as_str())) {
-        Some(name) => {
-            reader.invalid(&format!("{path}.{name}"), "unknown field", &format!("valid fields: {}", FIELDS.join(", ")))
-        }
-        None => config.default_retry = reader.typed::<Option<_>>(path, value).flatten(),
-    }
-}
-
-fn outbound(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
-    match value.get("mode").and_then(Value::as_str) {
-        Some("ALLOW_ANY") | None => config.unknown_hosts = UnknownHosts::Allow,
+fn outbound(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader) {
+    let mode = &value["mode"];
+    match mode.as_str() {
         Some("REGISTRY_ONLY") => config.unknown_hosts = UnknownHosts::Refuse,
         Some("ALLOW_ANY_DYNAMIC_DNS") => config.unknown_hosts = dynamic_dns(&value["tls"], path, reader),
-        Some(other) => {
-            let message = format!("invalid mode {other:?}");
-            reader.invalid(&format!("{path}.mode"), &message, "use ALLOW_ANY or REGISTRY_ONLY");
-        }
+        _ if mode.is_null() || mode == "ALLOW_ANY" => config.unknown_hosts = UnknownHosts::Allow,
+        _ => reader.invalid(&format!("{path}.mode"), &format!("invalid mode {mode}"), "use ALLOW_ANY or REGISTRY_ONLY"),
     }
-    if !value["tls"].is_null() && value["mode"] != "ALLOW_ANY_DYNAMIC_DNS" {
+
+    if !value["tls"].is_null() && mode != "ALLOW_ANY_DYNAMIC_DNS" {
         reader.ineffective(&format!("{path}.tls"), "has no effect in this mode", "remove the field");
     }
-    for name in value.as_object().into_iter().flat_map(Map::keys).filter(|name| *name != "mode" && *name != "tls") {
-        reader.invalid(&format!("{path}.{name}"), "unknown field", "did you mean mode?");
-    }
+    reader.only_members(path, value, &["mode", "tls"]);
 }
 
 /// Unknown hosts must not get plain text if Istio would encrypt it.
-fn dynamic_dns(tls: &Value, path: &str, reader: &mut FieldReader<'_>) -> UnknownHosts {
+fn dynamic_dns(tls: &Value, path: &str, reader: &mut FieldReader) -> UnknownHosts {
     if tls.is_null() || tls["mode"] == "DISABLE" {
         let message = "ALLOW_ANY_DYNAMIC_DNS is not implemented, so ALLOW_ANY applies";
         reader.ineffective(&format!("{path}.mode"), message, "use a ServiceEntry with resolution: DNS for each host");
         return UnknownHosts::Allow;
     }
     let message = "TLS to unknown hosts is not implemented, so REGISTRY_ONLY applies";
-    reader.invalid(&format!("{path}.tls"), message, "use a ServiceEntry and a DestinationRule for each host");
+    reader.unsupported(&format!("{path}.tls"), message, "use a ServiceEntry and a DestinationRule for each host");
     UnknownHosts::Refuse
 }
 
-fn path_normalization(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+fn path_normalization(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader) {
     config.paths = match value.get("normalization") {
         None | Some(Value::Null) => PathNormalization::default(),
         Some(named) => match named.as_str() {
@@ -214,29 +200,30 @@ fn path_normalization(config: &mut MeshConfig, value: &Value, path: &str, reader
             Some("MERGE_SLASHES") => PathNormalization::MergeSlashes,
             Some("DECODE_AND_MERGE_SLASHES") => PathNormalization::DecodeAndMergeSlashes,
             _ => {
-                let message = format!("invalid path normalization {named}; BASE is used instead");
+                let message = format!("invalid path normalization {named}");
                 let hint = "valid values: DEFAULT, NONE, BASE, MERGE_SLASHES, DECODE_AND_MERGE_SLASHES";
                 reader.invalid(&format!("{path}.normalization"), &message, hint);
                 PathNormalization::default()
             }
         },
     };
-    if !value.is_object() {
-        reader.invalid(path, "is not an object", "set {normalization: BASE}");
-    }
-    for name in value.as_object().into_iter().flat_map(Map::keys).filter(|name| *name != "normalization") {
-        reader.invalid(&format!("{path}.{name}"), "unknown field", "did you mean normalization?");
-    }
+    reader.only_members(path, value, &["normalization"]);
 }
 
-fn default_config(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+fn default_config(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader) {
+    for (path, part) in [(path.to_owned(), value), (format!("{path}.gatewayTopology"), &value["gatewayTopology"])] {
+        if !part.is_object() && !part.is_null() {
+            reader.invalid(&path, "is not an object", "put its fields below it, each as name: value");
+        }
+    }
+
     // `tracing` is read with the other telemetry fields.
     for (name, member) in value.as_object().into_iter().flatten().filter(|(name, _)| *name != "tracing") {
         let path = format!("{path}.{name}");
         if name == "terminationDrainDuration" {
             config.drain = member.as_str().and_then(|text| federation_crds::istio::parse_duration(text).ok());
             if config.drain.is_none() {
-                reader.ineffective(&path, &format!("invalid duration {member}"), "use a value such as 45s");
+                reader.invalid(&path, &format!("invalid duration {member}"), "use a value such as 45s");
             }
             continue;
         }

@@ -10,17 +10,17 @@ const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clusterset
      accessLogKeys, istioGatewayClass, federatedTrustDomains, bundleEndpoint, mirrorHost, trustedProxyNamespaces, \
      externalHosts";
 
-pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader) {
     if !value.is_object() && !value.is_null() {
         return reader.invalid(path, "is not an object", FIELDS);
     }
-    for (name, value) in value.as_object().into_iter().flatten() {
+    for (name, value) in value.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null()) {
         let path = format!("{path}.{name}");
         match name.as_str() {
             "unmeshedClients" => config.unmeshed_clients = is_on(value, ["allow", "deny"], &path, reader),
             "unmeshedServers" => config.unmeshed_servers = is_on(value, ["allow", "deny"], &path, reader),
             "externalHosts" => config.external_hosts = super::external_hosts::read(value, &path, reader),
-            "clustersetEndpoints" => config.exported_only = is_on(value, ["exported", "all"], &path, reader),
+            "clustersetEndpoints" => config.exported_only = !is_on(value, ["all", "exported"], &path, reader),
             "network" => {
                 config.network = value.as_str().filter(|name| is_network_name(name)).map(str::to_owned);
                 if config.network.is_none() {
@@ -43,27 +43,27 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             "istioGatewayClass" => config.serves_istio_class = is_on(value, ["serve", "ignore"], &path, reader),
             "federatedTrustDomains" => super::trust_domains::read_spire(&mut config.federation, value, &path, reader),
             "bundleEndpoint" => config.federation.endpoint = reader.typed(&path, value),
-            _ => reader.invalid(&path, "unknown field", FIELDS),
+            _ => reader.unsupported(&path, "unknown field", FIELDS),
         }
     }
 }
 
 /// Reports any value of `gatewayPolicies` but `istio`, which is how gateways always read policies.
-fn check_gateway_policies(value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+fn check_gateway_policies(value: &Value, path: &str, reader: &mut FieldReader) {
     match value.as_str() {
         Some("istio") => {}
         Some("isthmus") => {
             let hint = "fix the findings ISM0026 of `hubctl analyze`, then set the field to istio";
             reader.ineffective(path, "the value \"isthmus\" is not supported, so istio applies", hint);
         }
-        _ => reader.invalid(path, &format!("unknown value {value}, so istio applies"), "set the field to istio"),
+        _ => reader.invalid(path, &format!("unknown value {value}"), "set the field to istio"),
     }
 }
 
 /// Reads a setting with two values. Any other value turns it off.
-fn is_on(value: &Value, [on, off]: [&str; 2], path: &str, reader: &mut FieldReader<'_>) -> bool {
+fn is_on(value: &Value, [on, off]: [&str; 2], path: &str, reader: &mut FieldReader) -> bool {
     if value != on && value != off {
-        reader.invalid(path, &format!("unknown value {value}, so {off} applies"), &format!("use {on} or {off}"));
+        reader.invalid(path, &format!("unknown value {value}"), &format!("use {on} or {off}"));
     }
     value == on
 }

@@ -57,7 +57,7 @@ struct RawBody {
 
 impl RawAuthorizer {
     /// Reports fields without effect.
-    fn note(&self, grpc: bool, path: &str, reader: &mut FieldReader<'_>) {
+    fn note(&self, grpc: bool, path: &str, reader: &mut FieldReader) {
         let packed = self.include_request_body_in_check.as_ref().and_then(|body| body.pack_as_bytes);
         if packed == Some(true) && !grpc {
             let path = format!("{path}.includeRequestBodyInCheck.packAsBytes");
@@ -85,7 +85,7 @@ impl RawAuthorizer {
 }
 
 /// Reads the providers. An invalid authorizer is left out, so policies that name it deny.
-pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader) {
     let Some(entries) = value.as_array() else {
         return reader.invalid(path, "must be a list", "begin each provider with - name:");
     };

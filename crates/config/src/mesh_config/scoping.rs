@@ -65,7 +65,7 @@ impl NamespaceSelector {
 }
 
 /// Reads a default of `exportTo`. An invalid list is ignored as a whole.
-pub(super) fn export_to(value: &Value, path: &str, reader: &mut FieldReader<'_>) -> Vec<String> {
+pub(super) fn export_to(value: &Value, path: &str, reader: &mut FieldReader) -> Vec<String> {
     let names: Vec<String> = reader.typed::<Option<_>>(path, value).flatten().unwrap_or_default();
     let is_valid = |name: &String| ["*", ".", "~"].contains(&name.as_str()) || Namespace::new(name.as_str()).is_ok();
     let Some(index) = names.iter().position(|name| !is_valid(name)) else { return names };

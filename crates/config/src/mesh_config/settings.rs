@@ -55,7 +55,7 @@ pub struct MeshConfig {
     pub unmeshed_servers: bool,
     /// `isthmus.externalHosts`: the hosts that each namespace may export.
     pub external_hosts: ExternalHosts,
-    /// `isthmus.clustersetEndpoints` is `exported`.
+    /// `isthmus.clustersetEndpoints` is `exported`, the default.
     pub exported_only: bool,
     /// `isthmus.network`: clusters with the same name here reach each other's pods at their own addresses.
     pub network: Option<String>,
@@ -100,7 +100,7 @@ impl Default for MeshConfig {
             unmeshed_clients: false,
             unmeshed_servers: false,
             external_hosts: ExternalHosts::new(),
-            exported_only: false,
+            exported_only: true,
             network: None,
             cluster_domain: None,
             istio_access_log: false,

@@ -47,7 +47,7 @@ struct RawAddress {
 }
 
 /// Reads an entry of `extensionProviders` of type `kind` that does not authorize.
-pub(super) fn provider(name: &str, kind: &str, value: &Value, path: &str, reader: &mut FieldReader<'_>) -> Provider {
+pub(super) fn provider(name: &str, kind: &str, value: &Value, path: &str, reader: &mut FieldReader) -> Provider {
     let mut read = || match kind {
         "opentelemetry" => reader.typed::<RawOtlp>(path, value)?.tracer(name, path, reader).map(Provider::Tracing),
         "zipkin" => reader.typed::<RawZipkin>(path, value)?.tracer(name, path, reader).map(Provider::Tracing),
@@ -67,7 +67,7 @@ pub(super) fn provider(name: &str, kind: &str, value: &Value, path: &str, reader
 }
 
 /// Reads the fields that depend on each other, once the providers are known.
-pub(super) fn read(telemetry: &mut MeshTelemetry, members: &Map<String, Value>, reader: &mut FieldReader<'_>) {
+pub(super) fn read(telemetry: &mut MeshTelemetry, members: &Map<String, Value>, reader: &mut FieldReader) {
     access_logs::read(telemetry, members, reader);
     let tracing = members.get("defaultConfig").and_then(|config| config.get("tracing")).filter(|it| !it.is_null());
     let tracing: RawTracing = tracing.and_then(|value| reader.typed(TRACING, value)).unwrap_or_default();
@@ -88,14 +88,14 @@ pub(super) fn read(telemetry: &mut MeshTelemetry, members: &Map<String, Value>, 
     default_providers(telemetry, &defaults, reader);
 }
 
-fn percentage(value: &Value, reader: &mut FieldReader<'_>) -> Option<f64> {
+fn percentage(value: &Value, reader: &mut FieldReader) -> Option<f64> {
     let number = value.as_f64().or_else(|| value.as_str()?.parse().ok()).filter(|it| (0.0..=100.0).contains(it));
     let invalid = || ("sampling", format!("invalid percentage {value}"), "use a number from 0 to 100");
     reader.checked(TRACING, number.ok_or_else(invalid))
 }
 
 impl RawTracing {
-    fn zipkin(&self, reader: &mut FieldReader<'_>) -> Option<TracingProvider> {
+    fn zipkin(&self, reader: &mut FieldReader) -> Option<TracingProvider> {
         let address = self.zipkin.as_ref().map(|zipkin| &zipkin.address).filter(|address| !address.is_empty())?;
         let parts = address.rsplit_once(':').filter(|(host, _)| !host.contains('$'));
         let found = parts.and_then(|(host, port)| destination(host, Number(port.parse().ok()?)).ok());
@@ -107,7 +107,7 @@ impl RawTracing {
     }
 }
 
-fn default_providers(telemetry: &mut MeshTelemetry, defaults: &RawDefaults, reader: &mut FieldReader<'_>) {
+fn default_providers(telemetry: &mut MeshTelemetry, defaults: &RawDefaults, reader: &mut FieldReader) {
     reader.other_fields("data.mesh.defaultProviders", &defaults.other);
     let lists =
         [("tracing", &defaults.tracing), ("metrics", &defaults.metrics), ("accessLogging", &defaults.access_logging)];

@@ -210,6 +210,30 @@ fn every_other_field_is_found() {
 }
 
 #[test]
+fn an_invalid_value_rejects_it_and_an_unknown_field_does_not() {
+    for (text, is_rejected) in [
+        ("a: [", true),
+        ("outboundTrafficPolicy: {mode: REGISTRY}", true),
+        ("outboundTrafficPolicy: {mode: [REGISTRY_ONLY]}", true),
+        ("outboundTrafficPolicy: {mod: REGISTRY_ONLY}", true),
+        ("outboundTrafficPolicy: REGISTRY_ONLY", true),
+        ("defaultConfig: 7", true),
+        ("defaultHttpRetryPolicy: {attempts: -1}", true),
+        ("isthmus: {unmeshedClients: never}", true),
+        ("fieldOfANewerIstio: 1", false),
+        ("outboundTrafficPolicy: {mode: REGISTRY_ONLY, newer: 1}", false),
+        ("isthmus: {newer: 1}", false),
+        ("extensionProviders:", false),
+    ] {
+        let metadata = serde_json::json!({"name": "istio", "namespace": ROOT_NAMESPACE});
+        let map =
+            serde_json::json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"mesh": text}});
+        let read = read_manifests(&map.to_string(), "a.yaml", Purpose::Run);
+        assert_eq!((read.manifests.is_empty(), !read.errors.is_empty()), (is_rejected, is_rejected), "{text}");
+    }
+}
+
+#[test]
 fn other_config_maps_are_users_own() {
     let text = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: shop}\ndata: {mesh: \"a: [\"}\n";
     let manifests = federation_crds::parse_manifests(text, "test.yaml").unwrap();

@@ -37,7 +37,7 @@ struct Invalid {
 }
 
 /// `caCertificates`.
-pub(super) fn read_istio(federation: &mut Federation, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+pub(super) fn read_istio(federation: &mut Federation, value: &Value, path: &str, reader: &mut FieldReader) {
     for (path, item) in items::<CertificateData>(value, path, reader) {
         if item.trust_domains.is_empty() {
             reader.without_effect(&path, "list the foreign trust domains of these root certificates in trustDomains");
@@ -56,7 +56,7 @@ pub(super) fn read_istio(federation: &mut Federation, value: &Value, path: &str,
 }
 
 /// `isthmus.federatedTrustDomains`.
-pub(super) fn read_spire(federation: &mut Federation, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
+pub(super) fn read_spire(federation: &mut Federation, value: &Value, path: &str, reader: &mut FieldReader) {
     for (path, item) in items::<FederatedTrustDomain>(value, path, reader) {
         if item.bundle_endpoint_url.is_some() != item.bundle_endpoint_profile.is_some() {
             let hint = "set both fields, or only trustDomainBundle";
@@ -73,7 +73,7 @@ pub(super) fn read_spire(federation: &mut Federation, value: &Value, path: &str,
 }
 
 /// The items that can be read, with their paths.
-fn items<T: serde::de::DeserializeOwned>(value: &Value, path: &str, reader: &mut FieldReader<'_>) -> Vec<(String, T)> {
+fn items<T: serde::de::DeserializeOwned>(value: &Value, path: &str, reader: &mut FieldReader) -> Vec<(String, T)> {
     let all = reader.typed::<Option<Vec<Value>>>(path, value).flatten().unwrap_or_default();
     let read = |(index, item)| {
         let path = format!("{path}[{index}]");

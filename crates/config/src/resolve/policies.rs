@@ -12,7 +12,7 @@ use super::gateway_api::GATEWAY_NAME_LABEL;
 use super::gateways::{Gateways, is_labelled_as_gateway};
 use super::store::Store;
 use crate::finding::{Finding, codes};
-use crate::object::{self, namespace_of_key};
+use crate::object::{self, IMPLIED_LABEL, namespace_of_key};
 
 /// The workloads that a policy applies to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,9 +75,6 @@ impl Selection {
         }
     }
 }
-
-/// Istio's injector adds it to every pod. Isthmus only implies it, because Istio's clients would send such a pod their mTLS.
-pub(super) const IMPLIED_LABEL: (&str, &str) = ("security.istio.io/tlsMode", "istio");
 
 pub(super) fn has_label(workload: &Workload, key: &str, value: &str) -> bool {
     match workload.labels.get(key) {

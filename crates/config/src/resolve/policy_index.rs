@@ -8,10 +8,10 @@ use incremental::Table;
 use mesh::CollectTree as _;
 use mesh::model::{Labels, Namespace, Workload};
 
-use super::policies::{IMPLIED_LABEL, Level, Selection, Targets, has_label};
+use super::policies::{Level, Selection, Targets, has_label};
 use super::stage::Stage;
 use super::store::Store;
-use crate::object::{by_age, reference_of};
+use crate::object::{IMPLIED_LABEL, by_age, reference_of};
 
 /// An object that configures workloads, and those workloads.
 #[derive(PartialEq)]

@@ -20,24 +20,31 @@ pub(super) fn checks(cluster: &Cluster) -> [Check; 3] {
 
 /// Every agent is asked: one that has run for longer still has the earlier content of an object.
 async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
-    let mut found = (Verdict::Ok, "no applied manifest has become unreadable".to_owned());
+    let mut found = (Verdict::Ok, "no object is rejected".to_owned());
     for agent in agents {
-        match agent.get_document(&GetSource, PROBE_TIMEOUT).await {
-            Ok(source) => {
-                let errors: Vec<&str> = source.lost.iter().filter_map(|lost| lost.error.lines().next()).collect();
-                if !errors.is_empty() {
-                    let hint = "fix or delete it; until then running proxies keep their configuration, and new \
-                                proxies may deny all requests";
-                    return (
-                        Verdict::Fail,
-                        format!("an applied manifest cannot be read: {}; hint: {hint}", errors.join("; ")),
-                    );
-                }
-            }
+        match agent.get_document(&GetSource, PROBE_TIMEOUT).await.map(|source| manifest_problem(&source)) {
+            Ok(Some(problem)) => return (Verdict::Fail, problem),
+            Ok(None) => {}
             Err(error) => found = (Verdict::Warn, unanswered(&error).1),
         }
     }
     found
+}
+
+/// Names the lost objects, or else the rejected ones.
+fn manifest_problem(source: &Source) -> Option<String> {
+    let lost = Vec::from_iter(source.lost.iter().filter_map(|lost| lost.error.lines().next()));
+    if !lost.is_empty() {
+        let hint = "fix or delete it; until then running proxies keep their configuration, and new proxies may deny \
+                    all requests";
+        return Some(format!("an applied manifest cannot be read: {}; hint: {hint}", lost.join("; ")));
+    }
+
+    let rejected = source.files.iter().filter(|file| file.is_rejected);
+    let rejected = Vec::from_iter(rejected.filter_map(|file| file.error.as_ref()?.lines().next()));
+    let hint = "fix or delete it; until then its last valid version applies, and a restriction without one denies; \
+                `hubctl analyze --cluster <name>` lists all errors";
+    (!rejected.is_empty()).then(|| format!("an object is rejected: {}; hint: {hint}", rejected.join("; ")))
 }
 
 async fn storage(agents: Vec<Listener>) -> (Verdict, String) {

@@ -1,11 +1,11 @@
 //! The objects of a cluster that concern the mesh, for analysis.
 
 use anyhow::{Context as _, Result};
-use config::analyze::{not_in_effect, rejected};
+use config::analyze::{not_in_effect, rejected, substituted};
 use config::resolve::secrets::{has_fallback, wanted};
 use config::{Finding, Inventory, Unread, reference_of};
 use federation_crds::descriptor::ApiOwner;
-use federation_crds::{Kind, Manifest, ManifestKey, parse_served};
+use federation_crds::{Kind, Manifest, ManifestKey, Rejected, parse_served};
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec};
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::{DynamicObject, ListParams, PostParams};
@@ -140,9 +140,12 @@ fn read(kind: Kind, mut object: DynamicObject, findings: &mut Vec<Finding>) -> O
     let name = reference_of(ManifestKey::of(kind, &object.metadata));
     let object = serde_json::to_value(object).ok()?;
     let condition = not_in_effect(&name, &object).filter(|_| kind.descriptor().is_configuration());
-    let parsed = parse_served(kind, object, "the cluster");
-    match &parsed {
-        Ok(_) => findings.extend(condition),
+    let parsed = parse_served(kind, object.clone(), "the cluster");
+
+    // A rejected MeshConfig is returned all the same, because the analysis of the other objects depends on it.
+    let checked = parsed.clone().and_then(|manifest| config::mesh_config::validate(&manifest, "the cluster"));
+    match &checked {
+        Ok(()) => findings.extend(condition),
         // A newer Kubernetes has fields that this build does not know, and the agent skips them.
         Err(errors)
             if !kind.descriptor().is_configuration()
@@ -151,7 +154,10 @@ fn read(kind: Kind, mut object: DynamicObject, findings: &mut Vec<Finding>) -> O
         {
             note(&format!("warning: not analyzed: {errors}"));
         }
-        Err(errors) => findings.extend(errors.0.iter().map(rejected)),
+        Err(errors) => {
+            findings.extend(errors.0.iter().map(rejected));
+            findings.extend(Rejected::new(kind, object).as_ref().and_then(substituted));
+        }
     }
     parsed.ok()
 }

@@ -78,3 +78,51 @@ async fn without_a_stored_content_only_the_selected_workloads_are_closed() {
     let guarded = &Losses::new(&inventory, &local).all[0].1.guarded;
     assert!(guarded.contains("shop/pay") && !guarded.contains("shop/web"), "{guarded:?}");
 }
+
+/// The keys of the substitutes in effect.
+fn substitutes(objects: &Objects) -> Vec<String> {
+    let all = objects.inventory.iter().flat_map(|inventory| inventory.all_manifests());
+    all.filter(|it| config::is_substitute(it)).map(|it| it.key().to_string()).collect()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_restriction_that_was_never_valid_has_a_substitute_until_it_is_fixed_or_deleted() {
+    const TOKENS: &str = "/apis/security.istio.io/v1/requestauthentications";
+    let (server, state) = (server(), tempfile::tempdir().expect("a directory"));
+    server.set(DEFINITIONS, definition("requestauthentications", "security.istio.io", &["v1"]));
+    server.set(POLICIES, policy("1", "path"));
+    let (mut source, mut record) = agent(&server, state.path());
+    source.until("closed", |objects| substitutes(objects) == [POLICY]).await;
+
+    server.set(TOKENS, json!({"metadata": {"name": "b", "namespace": "shop"}, "spec": {"jwtRules": 7}}));
+    let both = source.until("closed", |objects| substitutes(objects).len() == 2).await;
+    assert_eq!(both.status.iter().filter(|line| line.is_rejected).count(), 2);
+    let key = federation_crds::ManifestKey::parse("AuthorizationPolicy", "shop", "a").expect("a key");
+    record.changed().await.expect("stored");
+    assert_eq!(record.borrow().find(&key, "1"), None, "a substitute is not a valid version");
+
+    server.set(POLICIES, policy("1", "paths"));
+    server.delete(TOKENS, "shop/b");
+    source.until("open", |objects| substitutes(objects).is_empty() && manifests(objects) == [POLICY]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_last_valid_mesh_config_survives_a_restart() {
+    const MAPS: &str = "/api/v1/configmaps";
+    let mesh_config = |uid: &str, text: &str| json!({"metadata": {"name": "istio", "namespace": "istio-system", "uid": uid}, "data": {"mesh": text}});
+    let (server, state) = (ApiServer::default(), tempfile::tempdir().expect("a directory"));
+    server.set(MAPS, mesh_config("1", "rootNamespace: root"));
+    let (mut first, mut record) = agent(&server, state.path());
+    let valid = first.until_names(&["ConfigMap istio-system/istio"]).await.inventory.clone();
+    record.changed().await.expect("stored");
+    drop(first);
+
+    server.set(MAPS, mesh_config("1", "a: ["));
+    let (mut next, _) = agent(&server, state.path());
+    let objects = next.until("complete", |objects| objects.inventory.is_some()).await;
+    assert_eq!(objects.inventory, valid);
+    assert!(error(&objects, "configmaps/istio-system/istio").is_some_and(|why| why.contains("not valid YAML")));
+
+    server.set(MAPS, mesh_config("2", "a: ["));
+    next.until("replaced", |objects| substitutes(objects) == ["ConfigMap istio-system/istio"]).await;
+}

@@ -66,7 +66,12 @@ async fn a_mistake_is_rejected_with_its_field_and_a_hint() {
     service["metadata"]["labels"] = json!({"isthmus.dev/global": "true"});
     assert!(world.apply(&service, None).await.is_ok());
     service["metadata"]["labels"] = json!({"isthmus.dev/globl": "true"});
+    let mesh_config = json!({
+        "apiVersion": "v1", "kind": "ConfigMap",
+        "metadata": {"name": "istio", "namespace": "istio-system"}, "data": {"mesh": "a: ["},
+    });
     for (object, field) in [
+        (mesh_config, "data.mesh: is not valid YAML"),
         (route("web", "banana"), "spec.http[0].timeout: "),
         (object("security.istio.io/v1", "AuthorizationPolicy", &deny), "spec.rules[0].to[0].operation.path: "),
         (object("networking.istio.io/v1", "DestinationRule", &comma), "spec.trafficPolicy.tls.credentialName: "),

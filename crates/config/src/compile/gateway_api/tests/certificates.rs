@@ -91,7 +91,9 @@ fn a_stored_policy_with_unknown_fields_keeps_its_targets() {
     let target = json!({"group": "", "kind": "Service", "name": "web", "new": 1});
     let object =
         json!({"metadata": {"name": "p"}, "spec": {"targetRefs": [target], "validation": {"hostname": "a", "new": 1}}});
-    let read = federation_crds::parse_served_or_closed(Kind::BackendTlsPolicy, object, "test").unwrap();
+    let read = crate::Substitute::of(&federation_crds::Rejected::new(Kind::BackendTlsPolicy, object).unwrap())
+        .unwrap()
+        .manifest;
     assert!(
         matches!(read, Manifest::BackendTlsPolicy(it) if it.spec.validation.is_none() && it.spec.target_refs[0].name == "web")
     );

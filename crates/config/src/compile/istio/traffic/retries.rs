@@ -22,23 +22,7 @@ fn read_default(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Option<
     let written = resolved.mesh_config.default_retry.as_ref()?;
     let object =
         Arc::new(ObjectRef { kind: "ConfigMap".into(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() });
-    let path = "data.mesh.defaultHttpRetryPolicy";
-
-    let mut notes = Notes { object, findings };
-    if u32::try_from(written.attempts).is_err() {
-        notes.not_compiled(format!("{path}.attempts"), format!("invalid number of retries {}", written.attempts));
-    }
-    for (field, duration) in [("perTryTimeout", &written.per_try_timeout), ("backoff", &written.backoff)] {
-        if let Some(why) = duration.as_ref().filter(|text| !text.is_empty()).and_then(|it| it.get().err()) {
-            notes.not_compiled(format!("{path}.{field}"), why);
-        }
-    }
-    let policy = Arc::new(retries(written, path, &mut notes));
-    // No validator has seen MeshConfig, so a value that does not compile is the user's mistake.
-    for finding in findings.iter_mut().filter(|finding| finding.code == codes::NOT_COMPILED) {
-        finding.code = codes::MESH_CONFIG;
-    }
-    findings.iter().all(|finding| finding.code != codes::MESH_CONFIG).then_some(policy)
+    Some(Arc::new(retries(written, "data.mesh.defaultHttpRetryPolicy", &mut Notes { object, findings })))
 }
 
 /// The retry policy of a rule. Absent fields are as in the default policy; zero attempts means no retries.

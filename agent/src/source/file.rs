@@ -1,0 +1,146 @@
+//! One file of the directory, and which version of each of its objects is in effect.
+
+use std::collections::BTreeMap;
+
+use config::{LostObject, read_manifests};
+use federation_crds::{
+    Manifest, ManifestError, ManifestErrors, ManifestKey, Purpose, Reading, Rejected, decode, too_large,
+};
+use mesh::CollectTree as _;
+use mesh::model::ObjectRef;
+
+/// Stands for the content of a file that is too large to be read.
+pub(super) const TOO_LARGE: &[u8] = b"!file-too-large";
+
+/// One file of the directory.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(super) struct SourceFile {
+    /// The content last read, good or bad; `None` before the first scan.
+    pub(super) last_read: Option<Vec<u8>>,
+    /// The last valid version of each object; `None` if no object has ever been valid.
+    pub(super) in_effect: Option<InEffect>,
+    /// The errors of `last_read`.
+    pub(super) error: Option<String>,
+    /// The rejected objects that have no valid version in this file.
+    pub(super) never_valid: Vec<Rejected>,
+    /// Whether `in_effect` comes from the record or from a content without errors, so that it lacks nothing.
+    pub(super) is_history_known: bool,
+}
+
+/// The objects of a file that are in effect.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub(super) struct InEffect {
+    /// A text with these objects, for the record. It is the file's own text if that has no errors.
+    pub(super) text: String,
+    pub(super) manifests: Vec<Manifest>,
+    /// What another build read in the text and this one cannot.
+    pub(super) lost: Vec<LostObject>,
+}
+
+impl SourceFile {
+    /// Starts from the text that an earlier run has recorded.
+    pub(super) fn restore(name: &str, text: String) -> Self {
+        let Reading { manifests, errors, rejected, .. } = read_manifests(&text, name, Purpose::Run);
+
+        // A release that accepted an invalid MeshConfig never had its invalid fields in effect, so nothing is lost.
+        let lost = match errors.is_empty() {
+            true => Vec::new(),
+            false => lost_objects(federation_crds::read_manifests(&text, name, Purpose::Run).errors),
+        };
+        let in_effect = Some(InEffect { text, manifests, lost });
+        Self { in_effect, never_valid: rejected, is_history_known: true, ..Self::default() }
+    }
+
+    /// Whether a version of an object is in effect.
+    pub(super) fn defines(&self, key: &ManifestKey) -> bool {
+        self.in_effect.iter().flat_map(|it| &it.manifests).any(|it| it.kind() == key.kind && it.key() == *key)
+    }
+
+    /// Takes over new content. Its valid objects apply. While it has errors, every other object keeps its last valid
+    /// version, even one that seems to be deleted, because the error may be what hides it.
+    pub(super) fn followed_by(self, name: &str, content: Vec<u8>) -> Self {
+        let (text, read) = read(name, &content);
+        let last_read = Some(content);
+        if read.errors.is_empty() {
+            let in_effect = Some(InEffect { text, manifests: read.manifests, lost: Vec::new() });
+            return Self { last_read, in_effect, is_history_known: true, ..Self::default() };
+        }
+
+        let error = ManifestErrors(read.errors).to_string();
+        tracing::error!(file = name, %error, "rejected objects of a manifest file; their last valid versions stay in effect");
+
+        let valid: BTreeMap<_, _> = read.manifests.iter().map(|it| (it.key(), it)).collect_tree();
+        let previous = self.in_effect.iter().flat_map(|it| &it.manifests);
+        let kept = Vec::from_iter(previous.filter(|it| !valid.contains_key(&it.key())).cloned());
+        let mut never_valid = read.rejected;
+        never_valid.retain(|rejected| !kept.iter().any(|manifest| is_version_of(manifest, rejected)));
+
+        let in_effect = InEffect::after(self.in_effect, [read.manifests, kept].concat());
+        Self { last_read, in_effect, error: Some(error), never_valid, ..self }
+    }
+}
+
+impl InEffect {
+    /// These objects with a text of their own. A text with lost objects stays, because only it has those objects.
+    fn after(previous: Option<Self>, mut manifests: Vec<Manifest>) -> Option<Self> {
+        manifests.sort_by_cached_key(Manifest::key);
+        let mut before = previous.as_ref().map(|it| it.manifests.clone()).unwrap_or_default();
+        before.sort_by_cached_key(Manifest::key);
+        if manifests == before || previous.as_ref().is_some_and(|it| !it.lost.is_empty()) {
+            return previous;
+        }
+
+        let document = |manifest: &Manifest| {
+            let mut object = manifest.to_json().ok()?;
+            object["apiVersion"] = manifest.kind().api_versions()[0].into();
+            object["kind"] = manifest.kind().as_str().into();
+            Some(format!("---\n{object}\n"))
+        };
+        Some(Self { text: manifests.iter().filter_map(document).collect(), manifests, lost: Vec::new() })
+    }
+}
+
+/// An object without a readable name counts as an edit of one of its kind that has left the file.
+fn is_version_of(manifest: &Manifest, rejected: &Rejected) -> bool {
+    let key = manifest.key();
+    key.kind == rejected.kind
+        && key.namespace == rejected.namespace
+        && rejected.name.as_ref().is_none_or(|name| *name == key.name)
+}
+
+/// The text of a file and its objects. If the file cannot be decoded, all of its objects are rejected.
+fn read(name: &str, content: &[u8]) -> (String, Reading) {
+    let decoded = if content == TOO_LARGE { Err(too_large(name)) } else { decode(content, name) };
+    let text = match decoded {
+        Ok(text) => text,
+        Err(ManifestErrors(errors)) => {
+            let guessed = read_manifests(&text_file::decode_lossy(content).replace('\r', "\n"), name, Purpose::Run);
+            let rejected = guessed.manifests.iter().filter_map(Rejected::of_manifest).chain(guessed.rejected).collect();
+            return (String::new(), Reading { errors, rejected, ..Reading::default() });
+        }
+    };
+
+    let read = read_manifests(&text, name, Purpose::Run);
+    for warning in &read.warnings {
+        tracing::warn!(%warning, "an object violates an admission rule but is still applied");
+    }
+    if !read.others.is_empty() {
+        tracing::info!(file = name, objects = read.others.len(), "skipped objects that do not configure the mesh");
+    }
+    (text, read)
+}
+
+/// One for each object, with its first error.
+fn lost_objects(mut errors: Vec<ManifestError>) -> Vec<LostObject> {
+    let reference = |text: &str| {
+        let (kind, rest) = text.split_once(' ')?;
+        let (namespace, name) = rest.split_once('/')?;
+        let namespace = if namespace.is_empty() { "default" } else { namespace };
+        Some(ObjectRef { kind: kind.into(), namespace: namespace.into(), name: name.into() })
+    };
+    errors.dedup_by(|a, b| a.document == b.document && a.object == b.object);
+    errors
+        .iter()
+        .map(|error| LostObject { object: reference(&error.object), error: error.to_string(), outline: None })
+        .collect()
+}

@@ -1,0 +1,144 @@
+use federation_crds::Purpose;
+
+use super::*;
+
+const PAY: &str = "selector: {matchLabels: {app: pay}}";
+
+fn substitutes(text: &str) -> Vec<Value> {
+    let read = crate::read_manifests(text, "a.yaml", Purpose::Run);
+    assert!(!read.errors.is_empty(), "it is valid: {text}");
+    let all = Vec::from_iter(read.rejected.iter().filter_map(Substitute::of));
+    assert!(all.iter().all(|it| is_substitute(&it.manifest)));
+    all.iter().map(|it| it.manifest.to_json().unwrap()).collect()
+}
+
+fn object(kind: Kind, spec: &str) -> String {
+    let head = format!("apiVersion: {}\nkind: {kind}", kind.api_versions()[0]);
+    format!("{head}\nmetadata: {{name: a, namespace: shop}}\nspec: {{{}}}\n", spec.replace("PAY", PAY))
+}
+
+/// Compares the `spec` of each substitute with the expected one. `None` expects no substitute.
+fn check(kind: Kind, cases: &[(&str, Option<&str>)]) {
+    for (written, expected) in cases {
+        let found = substitutes(&object(kind, written)).pop().map(|mut it| it["spec"].take());
+        let expected = expected.map(|it| serde_saphyr::from_str(&format!("{{{}}}", it.replace("PAY", PAY))).unwrap());
+        assert_eq!(found, expected, "{written}");
+    }
+}
+
+#[test]
+fn an_authorization_policy_denies_what_it_may_have_meant() {
+    let admin = Some("PAY, action: DENY, rules: [{to: [{operation: {paths: [/admin]}}]}]");
+    let all = Some("PAY, action: DENY, rules: [{}]");
+    check(
+        Kind::AuthorizationPolicy,
+        &[
+            ("PAY, rules: [{from: [{source: {principal: [a]}}]}]", Some("PAY, action: ALLOW")),
+            ("selecter: {matchLabel: {app: pay}}, rules: [{}]", Some("PAY, action: ALLOW")),
+            ("selector: {app: pay}, rules: [{}]", Some("PAY, action: ALLOW")),
+            ("selector: {matchLabels: {app: pay, version: 1, team: '*'}}", Some("PAY, action: ALLOW")),
+            ("selector: 7, rules: [{}]", Some("selector: {}, action: ALLOW")),
+            ("PAY, acton: DENY, rules: [{to: [{operation: {path: [/admin]}}]}]", admin),
+            ("PAY, action: deny, rules: [{to: [{operation: {paths: [/admin], ports: [80]}}], when: 7}]", admin),
+            ("PAY, action: CUSTOM, rules: [{to: [{operation: {paths: [/admin]}}]}]", admin),
+            ("PAY, action: DENY, rules: [{to: [{operation: {paths: [/admin]}}, {operation: {paths: /a}}]}]", all),
+            ("PAY, action: DENY, rules: [{to: [{operation: {paths: [/admin], path: [/a]}}]}]", all),
+            ("PAY, action: BLOCK, rules: [{to: [{operation: {paths: [/admin]}}]}]", all),
+            ("PAY, verdict: DENY, rules: [{to: [{operation: {paths: [/admin]}}]}]", all),
+            ("PAY, action: DENY", all),
+            ("PAY, action: AUDIT, rules: 7", None),
+        ],
+    );
+    check(Kind::RequestAuthentication, &[("PAY, jwtRules: 7", all)]);
+
+    let dry_run = "name: a, annotations: {istio.io/dry-run: true}";
+    assert!(substitutes(&object(Kind::AuthorizationPolicy, "").replace("name: a", dry_run)).is_empty());
+}
+
+#[test]
+fn the_other_restrictions_get_their_strictest_values() {
+    check(
+        Kind::PeerAuthentication,
+        &[
+            ("PAY, mtls: {mode: strict}", Some("PAY, mtls: {mode: STRICT}")),
+            ("selector: 7, mtls: {mode: PERMISSIVE}", None),
+        ],
+    );
+    let no_egress = "workloadSelector: {}, egress: [{hosts: ['~/*']}], outboundTrafficPolicy: {}";
+    check(Kind::Sidecar, &[("egress: [{hosts: './*'}]", Some(no_egress)), ("ingress: 7", None)]);
+
+    let no_clients = "services: [pay], unmeshedClients: deny, unmeshedClientsFrom: []";
+    check(
+        Kind::ClusterTrafficPolicy,
+        &[
+            ("services: [pay], mode: localonly", Some(&format!("{no_clients}, mode: local-only, importFrom: []"))),
+            ("services: [pay], overflow: 7", Some(no_clients)),
+            ("hostNames: 7", None),
+        ],
+    );
+    check(
+        Kind::RateLimitPolicy,
+        &[
+            ("PAY, limits: [{request: 9, per: 1s}]", Some("PAY, limits: [{requests: 9, per: 1s}]")),
+            (
+                "PAY, limits: [{requests: many, per: 1s, match: [{uri: {exact: /a}}]}]",
+                Some("PAY, limits: [{requests: 1, per: 24h, match: [{uri: {exact: /a}}]}]"),
+            ),
+            ("PAY, maxBodyBytes: 1Mi", Some("PAY, maxBodyBytes: 1")),
+        ],
+    );
+    check(Kind::ServiceExport, &[("exportedLabels: 7", None)]);
+}
+
+#[test]
+fn a_policy_closes_only_the_namespace_that_it_names() {
+    let policy = object(Kind::AuthorizationPolicy, "PAY, rules: 7");
+    for (right, wrong, expected) in [
+        ("namespace:", "namspace:", Some("shop")),
+        ("metadata", "metdata", Some("shop")),
+        (", namespace: shop}", "}\nnamespace: shop", Some("shop")),
+        (", namespace: shop", "", Some("default")),
+        ("namespace:", "ns:", None),
+        ("shop", "{}", None),
+        ("AuthorizationPolicy", "AuthorisationPolicy", Some("shop")),
+        ("kind: AuthorizationPolicy\n", "", Some("shop")),
+        ("security.istio.io", "policy.linkerd.io", None),
+    ] {
+        let found = substitutes(&policy.replace(right, wrong)).pop();
+        assert_eq!(found.as_ref().and_then(|it| it["metadata"]["namespace"].as_str()), expected, "{wrong}");
+    }
+}
+
+#[test]
+fn a_syntax_error_leaves_the_selector_readable() {
+    let block = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata:\n  name: a\n  namespace: shop\n\
+                 spec:\n  selector:\n    matchLabels:\n      app: pay\n  action: DENY\n  rules: [{to: [\n";
+    let flow = object(Kind::AuthorizationPolicy, "PAY, action: DENY, rules: [");
+    let joined = format!("{}{block}", object(Kind::ServiceExport, ""));
+    let expected = json!({"selector": {"matchLabels": {"app": "pay"}}, "action": "DENY", "rules": [{}]});
+    for text in [block, &flow, &joined] {
+        let [found] = substitutes(text).try_into().unwrap();
+        assert_eq!((&found["metadata"]["namespace"], &found["spec"]), (&json!("shop"), &expected), "{text}");
+    }
+}
+
+#[test]
+fn mesh_config_keeps_its_readable_restrictions() {
+    let strict = json!({"rootNamespace": "root", "outboundTrafficPolicy": {"mode": "REGISTRY_ONLY"}});
+    for (key, text) in [
+        ("mesh", "rootNamespace: root\noutboundTrafficPolicy: {mode: REGISTRY}"),
+        ("mesh", "rootNamespace: root\noutboundTrafficPolicy: REGISTRY_ONLY"),
+        ("mesh", "rootNamespace: root\noutboundTrafficPolicy: {mod: REGISTRY_ONLY}"),
+        (
+            "mesh",
+            "rootNamespace: root\noutboundTrafficPolicy:\n  mode: REGISTRY_ONLY\nisthmus: {unmeshedClients: allow",
+        ),
+        ("mesh", "{rootNamespace: root, outboundTrafficPolicy: {mode: REGISTRY_ONLY}"),
+        ("msh", "rootNamespace: root\noutboundTrafficPolicy: {mode: REGISTRY_ONLY}"),
+    ] {
+        let metadata = json!({"name": "istio", "namespace": "istio-system"});
+        let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {key: text}});
+        let [found] = substitutes(&map.to_string()).try_into().unwrap();
+        assert_eq!(serde_json::from_str::<Value>(found["data"]["mesh"].as_str().unwrap()).unwrap(), strict, "{text}");
+    }
+}
