@@ -62,6 +62,10 @@ impl JoinService {
         let join = verify_join_request(claim, request)?;
 
         self.node.barrier().await?;
+        // The leader checks this too, unless it runs the previous release.
+        let checked = self.node.replica().read(|state| state.check_token_creator(&join.token_id));
+        checked.map_err(|refusal| self.refuse(&join.token_id, &refusal))?;
+
         if let Some(last_scope) = &last_scope {
             let checked = self
                 .node

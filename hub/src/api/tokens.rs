@@ -3,7 +3,7 @@
 use api::hub as pb;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use hub_state::{NewToken, TokenRequest};
+use hub_state::{NewToken, TOKEN_TTL_MAX_SECONDS, TokenRequest};
 use identity::{hex, now_ms, sha256};
 use mesh::model::{ClusterName, TrustDomain};
 use tonic::Status;
@@ -13,7 +13,6 @@ use crate::access::Caller;
 use crate::wire::{invalid, members};
 
 const TTL_DEFAULT_SECONDS: u64 = 15 * 60;
-const TTL_MAX_SECONDS: u64 = 24 * 3600;
 
 impl HubService {
     /// Generates id and secret here, on one node; the log contains the hash only.
@@ -34,7 +33,7 @@ impl HubService {
         }
         let ttl = match request.ttl_seconds {
             0 => TTL_DEFAULT_SECONDS,
-            ttl if ttl <= TTL_MAX_SECONDS => ttl,
+            ttl if ttl <= TOKEN_TTL_MAX_SECONDS => ttl,
             _ => return Err(invalid("ttl_seconds must be at most 86400 (24 hours)")),
         };
 
@@ -49,6 +48,10 @@ impl HubService {
         };
 
         let scope = members::scope(request.scope.as_ref())?;
+        if request.needs_scope && scope.is_none() {
+            self.require_imposed_scope(caller, &cluster).await?;
+        }
+
         let token = TokenRequest { token, reuses_name: request.reuse_name, scope };
         self.node.propose(caller.id.to_string(), token.into_action(self.node.feature_level())).await?;
 
@@ -67,15 +70,25 @@ impl HubService {
         })
     }
 
+    async fn require_imposed_scope(&self, caller: &Caller, cluster: &ClusterName) -> Result<(), Status> {
+        self.node.barrier().await?;
+        match self.node.replica().read(|state| state.imposes_scope(&caller.id.to_string(), cluster)) {
+            Ok(true) => Ok(()),
+            Ok(false) => Err(Status::out_of_range(format!("the token would give {cluster} all rights"))),
+            Err(refusal) => Err(crate::wire::refusal_status(&refusal)),
+        }
+    }
+
     pub(super) fn tokens(&self) -> Vec<pb::TokenInfo> {
         let now_ms = now_ms();
         self.node.replica().read(|state| {
-            let tokens = state.tokens().iter().map(|(id, token)| pb::TokenInfo {
+            let states = state.token_states(now_ms).into_values();
+            let tokens = state.tokens().iter().zip(states).map(|((id, token), token_state)| pb::TokenInfo {
                 id: id.clone(),
                 cluster: token.cluster.to_string(),
                 trust_domain: token.trust_domain.to_string(),
                 expires_at_ms: token.expires_at_ms,
-                state: token.state(now_ms).as_str().to_owned(),
+                state: token_state.as_str().to_owned(),
                 scope: state.token_scope(id).map(Into::into),
             });
             tokens.collect()

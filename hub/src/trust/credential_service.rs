@@ -8,20 +8,25 @@ use api::hub::hub_credentials_server::{HubCredentials, HubCredentialsServer};
 use hub_client::NODE_TTL;
 use hub_state::{
     Action, Ceiling, CredentialRequest, CredentialState, IssuedCredential, Operator, OperatorRole, OwnNamespace,
-    Permission, SHARED_CREDENTIAL, SiteLimits, State,
+    Permission, SHARED_CREDENTIAL, SiteLimits, State, TokenState,
 };
 use identity::{now_ms, root_hash};
 use mesh::model::CredentialName;
+use tokio::task::JoinSet;
 use tonic::{Request, Response, Status};
 
 use super::certify::{Certified, certify};
 use super::node_trust::NodeTrust;
+use crate::consensus::HUB_ACTOR;
 use crate::join::JoinService;
 use crate::node::Node;
 use crate::wire::{invalid, members};
 
 /// Room for a signing request and a ceiling.
 const REQUEST_MAX: usize = 512 * 1024;
+/// The most tokens that one revocation of a credential revokes by separate commands. Each takes an entry of the audit
+/// log, which a pipeline's tokens must not displace.
+const TOKEN_REVOCATIONS_MAX: usize = 100;
 
 /// `HubCredentials` of one node.
 pub(crate) struct CredentialService {
@@ -34,6 +39,26 @@ impl CredentialService {
     pub(crate) fn server(joins: JoinService) -> HubCredentialsServer<Self> {
         let service = Self { node: joins.node.clone(), trust: Arc::clone(&joins.trust), joins };
         HubCredentialsServer::new(service).max_decoding_message_size(REQUEST_MAX)
+    }
+
+    /// Revokes the tokens that a credential's revocation has left in the state, which it does below feature level 6.
+    /// Nodes of the previous release then reject them too. The hub is the actor, because the caller may have revoked
+    /// itself.
+    async fn revoke_withdrawn_tokens(&self) -> Result<(), Status> {
+        self.node.barrier().await?;
+        let ids = self.node.replica().read(|state| {
+            let is_usable =
+                |id: &&str| state.tokens().get(*id).is_some_and(|it| it.state(now_ms()) == TokenState::Unused);
+            let usable = state.withdrawn_tokens().into_iter().filter(is_usable);
+            Vec::from_iter(usable.take(TOKEN_REVOCATIONS_MAX).map(str::to_owned))
+        });
+
+        let mut proposals = JoinSet::new();
+        for id in ids {
+            let node = self.node.clone();
+            proposals.spawn(async move { node.propose(HUB_ACTOR.to_owned(), Action::RevokeToken { id }).await });
+        }
+        proposals.join_all().await.into_iter().try_for_each(|outcome| outcome.map(drop))
     }
 }
 
@@ -86,6 +111,8 @@ impl HubCredentials for CredentialService {
         let name = CredentialName::new(request.into_inner().name).map_err(invalid)?;
         let action = Action::RevokeCredential { name, roots: self.trust.identity().roots.hashes() };
         self.node.propose(caller.id.to_string(), action).await?;
+
+        self.revoke_withdrawn_tokens().await?;
         Ok(Response::new(pb::RevokeCredentialResponse {}))
     }
 

@@ -163,6 +163,6 @@ fn members(state: &State) -> Vec<String> {
 
 fn unused_tokens(state: &State) -> Vec<String> {
     let now_ms = unix_ms(SystemTime::now());
-    let unused = state.tokens().iter().filter(|(_, token)| token.state(now_ms) == TokenState::Unused);
-    unused.map(|(id, _)| id.clone()).collect()
+    let unused = state.token_states(now_ms).into_iter().filter(|(_, token)| *token == TokenState::Unused);
+    unused.map(|(id, _)| id.to_owned()).collect()
 }

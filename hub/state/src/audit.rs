@@ -1,6 +1,8 @@
-//! Which entries the audit log keeps.
+//! Which entries the audit log keeps, and the entries that are read again. Their texts are released.
 
 use std::collections::BTreeMap;
+
+use mesh::model::ClusterName;
 
 use crate::command::AuditEntry;
 use crate::credential::OPERATORS_NAMESPACE;
@@ -22,6 +24,21 @@ pub(crate) fn excess(log: &BTreeMap<u64, AuditEntry>, level: FeatureLevel) -> Op
     })
 }
 
+/// The id of the token whose creation the entry records.
+pub(crate) fn created_token(entry: &AuditEntry) -> Option<&str> {
+    entry.action.strip_prefix("create token ")?.split(' ').next()
+}
+
+/// The name of the credential whose revocation the entry records.
+pub(crate) fn revoked_credential(entry: &AuditEntry) -> Option<&str> {
+    entry.action.strip_prefix("revoke credential ")
+}
+
+/// The text of the audit entry that records the removal of a member.
+pub fn departure_text(cluster: &ClusterName) -> String {
+    format!("cluster {cluster} left")
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Class {
     Routine,
@@ -34,7 +51,7 @@ impl Class {
     fn of(entry: &AuditEntry) -> Self {
         let is_named = entry.actor.rsplit('/').nth(2) == Some(OPERATORS_NAMESPACE);
         match is_named {
-            true if entry.action.starts_with("create token") => Self::TokenOfNamedCredential,
+            true if created_token(entry).is_some() => Self::TokenOfNamedCredential,
             false if is_routine(entry) => Self::Routine,
             _ => Self::Administrative,
         }

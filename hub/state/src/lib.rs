@@ -55,6 +55,7 @@ mod visibility;
 
 pub use access::{AccessDenied, Permission};
 pub use address::{AddressRecord, SWEEP_INTERVAL, SWEEPS_UNTIL_RELEASE};
+pub use audit::departure_text;
 pub use authorize::{Role, Verb, authorize};
 pub use claims::{ClaimDecision, ClaimTime};
 pub use command::{
@@ -89,5 +90,5 @@ pub use state::names::NameState;
 pub use state::restrictions::RestrictionCheck;
 pub use state::unattended::UnattendedJoin;
 pub use tagged::Tagged;
-pub use token::{PresentedToken, Token, TokenState, TokenUse};
+pub use token::{PresentedToken, TOKEN_TTL_MAX_SECONDS, Token, TokenState, TokenUse};
 pub use validate::InvariantViolation;

@@ -5,6 +5,7 @@ mod apply_context;
 mod credentials;
 mod dispatch;
 pub(crate) mod former_members;
+mod free_names;
 mod instances;
 mod join;
 mod leases;
@@ -22,6 +23,7 @@ mod sites;
 mod tokens;
 mod transact;
 pub(crate) mod unattended;
+mod withdrawn_tokens;
 
 use std::collections::BTreeMap;
 

@@ -3,6 +3,9 @@
 use mesh::model::{ClusterName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
+/// The longest lifetime of a token.
+pub const TOKEN_TTL_MAX_SECONDS: u64 = 24 * 3600;
+
 /// A token as stored; of the secret only the hash.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Token {

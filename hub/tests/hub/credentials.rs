@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use api::hub as pb;
 use api::hub::hub_client::HubClient as Rpc;
-use hub_client::OperatorCredential;
+use hub_client::{JoinError, OperatorCredential};
+use hub_state::FeatureLevel;
 use tokio::io::AsyncReadExt;
 use tokio::time::{Instant, timeout_at};
 use tonic::transport::Channel;
@@ -126,4 +127,22 @@ async fn invalid_credentials_and_reused_cluster_names_are_rejected() {
     let request = |reuse_name| pb::CreateTokenRequest { cluster: "north".into(), reuse_name, ..Default::default() };
     pipeline.create_token(request(false)).await.unwrap();
     assert_eq!(pipeline.create_token(request(true)).await.unwrap_err().code(), Some(Code::PermissionDenied));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn the_unused_token_of_a_revoked_credential_admits_nobody() {
+    for level in [FeatureLevel::FLOOR, FeatureLevel::LATEST] {
+        let hub = Hub::start(Setup { level, ..Setup::default() }).await;
+        let leaving = hub.operator.create_named("leaving", "admin", HOUR).await.unwrap().client().unwrap();
+        let request = pb::CreateTokenRequest { cluster: "north".to_owned(), ..Default::default() };
+        let (withdrawn, other) = (leaving.create_token(request).await.unwrap(), hub.token("south").await);
+
+        leaving.revoke_credential("leaving").await.unwrap();
+
+        let refused = hub_client::join(hub.join_config(&withdrawn, "north")).await.unwrap_err();
+        assert!(matches!(refused, JoinError::Refused { code: Code::PermissionDenied, .. }), "{refused}");
+        let last = hub.client.list_audit(1).await.unwrap().entries.remove(0).action;
+        assert_eq!(last == format!("revoke token {}", withdrawn.id), level == FeatureLevel::FLOOR, "{last}");
+        hub_client::join(hub.join_config(&other, "south")).await.unwrap();
+    }
 }

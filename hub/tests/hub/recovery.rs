@@ -8,8 +8,13 @@ use api::hub as pb;
 use crate::support::{Cluster, Hub, Setup, copy};
 
 /// Snapshots every 25 entries, so that the log behind the applied state is purged.
-const SMALL: Setup =
-    Setup { nodes: 3, snapshot_every: 25, lease_ttl: std::time::Duration::from_secs(600), advertised: false };
+const SMALL: Setup = Setup {
+    nodes: 3,
+    snapshot_every: 25,
+    lease_ttl: std::time::Duration::from_secs(600),
+    advertised: false,
+    level: hub_state::FeatureLevel::LATEST,
+};
 const REBUILDS: &str = "isthmus_hub_state_rebuilds_total";
 
 async fn write(east: &Cluster, from: usize, to: usize) {

@@ -45,11 +45,18 @@ pub(crate) struct Setup {
     pub(crate) lease_ttl: Duration,
     /// Each node advertises a forwarder in front of each of its listeners.
     pub(crate) advertised: bool,
+    pub(crate) level: hub_state::FeatureLevel,
 }
 
 impl Default for Setup {
     fn default() -> Self {
-        Self { nodes: 3, snapshot_every: 5000, lease_ttl: Duration::from_secs(10), advertised: false }
+        Self {
+            nodes: 3,
+            snapshot_every: 5000,
+            lease_ttl: Duration::from_secs(10),
+            advertised: false,
+            level: hub_state::FeatureLevel::LATEST,
+        }
     }
 }
 
@@ -111,11 +118,12 @@ impl Hub {
                 listen_api: bound.api.local_addr().unwrap(),
                 listen_join: bound.join.local_addr().unwrap(),
                 listen_admin: bound.admin.local_addr().unwrap(),
+                debug_from: Vec::new(),
                 members: members.clone(),
                 lease_ttl: setup.lease_ttl,
                 snapshot_every: setup.snapshot_every,
                 timing: hub::TimingConfig::default(),
-                initial_feature_level: hub_state::FeatureLevel::LATEST,
+                initial_feature_level: setup.level,
                 joins: joins.to_vec(),
             };
             let node = NodeUnderTest { config: config.clone(), running: Some(spawn(config, bound)) };

@@ -145,7 +145,7 @@ async fn revoke(context: &Context, name: &CredentialName) -> Result<()> {
     // Before, because the caller may revoke itself.
     let all = hub.list_credentials().await?;
     hub.revoke_credential(name.as_str()).await?;
-    note(&format!("the credential {name} is revoked"));
+    note(&format!("the credential {name} is revoked, and its unused join tokens no longer join"));
     let others = all.iter().filter(|it| it.name != name.as_str() && it.state == CredentialState::Active.as_str());
     let created = others.clone().filter(|it| creator(it) == name.as_str());
     let created: Vec<&str> = created.map(|it| it.name.as_str()).collect();
@@ -157,7 +157,7 @@ async fn revoke(context: &Context, name: &CredentialName) -> Result<()> {
     if administrators.all(|it| expiry(it).is_some_and(|at_ms| at_ms < soon_ms)) {
         note("warning: no administrator's credential lasts another week; after that, you need the hub directory");
     }
-    note(&format!("if it has leaked, check `hubctl audit --actor /sa/{name}` and `hubctl token list`"));
+    note(&format!("if it has leaked, check `hubctl audit --actor /sa/{name}` and `hubctl clusters`"));
     Ok(())
 }
 

@@ -88,8 +88,10 @@ impl<'a> HubNodes<'a> {
     async fn use_every_command_that_has_a_new_form(&mut self) {
         let scenario = &self.fleet.scenario;
         let name = format!("support-{}", self.writes());
+        let file = scenario.path().join(format!("{name}.json")).display().to_string();
 
-        scenario.ok(&["credential", "create", &name, "--role", "read-only", "--out", "-"]).await;
+        scenario.ok(&["credential", "create", &name, "--role", "token-creator", "--out", &file]).await;
+        scenario.ok(&["--operator", &file, "token", "create", "--cluster", "withdrawn"]).await;
         scenario.ok(&["credential", "revoke", &name]).await;
         scenario.ok(&["token", "create", "--cluster", "acme", "--may-export", "acme"]).await;
         scenario.ok(&["drain", "east", "--for", "10m"]).await;

@@ -8,6 +8,7 @@ use crate::command::Command;
 use crate::credential::{
     Credential, CredentialState, IssuedCredential, OPERATORS_NAMESPACE, OperatorRole, ROOT_HOLDER, SHARED_CREDENTIAL,
 };
+use crate::feature_level::FeatureLevel;
 use crate::quota::CREDENTIALS_KEPT;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
@@ -153,10 +154,23 @@ pub(super) fn revoke(
     let had_administrator = context.state().has_administrator(now_ms, roots);
     context.put_record(record);
     sites::delete_tokens(context, name);
+    delete_withdrawn_tokens(context);
     if had_administrator && !context.state().has_administrator(now_ms, roots) {
         return Err(Refusal::LastAdministrator { name: name.clone() });
     }
     Ok(CommandEffect::Changed(format!("revoke credential {name}")))
+}
+
+/// Below feature level 6 the tokens stay, as on a node of the previous release, and [`State::check_token_creator`]
+/// rejects them.
+fn delete_withdrawn_tokens(context: &mut ApplyContext<'_>) {
+    if context.state().feature_level() < FeatureLevel::TAGGED {
+        return;
+    }
+
+    for id in Vec::from_iter(context.state().withdrawn_tokens().into_iter().map(str::to_owned)) {
+        context.delete_token(&id);
+    }
 }
 
 impl State {

@@ -26,6 +26,7 @@ impl State {
         self.check_feature_level(action)?;
         match action {
             Action::Join(join) if !self.is_versioned() => join::check_second_join(self, join),
+            Action::Join(join) => self.check_token_creator(&join.token_id),
             _ => Ok(()),
         }
     }

@@ -9,6 +9,7 @@ use mesh::model::{ClusterName, ServiceName};
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::former_members;
+use crate::audit::departure_text;
 use crate::authorize::Role;
 use crate::command::{Leave, LeaveStep};
 use crate::drain::{DrainOptions, DrainRecord};
@@ -113,7 +114,7 @@ pub(super) fn leave(context: &mut ApplyContext<'_>, leave: &Leave, now_ms: u64) 
         LeaveStep::Withdraw => withdraw(context, leave, now_ms),
         LeaveStep::Remove if drain_record(context, cluster).is_some_and(|known| known.leaving) => {
             former_members::remove(context, cluster);
-            Ok(CommandEffect::Changed(format!("cluster {cluster} left")))
+            Ok(CommandEffect::Changed(departure_text(cluster)))
         }
         LeaveStep::Remove => Err(Refusal::Invalid { why: "its exports must be withdrawn first".to_owned() }),
     }

@@ -3,6 +3,7 @@
 use hub_state::OperatorRole::{Admin, ReadOnly, TokenCreator};
 use hub_state::{
     AUDIT_KEPT, AccessDenied, Action, CREDENTIALS_KEPT, Command, FeatureLevel, HistoryId, Operator, Permission, State,
+    TOKEN_TTL_MAX_SECONDS, TokenState,
 };
 
 use super::support::*;
@@ -130,4 +131,88 @@ fn automation_leaves_room_for_the_tokens_of_administrators() {
     let results = commands.map(|action| state.apply(&Command { actor: actor.clone(), now_ms: 0, action }));
     assert_eq!(results.filter(|result| result.outcome.is_ok()).count(), 1000);
     revision(apply(&mut state, token("urgent", "south", "south.demo")));
+}
+
+/// A state at this level with the administrator `a` and the token creator `ci`.
+fn with_pipeline(level: FeatureLevel) -> State {
+    let mut state = raised();
+    revision(apply(&mut state, Action::RaiseFeatureLevel { level, history_id: HistoryId([7; 16]) }));
+    revision(apply(&mut state, create_credential("a", Admin, 1)));
+    revision(apply(&mut state, create_credential("ci", TokenCreator, 2)));
+    state
+}
+
+/// Creates a token whose id is the name of its cluster.
+fn invite(state: &mut State, creator: &Operator, name: &str, expires_at_ms: u64) {
+    let Action::CreateToken(new) = token(name, name, &format!("{name}.demo")) else { unreachable!() };
+    let action = Action::CreateToken(hub_state::NewToken { expires_at_ms, ..new });
+    let actor = creator.id(&"demo".parse().unwrap()).unwrap().to_string();
+    revision(state.apply(&Command { actor, now_ms: 1000, action }));
+}
+
+/// Whether the leader proposes the join, and the state applies it.
+fn joins(state: &State, name: &str) -> bool {
+    let action = Action::Join(join(name, name));
+    state.check_before_proposing(&action).is_ok() && apply(&mut state.clone(), action).outcome.is_ok()
+}
+
+#[test]
+fn a_revocation_ends_the_unused_tokens_of_that_credential_alone() {
+    let creators = [("operator", Operator::Shared), ("a", named("a")), ("ci", named("ci"))];
+    for level in [FeatureLevel::FLOOR, FeatureLevel::LATEST] {
+        for (revoked, creator) in &creators {
+            let mut state = with_pipeline(level);
+            for (name, operator) in &creators {
+                invite(&mut state, operator, name, 2000);
+            }
+            invite(&mut state, &Operator::RootHolder, "of-root", 2000);
+            invite(&mut state, creator, "used", 2000);
+            revision(apply(&mut state, Action::Join(join("used", "used"))));
+            let before = state.tokens().clone();
+
+            revision(apply(&mut state, revoke_credential(revoked)));
+
+            for name in ["operator", "a", "ci", "of-root", "used"] {
+                assert_eq!(joins(&state, name), name != *revoked, "{name} after {revoked} at level {level}");
+            }
+            if level == FeatureLevel::FLOOR {
+                assert_eq!(state.tokens(), &before, "the previous release applies the same log");
+                assert_eq!(state.token_states(1000)[revoked], TokenState::Revoked);
+            } else {
+                assert!(!state.tokens().contains_key(*revoked));
+            }
+        }
+    }
+}
+
+#[test]
+fn neither_a_new_credential_of_the_name_nor_a_new_level_revives_a_token() {
+    let mut state = with_pipeline(FeatureLevel::FLOOR);
+    invite(&mut state, &named("ci"), "old", 2000);
+    revision(apply(&mut state, revoke_credential("ci")));
+    revision(apply(&mut state, create_credential("ci", TokenCreator, 3)));
+    invite(&mut state, &named("ci"), "new", 2000);
+    assert_eq!([joins(&state, "old"), joins(&state, "new")], [false, true]);
+
+    let raise = Action::RaiseFeatureLevel { level: FeatureLevel::LATEST, history_id: HistoryId([7; 16]) };
+    revision(apply(&mut state, raise));
+    let state = State::from_rows(state.rows()).unwrap();
+    assert_eq!([joins(&state, "old"), joins(&state, "new")], [false, true]);
+}
+
+#[test]
+fn a_credential_cannot_save_a_token_by_flooding_the_audit_log() {
+    for level in [FeatureLevel::FLOOR, FeatureLevel::LATEST] {
+        let mut state = with_pipeline(level);
+        invite(&mut state, &named("ci"), "hidden", 2000);
+        // It expires so late that it must have been created after the revocation.
+        invite(&mut state, &named("a"), "later", 2000 + TOKEN_TTL_MAX_SECONDS * 1000);
+        for number in 0..AUDIT_KEPT {
+            invite(&mut state, &named("ci"), &format!("t{number}"), 1);
+        }
+        assert!(joins(&state, "hidden"));
+
+        revision(apply(&mut state, revoke_credential("ci")));
+        assert_eq!([joins(&state, "hidden"), joins(&state, "later")], [false, true]);
+    }
 }
