@@ -6,7 +6,8 @@ use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PeerTrustCommand {
-    /// Revoke trust in a cluster or workload, which also closes its open connections
+    /// Revoke trust in a cluster or workload, which also closes its open connections. A cluster is then evicted from
+    /// the hub
     Revoke(Revoke),
     /// Restore trust in a revoked cluster or workload
     Unrevoke(RevocationTarget),
@@ -28,8 +29,10 @@ pub(crate) struct Revoke {
     /// Reason to show in `trust revocations`
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: Option<String>,
-    /// Also remove the cluster from the hub immediately, which affects every member. The cluster must join again to
-    /// return
+    /// Leave the cluster a member of the hub, as for a drill. Members that join later trust it
+    #[arg(long, conflicts_with = "evict")]
+    pub(crate) keep_member: bool,
+    /// Remove the cluster from the hub, which is the default. The cluster must join again to return
     #[arg(long)]
     pub(crate) evict: bool,
 }

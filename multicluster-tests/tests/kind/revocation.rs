@@ -9,7 +9,8 @@ async fn a_revocation_outlives_the_agents_pods_and_is_undone() {
     scenario.until(&call, FROM_WEST).await;
     // The import of a revoked workload has no endpoints. A revoked cluster has no imports, so the name goes too.
     for (subject, cut_off) in [("west/reviews", &[NO_DESTINATION][..]), ("west", &[UNRESOLVED, NO_DESTINATION])] {
-        scenario.sh(&trust(&format!("revoke {subject} --reason leaked"))).await;
+        let drill = if subject == "west" { "--keep-member" } else { "" };
+        scenario.sh(&trust(&format!("revoke {subject} --reason leaked {drill}"))).await;
         scenario.assert_fails(&call, cut_off).await;
         scenario.sh("east -n isthmus-system rollout restart deployment/agent").await;
         scenario.sh("east -n isthmus-system rollout status deployment/agent --timeout=300s").await;

@@ -38,7 +38,7 @@ impl Standing {
             ("", _) => return None,
             (_, Some(true)) => format!(
                 "{name} is revoked by {revoking}, but is a member at the hub; hint: remove it with `hubctl trust revoke \
-                 {name} --evict`, or trust it again with `hubctl trust unrevoke {name}`"
+                 {name}`, or trust it again with `hubctl trust unrevoke {name}`"
             ),
             _ => format!("{name} is revoked by {revoking}; hint: `hubctl trust revocations` shows the reason"),
         })
@@ -67,7 +67,9 @@ mod tests {
             joined: names("east west evicted late"),
             observations: [("east".to_owned(), of_east)].into(),
         };
-        for (name, hint) in [("west", "--evict"), ("evicted", "trust revocations"), ("late", "token create")] {
+        for (name, hint) in
+            [("west", "`hubctl trust revoke west`"), ("evicted", "trust revocations"), ("late", "token create")]
+        {
             assert!(standing.problem(name).unwrap().contains(hint), "{name}");
         }
         assert_eq!(["east", "of-another-mesh"].map(|name| standing.problem(name)), [None, None]);

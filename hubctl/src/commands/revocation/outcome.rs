@@ -44,11 +44,22 @@ impl Outcome {
         };
         Self { cluster: member.name.clone(), state, detail }
     }
+
+    /// A member that was not written to, and learns of the change from the hub.
+    pub(super) fn through_hub(cluster: String) -> Self {
+        Self { cluster, state: State::ThroughHub, detail: String::new() }
+    }
+
+    /// A member that was not written to, and does not learn of the change.
+    pub(super) fn left_out(cluster: String) -> Self {
+        let detail = "add it to --context; an eviction reaches all members".to_owned();
+        Self { cluster, state: State::NotReached, detail }
+    }
 }
 
-impl From<Unreachable> for Outcome {
-    fn from(unreachable: Unreachable) -> Self {
-        Self { cluster: unreachable.name, state: State::NotReached, detail: unreachable.why }
+impl From<&Unreachable> for Outcome {
+    fn from(unreachable: &Unreachable) -> Self {
+        Self { cluster: unreachable.name.clone(), state: State::NotReached, detail: unreachable.why.clone() }
     }
 }
 

@@ -9,7 +9,7 @@ use hint::Hint;
 use identity::revocation_list::{MAX_ANNOUNCED_BYTES, RevocationList, Subject};
 use mesh::model::{ClusterName, SpiffeId};
 
-use super::members::{Member, Members};
+use super::members::{Member, Members, in_time};
 
 pub(super) async fn parse(text: &str, members: &Members) -> Result<Subject> {
     if text.starts_with("spiffe:") {
@@ -41,13 +41,39 @@ fn workload(id: SpiffeId) -> Result<Subject> {
     Ok(Subject::Workload(id))
 }
 
-/// Whether the name may be that of a cluster, as far as can be told without the hub.
-pub(super) async fn is_known(name: &ClusterName, members: &Members) -> bool {
+/// What the clusters know about a name, without the hub.
+pub(super) enum Acquaintance {
+    /// The installation or an agent has a cluster of this name.
+    Known,
+    /// Some cluster could not be asked, or has revoked the name before, which may have been a typo.
+    Uncertain,
+    /// Every agent has answered, and none knows the name.
+    Unknown,
+}
+
+/// Asks the agents whether the name is that of a cluster.
+pub(super) async fn acquaintance(name: &ClusterName, members: &Members) -> Acquaintance {
+    if members.has_left_out {
+        return Acquaintance::Known;
+    }
+
     let knows = async |member: &Member| {
         let imports = member.processes()?.agent.get_document(&GetImports, Duration::from_secs(2)).await.ok()?;
-        Some(imports.clusters.iter().any(|known| known.cluster == name.as_str()))
+        if imports.clusters.iter().any(|known| known.cluster == name.as_str()) {
+            return Some(true);
+        }
+        let list = in_time(member.store.read()).await.ok()?;
+        (!list.contains(&Subject::Cluster(name.clone()))).then_some(false)
     };
-    members.has_left_out || join_all(members.open.iter().map(knows)).await.into_iter().any(|knows| knows != Some(false))
+    let answers = join_all(members.open.iter().map(knows)).await;
+
+    if answers.contains(&Some(true)) {
+        Acquaintance::Known
+    } else if answers.is_empty() || answers.contains(&None) {
+        Acquaintance::Uncertain
+    } else {
+        Acquaintance::Unknown
+    }
 }
 
 /// Fails if the other clusters could not be told of one more identity.

@@ -21,7 +21,7 @@ async fn a_restore_shows_who_was_revoked_and_who_joined_after_the_backup() {
     let file = scenario.path().join("hub.backup").display().to_string();
     json(scenario, &format!("hub backup {file}")).await;
     join(scenario, "late").await;
-    scenario.ok(&["trust", "revoke", "west", "--evict"]).await;
+    scenario.ok(&["trust", "revoke", "west"]).await;
     scenario.ok(&["fleet", "kill", "hub-1"]).await;
     let restored = scenario.hubctl(&["hub", "restore", &file]).await;
     let notes = String::from_utf8_lossy(&restored.stderr);
@@ -44,7 +44,7 @@ async fn a_restore_shows_who_was_revoked_and_who_joined_after_the_backup() {
     late.with_deadline(WITHIN).renew_lease().await.unwrap();
 
     step("a running cluster is neither revoked nor a member");
-    scenario.ok(&["trust", "revoke", "west", "--evict"]).await;
+    scenario.ok(&["trust", "revoke", "west"]).await;
     scenario.ok(&["trust", "unrevoke", "west"]).await;
     until_says(scenario, "check", false, "west is not a member of the mesh").await;
 }
