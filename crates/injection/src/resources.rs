@@ -26,7 +26,7 @@ pub struct Resources {
 impl Default for Resources {
     fn default() -> Self {
         let of = |cpu: &str, memory: &str| [("cpu".into(), cpu.into()), ("memory".into(), memory.into())].into();
-        Self { requests: of("50m", "40Mi"), limits: of("2", "1Gi") }
+        Self { requests: of("50m", "40Mi"), limits: of("2", Self::MEMORY_LIMIT) }
     }
 }
 
@@ -42,6 +42,9 @@ pub enum ResourcesError {
 }
 
 impl Resources {
+    /// The default memory limit of every proxy: a sidecar or a gateway.
+    pub const MEMORY_LIMIT: &str = "1Gi";
+
     /// What to write instead of resources that [`Self::check`] rejects.
     pub const HINT: &str = "use quantities such as 100m or 128Mi, and limits that are at least as high as the requests";
 

@@ -14,6 +14,8 @@ use serde::{Deserialize, Serialize};
 use super::roots::{Roots, is_issuer};
 
 const STORED: &str = "roots.json";
+/// The root's key as a hub from Helm has it, from a Secret of its own.
+const MOUNTED_KEY: &str = "root/hub-ca.key";
 
 /// A node's certificate with the roots that go with it.
 #[derive(Clone)]
@@ -55,7 +57,15 @@ impl NodeFiles {
         };
         let roots = Roots::new(&self.hub, pb::HubRoots { roots, ..Default::default() }, key);
         let roots = roots.context("tls/hub-ca.crt or tls/hub-ca.key is not usable; hint: copy all of tls/")?;
+        let roots = self.with_mounted_key(&roots).unwrap_or(roots);
         Ok(Identity { svid: Arc::new(svid), roots })
+    }
+
+    /// The roots with [`MOUNTED_KEY`], if they lack a key and that one fits. Kubernetes updates that file while the
+    /// pod runs, but not the others, so after a rotation it belongs to another root.
+    fn with_mounted_key(&self, roots: &Roots) -> Option<Roots> {
+        let key = self.read(MOUNTED_KEY).ok().filter(|_| roots.key.is_none())?;
+        Roots::new(&self.hub, roots.public.clone(), Some(key)).ok()
     }
 
     /// What is in `roots.json`. A damaged file is never ignored: `tls/` may have a root that was ended for a reason.

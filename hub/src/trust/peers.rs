@@ -60,11 +60,13 @@ impl Peers {
 }
 
 impl PeerReport {
-    /// Sends the roots if the member has older ones. The key goes only to a member's address, never to whoever asks.
+    /// Sends the roots if the member has older ones, or the same ones without the key. The key goes only to a member's
+    /// address, never to whoever asks.
     pub(super) async fn pass_on(&self, roots: &Roots) {
         let (Ok(answer), Some(client), Some(key)) = (&self.answer, &self.client, &roots.key) else { return };
         let theirs = answer.node.as_ref().and_then(|node| node.roots.as_ref());
-        if theirs.is_some_and(|theirs| theirs.generation < roots.public.generation) {
+        let lacks_key = answer.node.as_ref().is_some_and(|node| !node.renews) && theirs == Some(&roots.public);
+        if lacks_key || theirs.is_some_and(|theirs| theirs.generation < roots.public.generation) {
             let request = pb::SetRootsRequest { roots: Some(roots.public.clone()), key_pem: key.pem.clone() };
             if let Err(error) = client.set_roots(request).await {
                 tracing::warn!(

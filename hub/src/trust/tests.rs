@@ -93,6 +93,23 @@ fn a_node_without_the_key_warns_until_it_gets_it() {
 }
 
 #[test]
+fn a_node_renews_with_a_mounted_key_and_ignores_that_of_another_root() {
+    let fixture = Fixture::new();
+    let (tls, other) = (fixture.place.path().join("tls"), Fixture::new().directory.issuer());
+    std::fs::remove_file(tls.join("hub-ca.key")).unwrap();
+    std::fs::create_dir(tls.join("root")).unwrap();
+    let mount = |root: Root| std::fs::write(tls.join("root/hub-ca.key"), root.key_pem()).unwrap();
+
+    mount(other.unwrap());
+    let mut node = fixture.start(day(0)).unwrap();
+    assert!(node.current().roots.key.is_none());
+
+    mount(fixture.directory.issuer().unwrap());
+    node.refresh(day(400)).unwrap();
+    assert!(is_valid(&node, day(400)));
+}
+
+#[test]
 fn a_rotation_outlives_restarts_and_never_goes_back() {
     let fixture = Fixture::new();
     let hub_client::Rotation { old, new } = &fixture.directory.begin_rotation().unwrap();

@@ -53,3 +53,17 @@ async fn an_agent_only_learns_the_roots() {
     let expiry = hub.metric(1, "isthmus_hub_certificate_expiry_timestamp_seconds{certificate=\"root\"}").await;
     assert_eq!(expiry * 1000, identity::unix_ms(identity::not_after(root.der()).unwrap()));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_node_without_the_roots_key_gets_it_from_another() {
+    let mut hub = Hub::start(Setup::default()).await;
+    hub.stop(3).await;
+    std::fs::remove_file(hub.data_dir(3).join("tls/hub-ca.key")).unwrap();
+    hub.restart(3).await;
+
+    crate::support::eventually("every node renews", async || {
+        let nodes = hub.client.list_certificates(pb::ListCertificatesRequest::default()).await.ok()?.nodes;
+        (nodes.iter().filter(|node| node.renews).count() == 3).then_some(())
+    })
+    .await;
+}

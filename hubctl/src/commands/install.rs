@@ -1,13 +1,13 @@
 //! `hubctl install hub`.
 //!
-//! The hub's root is made here, on the operator's machine, and stays here. Its files are in place before anything is applied:
+//! The hub's root is made here, on the operator's machine. Its files are in place before anything is applied:
 //! a cluster never runs a hub whose root was lost on the way.
 
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
-use hub_client::{InitRequest, Member, OperatorCredential};
+use hub_client::{InitRequest, Member, OperatorCredential, RootDirectory};
 use identity::files;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Secret;
@@ -22,7 +22,7 @@ use crate::hub_nodes::places;
 use crate::kubernetes::charts::{self, HubValues};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::{Address, Home, HubInstallation, other_nodes};
-use crate::kubernetes::manifests::{HUB_NAMESPACE, ServiceType, hub_secret_name};
+use crate::kubernetes::manifests::{HUB_NAMESPACE, Hub, ServiceType, hub_secret_name};
 use crate::kubernetes::object::to_yaml;
 use crate::kubernetes::preflight::{self, Facts};
 use crate::kubernetes::settings::HubSettings;
@@ -80,9 +80,18 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
     }
     let hub = hub_plan::plan(&home, &installation)?;
     if options.install.helm_values {
-        apply::apply(&client, &hub.namespace_and_keys()?).await?;
+        let mut keys = hub.namespace_and_keys()?;
+        // An operator may keep the root of an existing hub offline.
+        match RootDirectory::new(home.path(), &installation.mesh_id).issuer() {
+            Ok(root) => keys.push(Hub::root_key(root.key_pem())?),
+            Err(error) => note(&format!("warning: the root key for certificate renewal was not stored: {error}")),
+        }
+        apply::apply(&client, &keys).await?;
         output::bytes(charts::to_yaml(&HubValues::new(&hub))?.as_bytes())?;
-        note(&format!("{HUB_NAMESPACE} has the keys of the nodes; the hub's root is in {}", home.path().display()));
+        note(&format!(
+            "{HUB_NAMESPACE} has the hub's keys; back up the hub's root, which is in {}",
+            home.path().display()
+        ));
         return Ok(0);
     }
     let objects = hub.objects()?;

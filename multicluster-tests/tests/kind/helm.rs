@@ -22,7 +22,9 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     deploy_samples(&scenario).await;
     scenario.sh("hubctl verify-install --context kind-east; hubctl verify-install --context kind-west").await;
     let production = "hubctl --context kind-east check --production | tr -s ' ' || true";
-    let rows = scenario.until(production, "FAIL production: memory limits of east set for 0 of 2").await;
+    let rows = scenario.until(production, "ok production: memory limits of east set for 2 of 2").await;
+    let certificates = scenario.sh("hubctl hub certificates").await;
+    assert!(!certificates.contains("not renewed"), "{certificates}");
     assert!(rows.contains("ok production: hub nodes 3 voting"), "{rows}");
     assert!(rows.contains("ok production: gateway policies of east"), "{rows}");
     for command in ["install -y", "install hub", "uninstall"] {

@@ -11,7 +11,6 @@ const PAGE: &str = include_str!("../../../docs/tasks/join-without-a-token.md");
 const HUB: &str = "
 hubctl install hub --context kind-east --helm-values > hub.yaml
 helm --kube-context kind-east install hub $charts/isthmus-hub -n isthmus-hub -f hub.yaml --wait
-hubctl hub enable-renewal
 ";
 
 /// Wraps a script so that it runs in the directory of the values files, with `$charts` set.

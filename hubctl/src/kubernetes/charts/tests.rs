@@ -91,6 +91,10 @@ fn assert_same_member(member: Member, grants: Option<Grants>) {
 fn the_chart_of_a_member_has_the_objects_of_hubctl() {
     assert_same_member(plain_member(), None);
     assert_same_member(Member { beside_istio: true, ..plain_member() }, None);
+    for memory in ["1G", "1025Mi", "2e9"] {
+        let settings = from_value(json!({"gatewayPods": {"resources": {"requests": {"memory": memory}}}})).unwrap();
+        assert_same_member(Member { settings, ..plain_member() }, None);
+    }
 
     let pods = json!({"resources": {"requests": {"cpu": 1}, "limits": {"memory": "1Gi"}}, "nodeSelector": {"pool": "7"},
         "tolerations": [{"key": "a", "operator": "Exists"}], "priorityClassName": "high", "podAnnotations": {"note": AWKWARD},

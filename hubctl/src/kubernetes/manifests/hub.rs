@@ -9,8 +9,8 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{
     ConfigMap, ConfigMapVolumeSource, EnvVar, KeyToPath, PersistentVolumeClaim, PersistentVolumeClaimSpec,
-    ProjectedVolumeSource, Secret, SecretProjection, Service, ServicePort, Volume, VolumeMount, VolumeProjection,
-    VolumeResourceRequirements,
+    ProjectedVolumeSource, Secret, SecretProjection, SecretVolumeSource, Service, ServicePort, Volume, VolumeMount,
+    VolumeProjection, VolumeResourceRequirements,
 };
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
@@ -37,6 +37,9 @@ pub(crate) const API_PORT: u16 = 7443;
 pub(crate) const JOIN_PORT: u16 = 7444;
 /// The files of a voter's identity, as `hub_client::init` names them.
 const TLS_FILES: [&str; 3] = ["node.crt", "node.key", "hub-ca.crt"];
+/// The Secret with the root's key, and the directory below the node's `tls/` in which it is mounted.
+const ROOT_KEY_SECRET: &str = "hub-root-key";
+const ROOT_KEY_DIRECTORY: &str = "root";
 
 /// What the operator chose, and the files that were made for it.
 #[derive(Debug, Clone)]
@@ -132,6 +135,13 @@ impl Hub {
         [Object::new(&namespace)].into_iter().chain(keys).collect()
     }
 
+    /// The Secret from which the nodes of a hub from Helm get the root's key, so that they renew certificates. `hubctl`
+    /// does not run after Helm has started them, and so cannot send them the key.
+    pub(crate) fn root_key(key_pem: &str) -> Result<Object> {
+        let data = Some([("hub-ca.key".to_owned(), ByteString(key_pem.as_bytes().to_vec()))].into());
+        Object::new(&Secret { metadata: metadata(NAME, ROOT_KEY_SECRET), data, ..Secret::default() })
+    }
+
     /// What any pod of the hub needs.
     pub(crate) fn prerequisites() -> Result<Vec<Object>> {
         Ok(vec![Object::new(&namespace(HUB_NAMESPACE))?, Object::new(&service_account(NAME))?])
@@ -203,7 +213,8 @@ listen:
         // Use only the first pod's Service, because the template must not depend on the members.
         let registration = registration_seconds(&voter_services(self.service_type, &self.settings.service, 1))?;
         let pod = template.spec.get_or_insert_default();
-        pod.volumes.get_or_insert_default().push(Self::tls_volume());
+        let root_key = root_key_files();
+        pod.volumes.get_or_insert_default().extend([Self::tls_volume(), root_key.volume]);
         for container in &mut pod.containers {
             let (name, value) = ("ISTHMUS_CLUSTER_PROFILES".to_owned(), Some(HUB_NAMESPACE.to_owned()));
             container.env.get_or_insert_default().push(EnvVar { name, value, value_from: None });
@@ -217,6 +228,7 @@ listen:
             mounts
                 .insert(0, VolumeMount { name: "data".into(), mount_path: DATA_DIR.into(), ..VolumeMount::default() });
             mounts.extend(TLS_FILES.map(tls_mount));
+            mounts.push(root_key.mount.clone());
         }
         let spec = StatefulSetSpec {
             replicas: Some(i32::try_from(self.voters.len()).unwrap_or(i32::MAX)),
@@ -319,6 +331,19 @@ fn tls_secret(voter: &Voter) -> Secret {
     let file = |(name, text): (&str, &String)| (name.to_owned(), ByteString(text.as_bytes().to_vec()));
     let data = Some(TLS_FILES.into_iter().zip(&voter.tls).map(file).collect_tree());
     Secret { metadata: metadata(NAME, &secret_name(voter.pod)), data, ..Secret::default() }
+}
+
+/// A directory, because the Secret is optional. The mount point of a single file would stay on the node's volume as an
+/// empty key, or as a directory if the Secret is missing.
+fn root_key_files() -> Mounted {
+    let secret = SecretVolumeSource {
+        secret_name: Some(ROOT_KEY_SECRET.to_owned()),
+        optional: Some(true),
+        default_mode: Some(0o440),
+        ..SecretVolumeSource::default()
+    };
+    let volume = Volume { name: "root-key".to_owned(), secret: Some(secret), ..Volume::default() };
+    mounted(volume, &format!("{DATA_DIR}/tls/{ROOT_KEY_DIRECTORY}"), true)
 }
 
 fn config_files() -> Mounted {

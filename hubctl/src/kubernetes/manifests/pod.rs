@@ -72,7 +72,7 @@ impl ProgramPod<'_> {
             volume_mounts: Some(mounts),
             readiness_probe: Some(probe("/readyz", 2, 2)),
             liveness_probe: Some(probe("/healthz", 10, 6)),
-            resources: Some(requests(self.cpu, self.memory)),
+            resources: Some(resources(self.component, self.cpu, self.memory)),
             security_context: Some(unprivileged()),
             ..Container::default()
         };
@@ -184,11 +184,14 @@ pub(super) fn probe(path: &str, period_seconds: i32, failures: i32) -> Probe {
     }
 }
 
-/// No limit of CPU: it would add latency to everything that passes a proxy.
-fn requests(cpu: &str, memory: &str) -> ResourceRequirements {
-    let requests = [("cpu", cpu), ("memory", memory)];
-    let requests = requests.map(|(name, quantity)| (name.to_owned(), Quantity(quantity.to_owned()))).into();
-    ResourceRequirements { requests: Some(requests), ..ResourceRequirements::default() }
+/// No limit of CPU: it would add latency to everything that passes a proxy. A gateway of any kind has a limit of memory,
+/// because its clients decide how much it buffers, and it sheds flows by that limit.
+fn resources(component: &str, cpu: &str, memory: &str) -> ResourceRequirements {
+    let quantity = |name: &str, text: &str| (name.to_owned(), Quantity(text.to_owned()));
+    let requests = Some([quantity("cpu", cpu), quantity("memory", memory)].into());
+    let limits = (component == "gateway").then(|| [quantity("memory", injection::Resources::MEMORY_LIMIT)].into());
+
+    ResourceRequirements { requests, limits, ..ResourceRequirements::default() }
 }
 
 fn unprivileged() -> SecurityContext {

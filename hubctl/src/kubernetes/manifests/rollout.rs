@@ -5,9 +5,10 @@ use k8s_openapi::DeepMerge as _;
 use k8s_openapi::api::apps::v1::{DeploymentStrategy, RollingUpdateDeployment};
 use k8s_openapi::api::core::v1::{
     Affinity, ExecAction, Lifecycle, LifecycleHandler, LocalObjectReference, Namespace, PodAffinityTerm,
-    PodAntiAffinity, PodTemplateSpec, Service, TopologySpreadConstraint, WeightedPodAffinityTerm,
+    PodAntiAffinity, PodTemplateSpec, ResourceRequirements, Service, TopologySpreadConstraint, WeightedPodAffinityTerm,
 };
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::ResourceExt as _;
 use mesh::CollectTree as _;
@@ -94,11 +95,27 @@ pub(super) fn placed(mut template: PodTemplateSpec, all: &Workloads, own: &PodOp
         (security.run_as_user, security.run_as_group, security.fs_group) = (None, None, None);
     }
     for (container, chosen) in pod.containers.iter_mut().zip(&options.resources) {
-        let resources = container.resources.get_or_insert_default();
-        resources.requests.get_or_insert_default().extend(chosen.requests.clone().into_iter().flatten());
-        resources.limits = chosen.limits.clone().filter(|limits| !limits.is_empty());
+        choose_resources(container.resources.get_or_insert_default(), chosen);
     }
     template
+}
+
+/// Puts the operator's resources over the defaults. A default limit rises to a higher request, because the API server
+/// rejects a request above its limit.
+fn choose_resources(resources: &mut ResourceRequirements, chosen: &ResourceRequirements) {
+    let requests = resources.requests.get_or_insert_default();
+    requests.extend(chosen.requests.clone().into_iter().flatten());
+
+    let amount = |it: &Quantity| quantity::parse(it.0.trim().trim_start_matches('+'));
+    let mut limits = resources.limits.take().unwrap_or_default();
+    for (name, limit) in &mut limits {
+        if let Some(request) = requests.get(name).filter(|request| amount(request) > amount(limit)) {
+            limit.clone_from(request);
+        }
+    }
+
+    limits.extend(chosen.limits.clone().into_iter().flatten());
+    resources.limits = Some(limits).filter(|limits| !limits.is_empty());
 }
 
 /// Tells the Cluster Autoscaler that the pod's `emptyDir` volumes hold only caches. It would otherwise never remove the

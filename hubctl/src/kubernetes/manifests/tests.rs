@@ -193,6 +193,25 @@ fn the_load_balancers_of_each_cloud_have_the_manifests_that_are_stored() {
 }
 
 #[test]
+fn every_gateway_has_a_memory_limit_that_its_request_fits_into() {
+    use serde_json::json;
+
+    for (resources, expected) in [
+        (json!(null), "1Gi"),
+        (json!({"requests": {"memory": "1G"}, "limits": {"cpu": "2"}}), "1Gi"),
+        (json!({"requests": {"memory": "1025Mi"}}), "1025Mi"),
+        (json!({"limits": {"memory": "256Mi"}}), "256Mi"),
+    ] {
+        let objects = member_with(serde_json::from_value(json!({"pods": {"resources": resources}})).unwrap(), false);
+
+        for title in ["StatefulSet gateway", "Deployment istio-ingressgateway"] {
+            let pod = &objects.iter().find(|it| it.title() == title).unwrap().content["spec"]["template"]["spec"];
+            assert_eq!(pod["containers"][0]["resources"]["limits"]["memory"], expected, "{title} with {resources}");
+        }
+    }
+}
+
+#[test]
 fn every_workload_takes_the_common_settings() {
     let pods = serde_json::json!({"labels": {"team": "mesh", NAME_LABEL: "other"}, "annotations": {"note": "a"},
         "nodeSelector": {"pool": "infra"}, "tolerations": [{"key": "infra"}], "priorityClassName": "high",
