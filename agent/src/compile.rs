@@ -120,6 +120,13 @@ impl Compiler {
         self.imported.clone()
     }
 
+    /// The accepted members. The hub sends an agent only those that its cluster needs.
+    pub(crate) fn members(&self) -> config::analyze::Members {
+        let accepted = self.sources.accepted.members.iter();
+        let trust_domains = accepted.map(|(name, it)| (name.clone(), it.trust.trust_domain().clone())).collect_tree();
+        config::analyze::Members { trust_domains, is_complete: false }
+    }
+
     /// The same `Arc` for as long as they stay the same.
     pub(crate) fn exported_configs(&self) -> &Arc<ExportedConfigs> {
         &self.exported

@@ -233,6 +233,7 @@ impl Publisher {
             stale: hub.stale.clone(),
             shares: shares.clone(),
             fence: *fence,
+            scope: facts.own_scope.scope.clone(),
         }
     }
 
@@ -286,6 +287,7 @@ impl Publisher {
             findings: configured.findings.clone(),
             local: Arc::clone(&content.local),
             imported: compiler.imported(),
+            members: Arc::new(compiler.members()),
             mesh: Some(mesh),
             gateway_api: Arc::clone(&configured.gateway_api),
             compiler: Some(compiler.config().clone()),

@@ -10,6 +10,8 @@ use crate::parsed::Parsed;
 
 message! {
     /// The specification of a ClusterTrafficPolicy. The policy applies to clients in the cluster where it is created.
+    /// It inherits the fields that it omits from the policy of its namespace or of the whole mesh, but never inherits a
+    /// permission for clients without a sidecar.
     kube(
         group = "isthmus.dev",
         version = "v1alpha1",
@@ -25,8 +27,9 @@ message! {
         mode: Option<Parsed<ClusterMode>>,
         /// Clusters to import from. Defaults to all clusters.
         import_from: Option<Vec<String>>,
-        /// Clusters in order of preference. Clusters that are not listed form one last tier.
-        tiers: Vec<Tier>,
+        /// Clusters in order of preference. Clusters that are not listed form one last tier. An empty list
+        /// replaces inherited tiers.
+        tiers: Option<Vec<Tier>>,
         /// When requests spill over to other clusters.
         overflow: Option<Overflow>,
         /// When requests fail back to the local cluster.

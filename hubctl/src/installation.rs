@@ -12,6 +12,7 @@ mod kubernetes;
 #[cfg(fleets)]
 mod linux_fleet;
 mod listener;
+mod members;
 mod model;
 pub(crate) mod recorded;
 
@@ -151,6 +152,12 @@ impl Installation {
         newer: &[Manifest],
         of: Option<&ClusterName>,
     ) -> Result<Vec<ClusterManifests>> {
+        let mut all = self.read_manifests(newer, of).await?;
+        members::complete(&mut all, &self.clusters).await;
+        Ok(all)
+    }
+
+    async fn read_manifests(&self, newer: &[Manifest], of: Option<&ClusterName>) -> Result<Vec<ClusterManifests>> {
         match &self.backend {
             Backend::Fleet(fleet) => Ok(fleet.manifests(newer, of)),
             Backend::Kubernetes(clients) => kubernetes::manifests(&self.clusters, clients, newer, of).await,

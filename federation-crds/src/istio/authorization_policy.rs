@@ -1,5 +1,7 @@
 //! AuthorizationPolicy (`security.istio.io`): who may do what.
 
+mod identity_values;
+
 use ipnet::IpNet;
 use mesh::model::{ConditionKey, PathMatch};
 use schemars::JsonSchema;
@@ -8,6 +10,8 @@ use serde::{Deserialize, Serialize};
 use super::target::{PolicyTargetReference, WorkloadSelector};
 use crate::message::message;
 use crate::parsed::{Parsed, texts};
+
+pub use identity_values::{IdentityPart, IdentityValue};
 
 /// The annotation by which a policy is evaluated and logged without effect: `"true"`.
 pub const DRY_RUN_ANNOTATION: &str = "istio.io/dry-run";

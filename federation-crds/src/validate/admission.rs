@@ -1,8 +1,9 @@
-//! Admission rules: what Istio rejects although it can be compiled. Releases of Isthmus accepted it, so such an object
+//! Admission rules: what is rejected although it can be compiled. Releases of Isthmus accepted it, so such an object
 //! stays in effect in a cluster that has it.
 
 mod destination_rule;
 mod listeners;
+mod principal;
 mod security;
 mod service_export;
 mod virtual_service;
@@ -10,6 +11,8 @@ mod virtual_service;
 use crate::error::FieldErrors;
 use crate::manifest::Manifest;
 use crate::patterns::{CostlyPattern, costly_pattern};
+
+pub use principal::{can_match_workload, restricting_principal};
 
 pub(super) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
     security::dry_run(manifest, errors);

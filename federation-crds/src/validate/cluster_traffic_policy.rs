@@ -36,7 +36,7 @@ pub(super) fn check(object: &ClusterTrafficPolicy, errors: &mut FieldErrors) {
     check_unmeshed_clients(spec, errors);
     check_import_from(spec, errors);
     check_host_names(spec, errors);
-    check_tiers(&spec.tiers, errors);
+    check_tiers(spec.tiers.as_deref().unwrap_or_default(), errors);
     check_health(spec, errors);
     if let Some(cap) = &spec.cap {
         check_cap(cap, errors);
@@ -194,7 +194,7 @@ fn check_consistency(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) 
         errors.add(*path, format!("does not apply in mode {}", mode.unwrap_or_default()), hint);
     }
     let others = [
-        ("tiers", !spec.tiers.is_empty()),
+        ("tiers", spec.tiers.as_ref().is_some_and(|tiers| !tiers.is_empty())),
         ("importFrom", spec.import_from.is_some()),
         ("cap.maxRequests", spec.cap.as_ref().is_some_and(|cap| cap.max_requests.is_some())),
     ];

@@ -249,8 +249,14 @@ fn described(objects: objects::Objects, mesh: MeshInfo, newer: &[Manifest]) -> C
     let objects::Objects { mut inventory, mut findings, gateways, .. } = objects;
     inventory.manifests = manifests::overlay(inventory.manifests, newer.to_vec());
     let local = config::local::build(&inventory, &mesh.trust_domain);
-    let cluster =
-        ClusterManifests { mesh, manifests: inventory.manifests, local, gaps: Default::default(), found: Vec::new() };
+    let cluster = ClusterManifests {
+        mesh,
+        manifests: inventory.manifests,
+        local,
+        gaps: Default::default(),
+        found: Vec::new(),
+        members: Default::default(),
+    };
     findings.extend(gateways.outages(&cluster.gateways()));
     cluster.with_found(findings, newer)
 }

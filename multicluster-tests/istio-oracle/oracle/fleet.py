@@ -14,6 +14,10 @@ from .processes import CommandFailed, run
 from .situation import Situation
 from .traffic import Traffic
 
+# The error for a principal that Istio accepts although it matches nothing. The agent still applies such a policy if it is
+# stored, so the replay stores it.
+USELESS_PRINCIPAL = "so it restricts nothing"
+
 
 @dataclass
 class Observation:
@@ -72,6 +76,9 @@ class Fleet:
                 raise
             if len(objects) > 1:
                 return [manifest for item in objects for manifest in self._apply_valid([item], seen)]
+            if USELESS_PRINCIPAL in error.stderr:
+                (self.source / f"stored-{uuid.uuid4().hex}.yaml").write_text(json.dumps(manifests[0]))
+                return manifests + self._apply_valid([], seen)
             seen.rejected += objects
             seen.findings.append(" ".join(error.stderr.partition("error: ")[2].split()))
             return self._apply_valid([], seen)

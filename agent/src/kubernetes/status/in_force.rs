@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use config::analyze::{Analyzer, Gaps};
+use config::analyze::{Analyzer, Gaps, Members};
 use config::{Compiler, Finding, FindingSet, ImportedService, LocalCluster, SharedInput, SharedInventory};
 use federation_crds::Manifest;
 use imbl::OrdMap;
@@ -22,6 +22,8 @@ pub(crate) struct InForce {
     pub(crate) local: Arc<LocalCluster>,
     /// What other clusters export.
     pub(crate) imported: OrdMap<ServiceName, ImportedService>,
+    /// The other members that the agent has accepted.
+    pub(crate) members: Arc<Members>,
     /// `None` before anything is compiled.
     pub(crate) mesh: Option<MeshInfo>,
     /// What became of the objects of the Gateway API.
@@ -64,6 +66,6 @@ impl InForce {
                 Analyzer::new(self.compiler.clone().unwrap_or_else(|| Compiler::new(&input)), input, Gaps::default())
             }
         };
-        Some(shared.insert(analyzer).clone())
+        Some(shared.insert(analyzer).clone().with_members(Arc::clone(&self.members)))
     }
 }

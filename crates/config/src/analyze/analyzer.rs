@@ -8,6 +8,7 @@ use mesh::model::Secret;
 use super::checks;
 use super::credentials::{KEY_PAIRS, rejected};
 use super::excerpt::Gaps;
+use super::members::{self, KnownNames, Members};
 use crate::compile::Compiler;
 use crate::compile::configured::{Changed, Configured};
 use crate::finding::{Finding, codes};
@@ -23,13 +24,14 @@ pub struct Analyzer {
     compiler: Compiler,
     input: SharedInput,
     gaps: Arc<Gaps>,
+    members: Arc<Members>,
 }
 
 impl Analyzer {
     /// Analyzes a cluster. It shares what `compiler` has compiled of it.
     pub fn new(mut compiler: Compiler, input: SharedInput, gaps: Gaps) -> Self {
         compiler.update(&input);
-        let mut analyzer = Self { compiler, input, gaps: Arc::new(gaps) };
+        let mut analyzer = Self { compiler, input, gaps: Arc::new(gaps), members: Arc::default() };
         analyzer.settle(&analyzer.compiler.store.subjects());
         analyzer
     }
@@ -37,6 +39,12 @@ impl Analyzer {
     pub(super) fn of(input: &Input<'_>, gaps: &Gaps) -> Self {
         let input = input.into();
         Self::new(Compiler::new(&input), input, gaps.clone())
+    }
+
+    /// Sets the members with which the names of clusters and trust domains are compared.
+    #[must_use]
+    pub fn with_members(self, members: Arc<Members>) -> Self {
+        Self { members, ..self }
     }
 
     /// Checks what depends on the difference from the previous input.
@@ -52,6 +60,7 @@ impl Analyzer {
         for finding in rejected(&KEY_PAIRS.unsorted(self.compiler.graph(), &()), check, &all) {
             all.add(Arc::new(finding));
         }
+        self.unknown_members().into_iter().for_each(|finding| all.add(Arc::new(finding)));
         all
     }
 
@@ -75,7 +84,8 @@ impl Analyzer {
         let secrets = credentials(candidate);
         let own = self.configured().findings.of(crate::reference_of(candidate.key()));
         let is_about_secret = |finding: &Finding| secrets.iter().any(|secret| secret.path == finding.path);
-        own.filter(|finding| !is_about_secret(finding) && !is_about_missing_pods(finding)).cloned().collect()
+        let own = own.filter(|finding| !is_about_secret(finding) && !is_about_missing_pods(finding));
+        own.cloned().chain(self.known_names().check(candidate)).collect()
     }
 
     /// The computations, for their statistics.
@@ -90,10 +100,30 @@ impl Analyzer {
     /// The findings without a check of key pairs, sorted. Those that the gaps explain are only remarks.
     pub(super) fn excused_findings(&self) -> Vec<Finding> {
         let mut findings = Vec::from_iter(self.configured().findings.iter().cloned());
+        findings.extend(self.unknown_members());
         self.gaps.excuse(&self.input.manifests, &mut findings);
         findings.sort();
         findings.dedup();
         findings
+    }
+
+    /// The members are no input of the computations, so these findings are not kept between versions.
+    fn unknown_members(&self) -> Vec<Finding> {
+        let names = self.known_names();
+        members::KINDS
+            .iter()
+            .flat_map(|kind| self.input.manifests.of_kind(*kind))
+            .flat_map(|it| names.check(it))
+            .collect()
+    }
+
+    fn known_names(&self) -> KnownNames<'_> {
+        let mut names = KnownNames::new(&self.members, &self.input.mesh, self.input.manifests.settings());
+        if self.members.is_complete {
+            let workloads = self.input.local.workloads.keys().filter_map(|key| self.configured().workload(key));
+            names.partners.extend(workloads.flat_map(|it| &it.inbound.partner_domains).map(String::as_str));
+        }
+        names
     }
 
     fn settle(&mut self, subjects: &[Subject]) {

@@ -6,7 +6,8 @@ use super::excerpt::Gaps;
 use super::findings::Findings;
 use super::{
     access_differences, aliases, calls, captures, credentials, entries, exported_routing, gateways, hidden_hosts,
-    hosts, http_only_rules, istio_differences, mtls, objects, references, rules, selectors, unmeshed_exports,
+    hosts, http_only_rules, identities, istio_differences, mtls, namesakes, objects, references, rules, selectors,
+    unmeshed_exports,
 };
 use crate::compile::steps::{ENTRIES, SERVICES};
 use crate::compile::workload::LISTENERS;
@@ -24,6 +25,9 @@ pub(super) fn run(resolved: &Resolved<'_>, subject: &Subject, gaps: &Gaps) {
             let config = SERVICES.get(&resolved.graph, name).unwrap_or_default();
             istio_differences::hiding_rules(&config, found);
             mtls::check_service(resolved, name, &config, found);
+            if resolved.imported().contains_key(name) {
+                namesakes::check(resolved, name, found);
+            }
             if resolved.services().get(name).is_some_and(|it| it.is_exported) {
                 unmeshed_exports::check(resolved, name, found);
                 exported_routing::check(resolved, name, &config, found);
@@ -57,6 +61,7 @@ fn object(resolved: &Resolved<'_>, manifest: &Manifest, gaps: &Gaps, found: &mut
     references::destination_rule(resolved, manifest, found);
     captures::check_entry(resolved, manifest, found);
     entries::check(resolved, manifest, found);
+    identities::check(resolved, manifest, found);
     istio_differences::check_object(resolved, manifest, found);
     credentials::note(resolved, credentials::of_object(resolved, manifest));
     if let Some(route) = &Route::of(resolved, manifest) {

@@ -12,10 +12,11 @@ use super::credentials;
 use super::excerpt::{self, Gaps};
 use super::exported_routing::Hashing;
 use super::findings::Findings;
+use super::members::{KnownNames, Members};
 use super::moved_calls::SharedServices;
 use crate::finding::Finding;
 use crate::finding::codes;
-use crate::inventory::Inventory;
+use crate::inventory::{Configuration, Inventory};
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::GatewayApi;
 use crate::resolve::gateways::Gateways;
@@ -36,6 +37,8 @@ pub struct ClusterManifests {
     pub gaps: Gaps,
     /// What was found while the objects were read.
     pub found: Vec<Finding>,
+    /// The members that are known in addition to the analyzed clusters.
+    pub members: Members,
 }
 
 impl ClusterManifests {
@@ -43,14 +46,21 @@ impl ClusterManifests {
     pub fn new(mesh: MeshInfo, manifests: Vec<Manifest>) -> Self {
         let inventory = Inventory::from_manifests(manifests);
         let local = crate::resolve::local::build(&inventory, &mesh.trust_domain);
-        Self { mesh, manifests: inventory.manifests, local, gaps: Gaps::default(), found: Vec::new() }
+        Self {
+            mesh,
+            manifests: inventory.manifests,
+            local,
+            gaps: Gaps::default(),
+            found: Vec::new(),
+            members: Members::default(),
+        }
     }
 
     /// The cluster that a chart or a dump describes. `others` are its objects of other kinds, among them pods and workloads.
     pub fn of_files(mesh: MeshInfo, manifests: Vec<Manifest>, others: &[serde_json::Value]) -> Self {
         let (inventory, gaps) = excerpt::inventory(manifests, others);
         let local = crate::resolve::local::build(&inventory, &mesh.trust_domain);
-        Self { mesh, manifests: inventory.manifests, local, gaps, found: Vec::new() }
+        Self { mesh, manifests: inventory.manifests, local, gaps, found: Vec::new(), members: Members::default() }
     }
 
     /// Keeps what was found of stored objects, unless one of `newer` replaces the object.
@@ -80,6 +90,14 @@ impl ClusterManifests {
         }
     }
 
+    /// Checks the Services against imports from members whose manifests are not known, such as machines.
+    pub fn check_imports<'a>(&mut self, imports: impl IntoIterator<Item = &'a ServiceName>) {
+        let store = self.store();
+        let mut found = Findings::default();
+        imports.into_iter().for_each(|import| super::namesakes::check(&store, import, &mut found));
+        self.found.extend(found.0);
+    }
+
     /// The Gateways of both APIs that are meant for Isthmus, and their ListenerSets, each with its pods as `<namespace>/<name>`.
     pub fn gateways(&self) -> BTreeMap<ManifestKey, Vec<String>> {
         let store = self.store();
@@ -91,6 +109,13 @@ impl ClusterManifests {
         let sets = api.listener_sets.iter().map(|it| (&it.manifest, pods_of(&api.gateways[it.gateway].name)));
         let all = of_istio.chain(of_api).chain(sets);
         all.map(|(manifest, pods)| (manifest.key(), pods.into_iter().flatten().cloned().collect())).collect_tree()
+    }
+
+    /// Its members, together with the analyzed clusters.
+    fn members_among(&self, clusters: &[Self]) -> Members {
+        let mut members = self.members.clone();
+        members.trust_domains.extend(clusters.iter().map(|it| (it.mesh.cluster.clone(), it.mesh.trust_domain.clone())));
+        members
     }
 
     /// For the references that need no table.
@@ -127,12 +152,24 @@ pub fn imports(clusters: &[ClusterManifests], to: &ClusterName) -> BTreeMap<Serv
     all
 }
 
+/// Whether an object names a cluster or a trust domain that is unknown, so that knowing more members could change the
+/// findings.
+pub fn names_unknown_members(clusters: &[ClusterManifests]) -> bool {
+    clusters.iter().any(|cluster| {
+        let members = cluster.members_among(clusters);
+        let configuration = Configuration::default().followed_by(&cluster.manifests);
+        let names = KnownNames::new(&members, &cluster.mesh, configuration.settings());
+        cluster.manifests.iter().any(|manifest| !names.check(manifest).is_empty())
+    })
+}
+
 /// All findings about the clusters of a mesh: about each cluster, and between clusters.
 pub fn analyze_mesh(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<Finding>> {
     let mut between = compare_clusters(clusters);
-    let check = |ClusterManifests { manifests, local, mesh, gaps, .. }: &ClusterManifests| {
+    let check = |cluster: &ClusterManifests| {
+        let ClusterManifests { manifests, local, mesh, gaps, .. } = cluster;
         let input = Input { manifests, local, mesh, imported: &imports(clusters, &mesh.cluster) };
-        let analyzer = Analyzer::of(&input, gaps);
+        let analyzer = Analyzer::of(&input, gaps).with_members(Arc::new(cluster.members_among(clusters)));
         let configured = analyzer.configured();
         (analyzer.excused_findings(), Hashing::of(&input, configured), SharedServices::of(&input, configured))
     };

@@ -3,7 +3,9 @@
 mod export_limits;
 mod files;
 mod istio_differences;
+mod members;
 mod moved_calls;
+mod namesakes;
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -19,6 +19,7 @@ mod attribute;
 mod clusters;
 mod compact;
 mod destination;
+mod every_member;
 mod expression;
 mod gateway;
 mod headers;

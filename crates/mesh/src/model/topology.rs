@@ -2,6 +2,9 @@
 
 use crate::model::{ClusterName, Labels};
 
+/// The topology label whose value is the name of a cluster.
+pub const CLUSTER_LABEL: &str = "topology.istio.io/cluster";
+
 /// An endpoint, a group or a client: its own labels, and its location.
 #[derive(Debug, Clone, Copy)]
 pub struct TopologyLabels<'a> {
@@ -31,7 +34,7 @@ impl<'a> TopologyLabels<'a> {
             "topology.kubernetes.io/region" => region,
             "topology.kubernetes.io/zone" => zone,
             "topology.istio.io/subzone" => subzone,
-            "topology.istio.io/cluster" => return self.cluster.map(ClusterName::as_str),
+            CLUSTER_LABEL => return self.cluster.map(ClusterName::as_str),
             _ => return None,
         };
         Some(part).filter(|part| !part.is_empty())

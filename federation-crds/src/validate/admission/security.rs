@@ -1,5 +1,6 @@
 //! Admission rules of AuthorizationPolicy and RequestAuthentication.
 
+use super::restricting_principal;
 use crate::descriptor::ApiOwner;
 use crate::error::FieldErrors;
 use crate::istio::authorization_policy::{Action, AuthorizationPolicySpec, DRY_RUN_ANNOTATION, PolicyRule};
@@ -27,6 +28,10 @@ pub(super) fn dry_run(manifest: &Manifest, errors: &mut FieldErrors) {
 }
 
 pub(super) fn authorization(spec: &AuthorizationPolicySpec, errors: &mut FieldErrors) {
+    for value in spec.identity_values() {
+        errors.check(&value.path, restricting_principal(&value));
+    }
+
     for (index, rule) in spec.rules.iter().enumerate() {
         let path = format!("spec.rules[{index}]");
         for (field, values) in lists(rule, &["serviceAccounts", "notServiceAccounts"], "source.serviceAccount") {

@@ -48,8 +48,16 @@ fn policy(action: &str, source: &str) -> String {
     )
 }
 
+/// Returns a DENY policy in which `local.demo` means the policy's own cluster. With `cluster.local`, it would deny a call
+/// from another cluster whether or not the call has moved.
+fn deny_local(source: &str) -> String {
+    let alias = "{apiVersion: v1, kind: ConfigMap, metadata: {name: istio, namespace: istio-system}, \
+        data: {mesh: 'trustDomainAliases: [local.demo]'}}";
+    format!("{alias}\n---\n{}", policy("DENY", source))
+}
+
 fn deny_batch() -> String {
-    policy("DENY", "principals: [cluster.local/ns/default/sa/batch]")
+    deny_local("principals: [local.demo/ns/default/sa/batch]")
 }
 
 async fn apply_in_both(scenario: &Scenario, manifests: &str) {
@@ -187,7 +195,7 @@ async fn restrictions_hold_for_gateways_as_clients_and_as_servers() {
     .await;
     let unmeshed = Flow::Tcp(Box::new(TcpStream::connect(listener).await.unwrap()));
 
-    let deny_local = policy("DENY", "trustDomains: [cluster.local]");
+    let deny_local = deny_local("trustDomains: [local.demo]");
     Flows::default().with("unmeshed client", unmeshed).assert_ended_by(scenario.apply("west", &deny_local)).await;
     scenario.apply("east", &deny_local).await;
     assert_eq!(call_once(&visitor).await.status, 403);

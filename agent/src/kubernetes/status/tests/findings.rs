@@ -78,3 +78,19 @@ async fn findings_follow_the_objects_that_a_route_refers_to() {
     assert!(began.elapsed() < PAUSE);
     assert!(server.state().objects.values().all(|object| object["reason"] != "IST0118"));
 }
+
+#[test]
+fn a_name_that_resembles_a_member_is_reported_for_stored_and_for_new_objects() {
+    let policy = "{apiVersion: isthmus.dev/v1alpha1, kind: ClusterTrafficPolicy, \
+        metadata: {name: a, namespace: default, generation: 1}, spec: {importFrom: [wset, north]}}";
+    let trust_domains = [("west".parse().expect("valid"), "west.demo".parse().expect("valid"))].into();
+    let members = Arc::new(config::analyze::Members { trust_domains, is_complete: false });
+    let in_force = InForce { members, ..cluster(policy, "pay") };
+
+    let stored = analysis::analyze(&in_force, &mut Default::default(), std::time::UNIX_EPOCH).findings;
+    let candidate = parse_manifests(policy, "test.yaml").expect("valid").remove(0);
+    let found = in_force.findings_of(&candidate, &in_force.inventory);
+
+    assert!(matches!(&found[..], [only] if only.hint.starts_with("did you mean west?")), "{found:?}");
+    assert!(stored.contains(&found[0]));
+}

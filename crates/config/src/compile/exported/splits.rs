@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use mesh::CollectTree as _;
 use mesh::model::{
-    ClusterName, Destination, DestinationRules, Endpoint, ExportedRoute, Host, Labels, NODE_LABEL, SPLITS_MAX,
-    ServiceName, Split,
+    CLUSTER_LABEL, ClusterName, Destination, DestinationRules, Endpoint, ExportedRoute, Host, Labels, NODE_LABEL,
+    SPLITS_MAX, ServiceName, Split,
 };
 
 use super::rules::Rule;
@@ -13,7 +13,6 @@ use crate::finding::{Finding, codes};
 use crate::object::{self, has_labels};
 use crate::resolve::local::LocalService;
 
-const CLUSTER_LABEL: &str = "topology.istio.io/cluster";
 /// Selects nothing, because it is not a valid label key.
 const NO_PODS_LABEL: &str = "no pods";
 

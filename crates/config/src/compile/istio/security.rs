@@ -24,6 +24,7 @@ use crate::resolve::Resolved;
 use crate::resolve::policy_index::Policy;
 use crate::resolve::stage::Stage;
 
+pub(crate) use identities::LocalNames;
 pub(crate) use listener_ports::{PortNames, translate as translate_ports};
 pub(crate) use peer_authentication::plain_ports;
 
@@ -79,7 +80,7 @@ pub(crate) fn inbound(
     inbound.key_servers = inbound.tokens.iter().filter_map(|rule| tokens::key_server(resolved, rule)).collect();
     service_targets::ServiceTargets::read(policies).remove_widening(&mut inbound.authorization, is_gateway, findings);
     if is_gateway {
-        inbound.partner_domains = identities::LocalNames::new(resolved).partners(&inbound);
+        inbound.partner_domains = LocalNames::new(resolved).partners(&inbound);
         inbound.grants_as_istio = !inbound.authorization.is_empty();
     } else if !inbound.authorization.is_empty() || !inbound.rate_limits.is_empty() {
         let root = &resolved.mesh_config.root_namespace;

@@ -182,7 +182,14 @@ fn analyzed(host: &str, port: u16, others: &[String]) -> (bool, Vec<String>) {
     let action = compiled(&all).workloads["bank/pay"].inbound.authorization[0].action.clone();
     let local = local::build(&all, &mesh().trust_domain);
     let (manifests, gaps) = (all.manifests, Default::default());
-    let cluster = crate::analyze::ClusterManifests { mesh: mesh(), manifests, local, gaps, found: Vec::new() };
+    let cluster = crate::analyze::ClusterManifests {
+        mesh: mesh(),
+        manifests,
+        local,
+        gaps,
+        found: Vec::new(),
+        members: Default::default(),
+    };
     let findings = crate::analyze::analyze_mesh(&[cluster]).into_values().flatten();
     let findings = findings.filter(|it| it.path.ends_with("provider.name") || it.path.ends_with("jwksUri"));
     let texts = findings.map(|it| format!("{} {}", it.code.0, it.message)).collect();

@@ -1,6 +1,6 @@
 //! How requests for a service are divided between clusters: ClusterTrafficPolicy (ours: Istio has no such kind).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,9 +13,13 @@ use crate::model::{ClusterName, ScopeList};
 /// The cluster traffic rules of one service. The default applies without any policy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterTraffic {
-    /// The ClusterTrafficPolicy; `None` = the default.
+    /// The nearest ClusterTrafficPolicy; `None` = the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<Arc<ObjectRef>>,
+    /// The other policies that have changed a field which the nearest policy omits, by the field's name in manifests.
+    /// It only explains the rules. The two lists that restrict, `importFrom` and `unmeshedClientsFrom`, are not recorded.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub inherited: BTreeMap<String, Arc<ObjectRef>>,
     /// How the local cluster ranks among the others.
     pub mode: ClusterMode,
     /// The order of clusters; those that no tier names come last, together.
@@ -47,6 +51,7 @@ pub struct ClusterTraffic {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unmeshed_clients_from: Option<ScopeList>,
     /// Whether the clusterset name leads to local endpoints only if the local cluster exports the service (KEP-1645).
+    /// No policy has this field: the compiler sets it for a Service that is both local and imported.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exported_only: bool,
 }
@@ -55,6 +60,7 @@ impl Default for ClusterTraffic {
     fn default() -> Self {
         Self {
             origin: None,
+            inherited: BTreeMap::new(),
             mode: ClusterMode::LocalFirst,
             tiers: Vec::new(),
             import_from: None,
@@ -72,6 +78,27 @@ impl Default for ClusterTraffic {
 }
 
 impl ClusterTraffic {
+    /// The name of [`Self::mode`] in manifests.
+    pub const MODE: &str = "mode";
+    /// The name of [`Self::max_requests`] in manifests.
+    pub const MAX_REQUESTS: &str = "cap.maxRequests";
+
+    /// The policy that decides a field.
+    pub fn origin_of(&self, field: &str) -> Option<&Arc<ObjectRef>> {
+        self.inherited.get(field).or(self.origin.as_ref())
+    }
+
+    /// Describes the inherited fields, as in `mode, tiers from <policy>`. Returns `None` if there are none.
+    pub fn inheritance(&self) -> Option<String> {
+        let mut by_policy: BTreeMap<&ObjectRef, Vec<&str>> = BTreeMap::new();
+        for (field, policy) in &self.inherited {
+            by_policy.entry(policy).or_default().push(field);
+        }
+
+        let parts = by_policy.iter().map(|(policy, fields)| format!("{} from {policy}", fields.join(", ")));
+        Some(Vec::from_iter(parts).join(" and ")).filter(|text| !text.is_empty())
+    }
+
     /// Whether a tier names the cluster.
     pub fn lists(&self, cluster: &ClusterName) -> bool {
         self.tiers.iter().flat_map(|tier| &tier.clusters).any(|it| it.cluster == *cluster)

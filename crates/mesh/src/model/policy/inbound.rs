@@ -190,6 +190,17 @@ impl JwksSource {
             Self::Uri(url) | Self::Issuer(url) => Some(url),
         }
     }
+
+    /// A URL of keys as messages show it: without the user information and the query, which can hold credentials. The URL
+    /// may be invalid.
+    pub fn redact_url(url: &str) -> String {
+        let (address, query) = url.split_once('?').map_or((url, ""), |(address, _)| (address, "?…"));
+        let (scheme, rest) = address.split_at(address.find("://").map_or(0, |start| start + "://".len()));
+        match rest.rsplit_once('@') {
+            Some((_, server)) => format!("{scheme}…@{server}{query}"),
+            None => format!("{address}{query}"),
+        }
+    }
 }
 
 /// One AuthorizationPolicy that selects the workload.
@@ -361,7 +372,8 @@ impl<T> AnyNot<T> {
 pub const HOME_TRUST_DOMAIN: &str = "(home)";
 
 /// The `source` of an authorization rule. Principals are without `spiffe://`; the compiler has replaced `cluster.local`
-/// by the local trust domain, its aliases and [`HOME_TRUST_DOMAIN`].
+/// by the local trust domain, its aliases and [`HOME_TRUST_DOMAIN`]. A list that restricts also has
+/// [`StringMatch::in_every_member`].
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SourceMatch {

@@ -103,7 +103,7 @@ pub(super) fn tiers(
 ) -> Vec<Tier> {
     let rules = rules(service);
     let ServiceCandidates { mut local, remote, local_endpoints } = candidates;
-    if let Some(origin) = &rules.origin {
+    if let Some(origin) = rules.origin_of(ClusterTraffic::MODE) {
         decision.reasons.push(Reason::ClusterPolicy { object: Arc::clone(origin), mode: rules.mode.as_str() });
     }
     let (fallback, draining_fallback) = split_off_draining(drawn, remote.fallback, decision);

@@ -10,8 +10,8 @@ use super::tier::Target;
 use super::weighted::route_to_destination;
 use super::{EntryPoint, RouteRequest, clusters, destination};
 use crate::model::{
-    ClusterMode, ClusterName, Destination, Host, HostRoutes, HttpAction, MESH_GATEWAY, Reason, Service, ServiceName,
-    View,
+    ClusterMode, ClusterName, ClusterTraffic, Destination, Host, HostRoutes, HttpAction, MESH_GATEWAY, Reason, Service,
+    ServiceName, View,
 };
 
 /// How the local callers of a service depend on one cluster.
@@ -28,7 +28,7 @@ pub struct Dependence {
 /// if no call goes to `cluster`, and none needs it as a relay.
 pub fn dependence(view: &View, service: &Service, cluster: &ClusterName) -> Option<Dependence> {
     let mut found = Dependence::default();
-    for decision in decisions(view, service) {
+    for decision in decisions(view, service, cluster) {
         found.obstacle = found.obstacle.or_else(|| obstacle(view, service, &decision, cluster));
         for (name, count) in pods_by_cluster(view, &decision, cluster) {
             found.pods.entry(name).or_insert(count);
@@ -101,7 +101,7 @@ fn obstacle(view: &View, service: &Service, decision: &RouteDecision, cluster: &
 
     // `cap.maxSharePercent` limits only spillover, so an evacuation ignores it.
     let rules = &decision.cross_cluster.as_ref().filter(|it| it.is_evacuated && view.cluster() == Some(cluster))?.rules;
-    let (policy, limit) = rules.origin.as_ref().zip(rules.max_requests)?;
+    let (policy, limit) = rules.origin_of(ClusterTraffic::MAX_REQUESTS).zip(rules.max_requests)?;
     Some(format!("{policy} has cap.maxRequests, so each proxy moves at most {limit} calls at a time"))
 }
 
@@ -115,8 +115,11 @@ fn is_only_relay(view: &View, relay: &ClusterName, other: &ClusterName) -> bool 
 /// Explains why a decision has targets in only one cluster.
 fn why_confined(service: &Service, decision: &RouteDecision, cluster: &ClusterName) -> String {
     let rules = clusters::rules(service);
-    if let Some(policy) = rules.origin.as_ref().filter(|_| rules.mode == ClusterMode::LocalOnly) {
+    if let Some(policy) = rules.origin_of(ClusterTraffic::MODE).filter(|_| rules.mode == ClusterMode::LocalOnly) {
         return format!("{policy} is local-only");
+    }
+    if service.is_outside_clusterset() && decision.balanced_over == Some(ServiceScope::Cluster) {
+        return format!("the Service in {cluster} is neither exported nor global");
     }
     let is_local_name = decision.reasons.contains(&Reason::ClusterScope)
         && decision.balanced_over == Some(ServiceScope::Cluster)
@@ -133,9 +136,11 @@ fn why_confined(service: &Service, decision: &RouteDecision, cluster: &ClusterNa
     decision.reasons.iter().find_map(describe).unwrap_or_else(|| "no other cluster exports it".to_owned())
 }
 
-fn decisions(view: &View, service: &Service) -> Vec<RouteDecision> {
+/// The decisions for the name of a service whose calls can reach `cluster`.
+fn decisions(view: &View, service: &Service, cluster: &ClusterName) -> Vec<RouteDecision> {
     let config = &service.config;
-    let clusterset = !service.imports.is_empty();
+    let has_only_local_name = service.is_outside_clusterset() && view.cluster() == Some(cluster);
+    let clusterset = !service.imports.is_empty() && !has_only_local_name;
     let resolved = ResolvedService { clusterset, ..ResolvedService::of(service) };
     let host = Host::Clusterset(service.name.clone());
     let mut decisions = Vec::new();
@@ -199,7 +204,7 @@ mod tests {
     use super::super::tests::language;
     use super::*;
     use crate::fixture::{Mesh, cluster, service};
-    use crate::model::{ClusterTraffic, ObjectRef};
+    use crate::model::ObjectRef;
     use crate::request::route;
 
     fn obstacle_of(mesh: Mesh, left: &str) -> Option<String> {
@@ -231,10 +236,24 @@ mod tests {
         assert!(obstacle_of(by_requests.clone(), "east").unwrap().ends_with("at most 4 calls at a time"));
         assert_eq!(obstacle_of(by_requests, "west"), None);
 
+        let wider = ObjectRef { kind: "ClusterTrafficPolicy".into(), namespace: "default".into(), name: "all".into() };
+        let inherited = [(ClusterTraffic::MAX_REQUESTS.to_owned(), Arc::new(wider))].into();
+        let by_wider = capped(ClusterTraffic { max_requests: Some(4), inherited, ..plain.clone() });
+        assert!(obstacle_of(by_wider, "east").unwrap().contains("default/all has cap.maxRequests"));
+
         let by_share = capped(ClusterTraffic { max_share_percent: 10, ..plain });
         assert_eq!(obstacle_of(by_share.clone(), "east"), None);
         let decision = route(&by_share.view(), &RouteRequest::to(&Host::Clusterset(service("api")), 9080));
         assert!(decision.cross_cluster.is_some_and(|it| it.is_evacuated && it.local.is_none()), "nothing spills over");
+    }
+
+    #[test]
+    fn an_unexported_service_and_an_import_of_its_name_do_not_replace_each_other() {
+        let rules = ClusterTraffic { exported_only: true, ..ClusterTraffic::default() };
+        let both = Mesh::east().private("api", 2).import("api", "west", 3).clusters("api", rules);
+
+        assert_eq!(obstacle_of(both.clone(), "west").unwrap(), "no other cluster exports it");
+        assert!(obstacle_of(both.evacuated(0), "east").unwrap().ends_with("neither exported nor global"));
     }
 
     #[test]

@@ -7,6 +7,7 @@ use mesh::model::{ClusterMode, ClusterTraffic};
 pub(super) fn render(rules: &ClusterTraffic, division: &Division) -> String {
     let by = rules.origin.as_ref().map_or("the default".to_owned(), ToString::to_string);
     let mut parts = vec![format!("{by}: {}", rules.mode.as_str())];
+    parts.extend(rules.inheritance().map(|fields| format!("inherits {fields}")));
     if rules.mode == ClusterMode::LocalFirst {
         parts.push(overflow(rules));
     }

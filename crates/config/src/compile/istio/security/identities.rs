@@ -2,12 +2,14 @@
 //!
 //! Policies are written for the trust domain that the cluster had in Istio, usually `cluster.local`. A list that grants access
 //! matches no more than it did there. A list that restricts also matches what its author probably meant.
+//! Istio's clusters usually share their trust domain, so such a list matches it in every member.
 //!
 //! A value that would mean the local trust domain in any cluster also gets the name [`HOME_TRUST_DOMAIN`]. With that
 //! name, a proxy evaluates a request that has moved from another cluster as the caller's own cluster would (ADR 39).
 
 use std::collections::BTreeSet;
 
+use federation_crds::istio::authorization_policy::IdentityPart;
 use mesh::model::{ConditionKey, ConditionValue, Effect, HOME_TRUST_DOMAIN, InboundPolicy, Pattern, StringMatch};
 
 use crate::resolve::Resolved;
@@ -16,7 +18,7 @@ use crate::resolve::Resolved;
 const GENERIC_NAME: &str = "cluster.local";
 
 /// The names of the local trust domain.
-pub(super) struct LocalNames<'a> {
+pub(crate) struct LocalNames<'a> {
     own: &'a str,
     /// MeshConfig's `trustDomain`.
     in_istio: &'a str,
@@ -26,7 +28,7 @@ pub(super) struct LocalNames<'a> {
 }
 
 impl<'a> LocalNames<'a> {
-    pub(super) fn new(resolved: &'a Resolved<'_>) -> Self {
+    pub(crate) fn new(resolved: &'a Resolved<'_>) -> Self {
         Self {
             own: resolved.mesh.trust_domain.as_str(),
             in_istio: resolved.mesh_config.istio_trust_domain.as_deref().unwrap_or(GENERIC_NAME),
@@ -35,8 +37,47 @@ impl<'a> LocalNames<'a> {
         }
     }
 
-    /// What one value of `principals` matches.
-    pub(super) fn principal(&self, value: &str, effect: Effect) -> Vec<StringMatch> {
+    /// What one principal or trust domain of a rule matches.
+    pub(super) fn matches(&self, value: &str, part: IdentityPart, effect: Effect) -> Vec<StringMatch> {
+        let mut all = match part {
+            IdentityPart::Principal => self.principal(value, effect),
+            IdentityPart::TrustDomain => self.trust_domain(value, effect),
+        };
+        all.extend(self.in_every_member(value, part, effect));
+        all
+    }
+
+    /// What a value matches in all members. Returns `None` unless it restricts a trust domain that the clusters share.
+    pub(crate) fn in_every_member(&self, value: &str, part: IdentityPart, effect: Effect) -> Option<StringMatch> {
+        let (domain, path) = match part {
+            IdentityPart::TrustDomain => (value, ""),
+            IdentityPart::Principal => {
+                let value = value.strip_prefix("spiffe://").unwrap_or(value);
+                match value.find('/') {
+                    Some(slash) => Some(value.split_at(slash)).filter(|(domain, _)| !domain.ends_with('*'))?,
+                    None => (value.ends_with('*').then_some(value)?, "/*"),
+                }
+            }
+        };
+        (effect == Effect::Restricts && self.is_shared(domain)).then(|| StringMatch::in_every_member(path))?
+    }
+
+    /// Whether a trust domain is this cluster's, or the default one of any member.
+    pub(crate) fn is_of_mesh(&self, domain: &str) -> bool {
+        domain == self.own || domain.ends_with(&self.mesh_suffix)
+    }
+
+    /// Whether a trust domain, which may have a `*` at one end, is a name that all clusters had in Istio. The name of one
+    /// member is not, even if MeshConfig lists it.
+    fn is_shared(&self, domain: &str) -> bool {
+        let written = StringMatch::of_policy_value(domain);
+        let names = self.aliases.iter().map(String::as_str).chain([self.in_istio]);
+        let mut shared = names.filter(|name| *name == GENERIC_NAME || !self.is_of_mesh(name));
+        domain == GENERIC_NAME || (written != StringMatch::Present && shared.any(|name| written.matches(name)))
+    }
+
+    /// What one value of `principals` matches, apart from [`Self::in_every_member`].
+    fn principal(&self, value: &str, effect: Effect) -> Vec<StringMatch> {
         let value = value.strip_prefix("spiffe://").filter(|_| effect == Effect::Restricts).unwrap_or(value);
         let (domain, path) = value.split_at(value.find('/').unwrap_or(value.len()));
         let written = StringMatch::of_policy_value(value);
@@ -55,8 +96,8 @@ impl<'a> LocalNames<'a> {
         self.with_every_name(&names, domain, path, effect)
     }
 
-    /// What one value of `trustDomains` matches.
-    pub(super) fn trust_domain(&self, value: &str, effect: Effect) -> Vec<StringMatch> {
+    /// What one value of `trustDomains` matches, apart from [`Self::in_every_member`].
+    fn trust_domain(&self, value: &str, effect: Effect) -> Vec<StringMatch> {
         let names = self.names_meant(value, effect, true);
         if names.is_empty() {
             return vec![StringMatch::of_policy_value(value)];

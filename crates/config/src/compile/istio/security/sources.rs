@@ -1,7 +1,7 @@
 //! Sources and operations of authorization rules.
 
 use federation_crds::Parsed;
-use federation_crds::istio::authorization_policy::{Operation, Source};
+use federation_crds::istio::authorization_policy::{IdentityPart, Operation, Source};
 use mesh::model::{AnyNot, Effect, OperationMatch, SourceMatch, StringMatch};
 
 use super::identities::{LocalNames, namespace};
@@ -47,11 +47,11 @@ impl RuleReader<'_> {
     }
 
     pub(super) fn principals(&self, any: &[String], not: &[String]) -> AnyNot<StringMatch> {
-        self.lists(any, not, |value, effect| self.names.principal(value, effect))
+        self.lists(any, not, |value, effect| self.names.matches(value, IdentityPart::Principal, effect))
     }
 
     pub(super) fn domains(&self, any: &[String], not: &[String]) -> AnyNot<StringMatch> {
-        self.lists(any, not, |value, effect| self.names.trust_domain(value, effect))
+        self.lists(any, not, |value, effect| self.names.matches(value, IdentityPart::TrustDomain, effect))
     }
 
     /// `<namespace>/<account>`; an account without a namespace is in the policy's namespace.

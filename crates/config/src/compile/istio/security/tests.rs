@@ -1,4 +1,5 @@
 mod as_in_istio;
+mod every_member;
 mod moved_calls;
 
 use std::collections::BTreeMap;
@@ -62,7 +63,8 @@ fn compile(policies: &str) -> Compiled {
 fn manifests_with(policies: &str) -> Vec<federation_crds::Manifest> {
     let slices = [slice("default", "backend"), slice("default", "frontend"), slice("shop", "cart")];
     let text = format!("{CLUSTER}{}---\n{policies}", slices.concat());
-    federation_crds::parse_manifests(&text, "test.yaml").unwrap_or_else(|errors| panic!("{errors}"))
+    let stored = federation_crds::read_manifests(&text, "test.yaml", federation_crds::Purpose::Run);
+    stored.into_manifests().unwrap_or_else(|errors| panic!("{errors}"))
 }
 
 fn compile_manifests(manifests: &[federation_crds::Manifest]) -> Compiled {

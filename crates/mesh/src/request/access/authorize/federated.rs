@@ -7,7 +7,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::model::{
-    AuthorizationAction, AuthorizationRules, InboundPolicy, ObjectRef, SourceMatch, SpiffeId, StringMatch, View,
+    AuthorizationAction, AuthorizationRule, AuthorizationRules, ConditionValue, InboundPolicy, ObjectRef, SourceMatch,
+    SpiffeId, StringMatch, View,
 };
 
 /// The policies as they apply to a peer: unchanged, unless it is of a federated trust domain.
@@ -15,6 +16,12 @@ pub fn policy_for_peer<'a>(view: &View, policy: &'a InboundPolicy, peer: Option<
     let Some(peer) = peer.filter(|peer| view.is_federated(peer)) else { return Cow::Borrowed(policy) };
     let trust_domain = peer.trust_domain().as_str();
     let mut policy = policy.clone();
+    for rules in &mut policy.authorization {
+        if rules.rules.iter().any(names_every_member) {
+            Arc::make_mut(rules).rules.iter_mut().for_each(forget_members);
+        }
+    }
+
     for allow in policy.authorization.iter_mut().filter(|rules| rules.action == AuthorizationAction::Allow) {
         Arc::make_mut(allow).rules.retain_mut(|rule| {
             rule.from.retain_mut(|source| narrow(source, trust_domain));
@@ -23,6 +30,27 @@ pub fn policy_for_peer<'a>(view: &View, policy: &'a InboundPolicy, peer: Option<
     }
     policy.authorization.push(Arc::new(allow_nothing(trust_domain)));
     Cow::Owned(policy)
+}
+
+fn names_every_member(rule: &AuthorizationRule) -> bool {
+    let lists = rule.from.iter().flat_map(|source| [&source.principals, &source.trust_domains]);
+    let mut conditions = rule.when.iter().flat_map(|it| it.values.any.iter().chain(&it.values.not));
+    lists.flat_map(|list| list.any.iter().chain(&list.not)).any(StringMatch::is_for_members_only)
+        || conditions.any(|value| matches!(value, ConditionValue::Text(text) if text.is_for_members_only()))
+}
+
+/// Replaces the values that stand for every member with a value that no identity has. Removing them could leave an empty
+/// list, which matches every client.
+fn forget_members(rule: &mut AuthorizationRule) {
+    let lists = rule.from.iter_mut().flat_map(|source| [&mut source.principals, &mut source.trust_domains]);
+    let conditions = rule.when.iter_mut().flat_map(|it| it.values.any.iter_mut().chain(&mut it.values.not));
+    let texts = conditions.filter_map(|value| if let ConditionValue::Text(text) = value { Some(text) } else { None });
+
+    for value in lists.flat_map(|list| list.any.iter_mut().chain(&mut list.not)).chain(texts) {
+        if value.is_for_members_only() {
+            *value = StringMatch::Exact(String::new());
+        }
+    }
 }
 
 /// Keeps of a source what names the trust domain; false if nothing does.

@@ -136,7 +136,7 @@ pub(super) struct Partner<'a> {
 
 impl Partner<'_> {
     pub(super) fn matches(&self, part: Part, wanted: &StringMatch, effect: Effect) -> bool {
-        if effect == Effect::Grants && !self.is_named_by(part, wanted) {
+        if wanted.is_for_members_only() || (effect == Effect::Grants && !self.is_named_by(part, wanted)) {
             return false;
         }
         let mut principals = self.certificate.uris.iter().filter_map(|uri| uri.strip_prefix("spiffe://"));

@@ -24,9 +24,9 @@ fn an_identity_grants_no_more_and_restricts_no_less_than_in_istio() {
     // MeshConfig, key, value and cluster of the caller → whether the value grants, and whether it restricts.
     for (mesh, key, value, cluster, grants, restricts) in [
         ("", "principal", "cluster.local*", "east", true, true),
-        ("", "principal", "cluster.local*", "west", false, false),
+        ("", "principal", "cluster.local*", "west", false, true),
         ("", "principal", "*.local/ns/shop/sa/web", "east", true, true),
-        ("", "principal", "*.local/ns/shop/sa/web", "west", false, false),
+        ("", "principal", "*.local/ns/shop/sa/web", "west", false, true),
         ("", "principal", "*.local/ns/shop/*", "east", false, true),
         ("", "principal", "*.local", "east", false, false),
         ("", "principal", "spiffe://cluster.local/ns/shop/sa/web", "east", false, true),
@@ -35,7 +35,7 @@ fn an_identity_grants_no_more_and_restricts_no_less_than_in_istio() {
         (renamed, "principal", "old.test/ns/shop/sa/web", "east", false, true),
         (adopted, "principal", "old.test/ns/shop/*", "east", true, true),
         ("", "trustDomain", "cluster*", "east", true, true),
-        ("", "trustDomain", "*.local", "west", false, false),
+        ("", "trustDomain", "*.local", "west", false, true),
         ("", "namespace", "s*p", "west", true, true),
         ("", "namespace", "*h*o*", "east", true, true),
         ("", "namespace", "s*o", "east", false, false),

@@ -3,6 +3,7 @@
 use mesh::model::{ClusterMode, ClusterTraffic};
 
 use super::*;
+use crate::finding::codes::FIELDS_INHERITED;
 
 fn policy(metadata: &str, spec: &str) -> String {
     format!("---\napiVersion: isthmus.dev/v1alpha1\nkind: ClusterTrafficPolicy\nmetadata: {metadata}\nspec: {spec}\n")
@@ -34,10 +35,10 @@ fn every_field_is_compiled() {
 }
 
 #[test]
-fn only_the_most_specific_policy_applies() {
+fn the_most_specific_mode_applies() {
     let mesh = policy("{name: mesh, namespace: istio-system}", "{mode: weighted}");
     let own = policy("{name: own}", "{mode: local-only}");
-    let one = policy("{name: one}", "{services: [reviews], overflow: {healthyPercent: 90}}");
+    let one = policy("{name: one}", "{services: [reviews], mode: local-first}");
     let cases = [
         (vec![mesh.clone()], "weighted weighted weighted"),
         (vec![mesh.clone(), own.clone()], "local-only local-only weighted"),
@@ -50,6 +51,82 @@ fn only_the_most_specific_policy_applies() {
         assert_eq!(modes.join(" "), expected);
     }
     assert_eq!(rules(&compiled(""), "default/reviews"), None);
+}
+
+/// Compiles a policy for the mesh, one for `default` and one for `reviews`, and returns the rules of `reviews`.
+fn nested(of_mesh: &str, of_namespace: &str, of_service: &str) -> (ClusterTraffic, Compiled) {
+    let mesh = policy("{name: mesh, namespace: istio-system}", &format!("{{{of_mesh}}}"));
+    let namespace = policy("{name: all}", &format!("{{{of_namespace}}}"));
+    let service = policy("{name: one}", &format!("{{services: [reviews], {of_service}}}"));
+    let compiled = compiled(&[mesh, namespace, service].concat());
+    (rules(&compiled, "default/reviews").unwrap(), compiled)
+}
+
+#[test]
+fn a_policy_keeps_every_field_that_it_omits() {
+    const TIERS: &str = "tiers: [{clusters: [{name: west}]}]";
+    let every_field = &*format!(
+        "{TIERS}, importFrom: [west], overflow: {{healthyPercent: 10, onLoad: true}}, \
+         hysteresis: {{returnAfter: 1m, healthyPercent: 20}}, cap: {{maxSharePercent: 30, maxRequests: 4}}"
+    );
+    let share = "cap: {maxSharePercent: 5}";
+    // The policies of the mesh, the namespace and the service → one policy that has the same effect.
+    for (of_mesh, of_namespace, of_service, expected) in [
+        (every_field, "", "unmeshedClients: deny", every_field),
+        ("", every_field, "", every_field),
+        ("mode: local-only", "", "unmeshedClients: deny", "mode: local-only"),
+        ("mode: local-only", "mode: weighted", TIERS, &format!("mode: weighted, {TIERS}")),
+        ("mode: local-only", "", every_field, "mode: local-only"),
+        ("mode: local-only", "", "mode: local-first", ""),
+        (share, TIERS, "cap: {maxRequests: 4}", &format!("{TIERS}, cap: {{maxSharePercent: 5, maxRequests: 4}}")),
+        (TIERS, "", "tiers: []", ""),
+        ("overflow: {onLoad: true}", "overflow: {onLoad: false}", "", ""),
+        ("hysteresis: {healthyPercent: 60}", "", "overflow: {healthyPercent: 90}", "overflow: {healthyPercent: 90}"),
+        ("mode: weighted", "", share, share),
+        ("mode: weighted", share, "", share),
+        (share, "", "mode: weighted", "mode: weighted"),
+        (share, "mode: weighted", "mode: local-first", share),
+    ] {
+        let effect = |rules| ClusterTraffic { inherited: Default::default(), import_from: None, ..rules };
+        let (merged, _) = nested(of_mesh, of_namespace, of_service);
+        assert_eq!(effect(merged), effect(nested("", "", expected).0), "{of_mesh} / {of_namespace} / {of_service}");
+    }
+}
+
+#[test]
+fn on_load_is_never_inherited_without_its_cap() {
+    let (rules, _) = nested("overflow: {onLoad: true}, cap: {maxSharePercent: 5}", "", "mode: weighted");
+    assert_eq!((rules.on_load, rules.max_share_percent), (true, 5));
+}
+
+#[test]
+fn the_findings_name_the_inherited_fields_that_change_the_result() {
+    let messages = |of_mesh, of_namespace, of_service| {
+        let (_, compiled) = nested(of_mesh, of_namespace, of_service);
+        let own = compiled.findings.iter().filter(|it| it.object.name == "one");
+        Vec::from_iter(own.map(|it| format!("{}: {}", it.path, it.message.replace("ClusterTrafficPolicy ", ""))))
+    };
+
+    assert_eq!(messages("mode: local-first, importFrom: [west]", "cap: {maxSharePercent: 100}", ""), [""; 0]);
+    assert_eq!(messages("mode: local-only", "", "mode: local-first"), [""; 0]);
+    assert_eq!(
+        messages("mode: weighted, overflow: {onLoad: true}", "cap: {maxRequests: 4}", ""),
+        ["spec: inherits cap.maxRequests from default/all and mode, overflow.onLoad from istio-system/mesh"]
+    );
+    assert_eq!(
+        messages("mode: local-only", "", "cap: {maxRequests: 4}"),
+        [
+            "spec: inherits mode from istio-system/mesh",
+            "spec.cap: has no effect: the policy inherits mode local-only from istio-system/mesh"
+        ]
+    );
+}
+
+#[test]
+fn an_older_policy_about_something_else_does_not_hide_the_mode() {
+    let both = [policy("{name: a}", "{unmeshedClients: deny}"), policy("{name: b}", "{mode: local-only}")];
+    let rules = rules(&compiled(&both.concat()), "default/reviews").unwrap();
+    assert_eq!((rules.mode, &*rules.origin_of(ClusterTraffic::MODE).unwrap().name), (ClusterMode::LocalOnly, "b"));
 }
 
 #[test]
@@ -67,7 +144,8 @@ fn import_from_is_inherited_and_a_wider_list_is_reported() {
         let compiled = compiled(&format!("{mesh}{own}{some}"));
         let clusters = rules(&compiled, "default/reviews").unwrap().import_from.unwrap_or_default();
         assert_eq!(Vec::from_iter(clusters.iter().map(|it| it.as_str())).join(" "), expected);
-        assert_eq!(found(&compiled), Vec::from_iter(is_wider.then_some(("ISM0027", "spec.importFrom"))));
+        let warnings = Vec::from_iter(found(&compiled).into_iter().filter(|(code, _)| *code != FIELDS_INHERITED.0));
+        assert_eq!(warnings, Vec::from_iter(is_wider.then_some(("ISM0027", "spec.importFrom"))));
     }
 }
 
@@ -109,6 +187,18 @@ fn the_mesh_allows_unmeshed_clients_where_no_policy_says() {
     ] {
         let rules = rules(&compiled(&(mesh_wide(settings) + &policy)), "shop/cart");
         assert_eq!(rules.is_some_and(|rules| rules.unmeshed_clients), allowed, "{settings} {policy}");
+    }
+}
+
+#[test]
+fn a_denial_of_unmeshed_clients_is_inherited_and_a_permission_is_not() {
+    for (by_default, of_namespace, allowed) in
+        [("deny", "allow", false), ("allow", "deny", false), ("allow", "allow", true)]
+    {
+        let wider = policy("{name: a, namespace: shop}", &format!("{{unmeshedClients: {of_namespace}}}"));
+        let own = policy("{name: b, namespace: shop}", "{services: [cart], mode: weighted}");
+        let compiled = compiled(&(mesh_wide(&format!("unmeshedClients: {by_default}")) + &wider + &own));
+        assert_eq!(rules(&compiled, "shop/cart").unwrap().unmeshed_clients, allowed, "{by_default} {of_namespace}");
     }
 }
 
