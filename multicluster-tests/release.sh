@@ -226,10 +226,10 @@ refuses 'invalid host' on east hubctl register default/web-1 --service-account w
 refuses 'belongs to another user' on east hubctl register default/web-1 --service-account web --agent localhost
 
 step "one command makes a machine a member, which survives a reboot and leaves"
-read -ra join < <(on east hubctl --operator /root/hub/operator.json token create --cluster vm --machine)
+read -ra join < <(on east hubctl --operator /root/hub/operator.json token create --cluster vm --machine --unrestricted)
 on vm "${join[@]}" --systemd
 on vm hubctl machine import reviews.default:9080 --local 8080
-on vm hubctl machine export again.default:80 --local 8080 --protocol http
+on vm hubctl machine export again.default:80 --local 8080 --protocol http --to-all
 again=again.default.svc.clusterset.local
 # From web to the machine, and from there to reviews.
 passes_the_machine() { eventually prints spiffe://vm.demo/ns/default/sa/machine get web 127.0.0.1 15002 "http://$again/" "$again"; }

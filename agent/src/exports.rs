@@ -119,6 +119,7 @@ fn requested_export(
         annotations: requested.annotations.clone(),
         node_local: service.node_local,
         identifies_clients: requested.identifies_clients,
+        needs_free_name: requested.needs_free_name,
         traffic_distribution: service.traffic_distribution.clone().unwrap_or_default(),
         global_positions: BTreeMap::new(),
         sctp_ports: sctp_ports(service),

@@ -59,7 +59,7 @@ pub(crate) struct RemoteFacts {
 impl RemoteFacts {
     /// Whether proxies get the same from both. The hub's revision also grows without news for this cluster.
     pub(crate) fn configures_like(&self, other: &Self) -> bool {
-        self.accepted == other.accepted && self.hub_facts == other.hub_facts
+        self.accepted == other.accepted && self.hub_facts == other.hub_facts && self.own_scope == other.own_scope
     }
 }
 

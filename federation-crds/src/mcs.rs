@@ -37,6 +37,11 @@ pub const EXTERNAL_ANNOTATION: &str = "isthmus.dev/external";
 /// (`global`), or one that each importer chooses (`local`, the default).
 pub const POD_ADDRESSES_ANNOTATION: &str = "isthmus.dev/pod-addresses";
 
+/// The annotation with which `hubctl machine` marks an export that must not join another member's service: `"true"`.
+///
+/// It is not below `isthmus.dev/`, where a downgraded agent would reject it, and with it all exports of the machine.
+pub const FREE_NAME_ANNOTATION: &str = "machine.isthmus.dev/needs-free-name";
+
 /// Maximum number of entries in `exportedLabels`, and in `exportedAnnotations`.
 const EXPORTED_ENTRIES_MAX: usize = 64;
 /// Maximum total size in bytes of exported label and annotation keys and values. Importers reject more.
@@ -87,6 +92,11 @@ pub fn identifies_clients(export: &ServiceExport) -> bool {
 pub fn has_global_addresses(export: &ServiceExport) -> bool {
     let value = export.metadata.annotations.as_ref().and_then(|all| all.get(POD_ADDRESSES_ANNOTATION));
     value.is_some_and(|value| value == "global")
+}
+
+/// Whether an export has [`FREE_NAME_ANNOTATION`].
+pub fn needs_free_name(export: &ServiceExport) -> bool {
+    export.metadata.annotations.as_ref().is_some_and(|all| all.contains_key(FREE_NAME_ANNOTATION))
 }
 
 /// How an export handles its unmeshed pods.

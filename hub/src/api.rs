@@ -1,5 +1,6 @@
 //! The API for operators and agents. Every RPC begins by authorizing its caller.
 
+mod exports;
 mod membership;
 mod nodes;
 mod outdated;
@@ -106,6 +107,14 @@ impl Hub for HubService {
             quota: Some(self.node.replica().read(|state| wire::to_quota(state, &cluster))),
             ..wire::members::to_verdict(&answer)
         }))
+    }
+
+    async fn check_export(
+        &self,
+        request: Request<pb::CheckExportRequest>,
+    ) -> Result<Response<pb::CheckExportResponse>, Status> {
+        let cluster = self.node.authorize(&request, Permission::ActAsAgent).await?.cluster()?;
+        self.judge_export(cluster, request.into_inner()).await.map(Response::new)
     }
 
     async fn drain_cluster(

@@ -22,6 +22,7 @@ mod config;
 mod consensus;
 mod disk;
 mod environment;
+mod free_names;
 mod hub_node;
 mod join;
 mod metrics;

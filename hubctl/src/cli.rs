@@ -93,7 +93,7 @@ pub(crate) enum Command {
     Uninstall(Uninstall),
     /// Verify that all components on a Kubernetes cluster are ready, and that pods get sidecars and resolve names
     VerifyInstall(VerifyInstall),
-    /// Collect logs and diagnostics from a Kubernetes cluster into an archive, without secrets
+    /// Collect logs and diagnostics from a Kubernetes cluster into an archive
     BugReport(BugReport),
     /// Manage hub nodes, backups and certificates
     #[command(subcommand)]
@@ -341,9 +341,12 @@ pub(crate) struct CreateToken {
     /// exported to that cluster
     #[arg(long)]
     pub(crate) reuse_name: bool,
-    /// Print the command for a single Linux machine instead
+    /// Print the command for a single Linux machine instead; needs a scope or --unrestricted
     #[arg(long)]
     pub(crate) machine: bool,
+    /// Give the machine all rights, as a cluster has
+    #[arg(long, requires = "machine", conflicts_with = "ScopeArgs")]
+    pub(crate) unrestricted: bool,
     #[command(flatten)]
     pub(crate) scope: ScopeArgs,
 }

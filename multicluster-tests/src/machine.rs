@@ -7,6 +7,8 @@ use std::process::{Child, Command, Stdio};
 use crate::application::TEST_TIMEOUT;
 use crate::{Scenario, binaries, eventually, texts};
 
+const UNRESTRICTED: &[&str] = &["--unrestricted"];
+
 /// Runs in the foreground. Dropping it kills its supervisor, whose processes then end.
 pub struct Machine {
     /// Its directory.
@@ -17,20 +19,31 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// Runs the line that `token create --machine` prints, with more arguments.
+    /// Runs the line that `token create --machine --unrestricted` prints, with more arguments.
     pub async fn join(scenario: &Scenario, name: &str, arguments: &[&str]) -> Self {
-        Self::join_wrapped(scenario, name, arguments, Vec::new()).await
+        Self::join_wrapped(scenario, name, UNRESTRICTED, arguments, Vec::new()).await
+    }
+
+    /// Joins with a token that has these options for a scope.
+    pub async fn join_with_scope(scenario: &Scenario, name: &str, scope: &[&str]) -> Self {
+        Self::join_wrapped(scenario, name, scope, &[], Vec::new()).await
     }
 
     /// Joins with the `/etc/resolv.conf` of a namespace of a `netns` fleet. The machine stays in the caller's network.
     pub async fn join_with_resolver_of(scenario: &Scenario, name: &str, namespace: &str) -> Self {
         let mut wrapper = scenario.fleet.enter(namespace).expect("the namespace exists");
         wrapper.retain(|word| word != "--net");
-        Self::join_wrapped(scenario, name, &[], wrapper).await
+        Self::join_wrapped(scenario, name, UNRESTRICTED, &[], wrapper).await
     }
 
-    async fn join_wrapped(scenario: &Scenario, name: &str, arguments: &[&str], wrapper: Vec<String>) -> Self {
-        let line = scenario.ok(&["token", "create", "--cluster", name, "--machine"]).await;
+    async fn join_wrapped(
+        scenario: &Scenario,
+        name: &str,
+        rights: &[&str],
+        arguments: &[&str],
+        wrapper: Vec<String>,
+    ) -> Self {
+        let line = scenario.ok(&[&["token", "create", "--cluster", name, "--machine"], rights].concat()).await;
         let mut machine = Self { directory: scenario.test_file(name), supervisor: None, wrapper };
         machine.start(&Vec::from_iter(line.split_whitespace().skip(2).chain(arguments.iter().copied())));
         eventually("it runs", TEST_TIMEOUT, async || machine.log().find("is running").ok_or_else(|| machine.log()))

@@ -90,6 +90,7 @@ fn concerns_everything(before: &Sources, after: &Sources) -> bool {
     let old = &before.content;
     let new = &after.content;
     before.mesh != after.mesh
+        || before.scope != after.scope
         || before.pod_ranges != after.pod_ranges
         || before.revocations != after.revocations
         || before.trust.revoked != after.trust.revoked

@@ -83,6 +83,10 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
     config.identifies_clients = !listeners.is_empty()
         && (local.is_some_and(identifies_clients) || imports.values().any(|it| it.identifies_clients));
 
+    // The hub rejects an export outside the scope, so it must not take the calls to an import of the same name.
+    let is_in_scope = inputs.sources.scope.as_ref().is_none_or(|scope| scope.allows_export(name));
+    let export = local.and_then(export_policy).filter(|_| is_in_scope || imports.is_empty());
+
     Service {
         name: name.clone(),
         listeners,
@@ -93,7 +97,7 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
         is_defined_locally: local.is_some(),
         ports: ports.into_values().collect(),
         endpoints,
-        export: local.and_then(export_policy),
+        export,
         imports: imports.iter().map(|(cluster, imported)| (cluster.clone(), imported.import.clone())).collect_tree(),
         config: Arc::new(config),
     }

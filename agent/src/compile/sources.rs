@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use config::Configured;
 use hub_client::Fence;
-use mesh::model::{ClusterName, Connectivity, MeshInfo, Namespace, PodNumber, PodRange, Revocations, ServiceName};
+use mesh::model::{
+    ClusterName, Connectivity, MeshInfo, Namespace, PodNumber, PodRange, Revocations, Scope, ServiceName,
+};
 
 use crate::imports::AcceptedFacts;
 use crate::ip_families::IpFamilies;
@@ -44,6 +46,8 @@ pub struct Sources {
     pub shares: BTreeMap<ClusterName, u32>,
     /// Whether this instance has the cluster's name.
     pub fence: Fence,
+    /// This cluster's own scope; `None` if it has all rights.
+    pub scope: Option<Scope>,
     /// What the operators of this cluster revoked and federated.
     pub trust: Arc<PeerTrust>,
     /// The peers that proxies reject, also at the word of other clusters.
@@ -69,6 +73,7 @@ impl Sources {
             stale,
             shares,
             fence: Fence::default(),
+            scope: None,
             trust,
             revocations,
         }

@@ -135,6 +135,7 @@ impl ClusterFixture {
         Sources {
             mesh: self.mesh.clone(),
             fence: Default::default(),
+            scope: None,
             content: Arc::new(content),
             registrations: self.registrations.clone(),
             accepted: self.accepted.clone(),
@@ -200,6 +201,21 @@ fn local_and_imported_services_become_one() {
     let reviews = service(&snapshot, "default/reviews").unwrap();
     assert_eq!((reviews.endpoints.len(), reviews.export), (0, None));
     assert_eq!(snapshot.shared_services, BTreeSet::from(["default/web".to_owned(), "default/reviews".to_owned()]));
+}
+
+#[test]
+fn an_export_outside_the_scope_gets_no_calls_to_an_import_of_its_name() {
+    let mut fixture = ClusterFixture::new();
+    fixture.import("west", vec![export("web", 80, 5, &[])]);
+    let mut compiler = Compiler::new(fixture.sources(), &mut allocate);
+
+    for (may_export, endpoints) in [("default", 1), ("shop", 0), ("default/web", 1)] {
+        let scope = mesh::model::Scope { may_export: may_export.parse().unwrap(), ..Default::default() };
+        compiler.update(Sources { scope: Some(scope), ..fixture.sources() }, &mut allocate);
+
+        let web = service(compiler.snapshot(), "default/web").unwrap();
+        assert_eq!(web.clusterset_endpoints().len(), endpoints, "{may_export}");
+    }
 }
 
 #[test]

@@ -54,6 +54,7 @@ fn local(endpoints: Vec<Endpoint>, exported: bool) -> LocalCluster {
         export: exported.then(|| LocalExport {
             identifies_clients: false,
             has_global_addresses: false,
+            needs_free_name: false,
             to_clusters: BTreeSet::new(),
             created_at: None,
             labels: BTreeMap::new(),

@@ -180,6 +180,24 @@ pub struct TransactResponse {
     pub revision: u64,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckExportRequest {
+    /// `<namespace>/<name>`.
+    #[prost(string, tag = "1")]
+    pub service: ::prost::alloc::string::String,
+    /// As in trust.v1.Export.
+    #[prost(bool, tag = "2")]
+    pub needs_free_name: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckExportResponse {
+    /// Why the hub rejects the export; absent if it does not. It names no other member.
+    #[prost(string, optional, tag = "1")]
+    pub refusal: ::core::option::Option<::prost::alloc::string::String>,
+    /// The hub has an export of the caller under this name.
+    #[prost(bool, tag = "2")]
+    pub is_published: bool,
+}
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadRequest {
     /// Unspecified = every kind.
     #[prost(enumeration = "Kind", tag = "1")]
@@ -328,6 +346,9 @@ pub struct CreateTokenRequest {
     /// The member's rights; absent = all that the caller may give.
     #[prost(message, optional, tag = "5")]
     pub scope: ::core::option::Option<super::super::trust::v1::Scope>,
+    /// Create no token unless `scope`, the caller's ceiling or the scope that the name has already limits the member.
+    #[prost(bool, tag = "6")]
+    pub needs_scope: bool,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateTokenResponse {
@@ -1270,6 +1291,31 @@ pub mod hub_client {
                 .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "RenewLease"));
             self.inner.unary(req, path, codec).await
         }
+        /// Whether the hub would accept an export of the caller; agents only. Linearizable, and changes nothing.
+        pub async fn check_export(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CheckExportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckExportResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/isthmus.hub.v1.Hub/CheckExport",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("isthmus.hub.v1.Hub", "CheckExport"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Operators, and the agent of the cluster itself:
         /// Reduces the cluster's share as a destination to zero over a time; its own requests continue.
         pub async fn drain_cluster(
@@ -1712,6 +1758,14 @@ pub mod hub_server {
             tonic::Response<super::RenewLeaseResponse>,
             tonic::Status,
         >;
+        /// Whether the hub would accept an export of the caller; agents only. Linearizable, and changes nothing.
+        async fn check_export(
+            &self,
+            request: tonic::Request<super::CheckExportRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckExportResponse>,
+            tonic::Status,
+        >;
         /// Operators, and the agent of the cluster itself:
         /// Reduces the cluster's share as a destination to zero over a time; its own requests continue.
         async fn drain_cluster(
@@ -2107,6 +2161,49 @@ pub mod hub_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RenewLeaseSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/isthmus.hub.v1.Hub/CheckExport" => {
+                    #[allow(non_camel_case_types)]
+                    struct CheckExportSvc<T: Hub>(pub Arc<T>);
+                    impl<T: Hub> tonic::server::UnaryService<super::CheckExportRequest>
+                    for CheckExportSvc<T> {
+                        type Response = super::CheckExportResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CheckExportRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Hub>::check_export(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CheckExportSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -158,6 +158,9 @@ pub struct Export {
         ::prost::alloc::string::String,
         u32,
     >,
+    /// The exporter does not mean to join another member's service: the hub rejects the export if the name is in use.
+    #[prost(bool, tag = "23")]
+    pub needs_free_name: bool,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ExportedRoute {

@@ -279,9 +279,7 @@ async fn join(fleet: &Fleet, hub: &HubClient, cluster: &ClusterPlan) -> Result<(
         .create_token(api::hub::CreateTokenRequest {
             cluster: name.to_string(),
             trust_domain: cluster.trust_domain.to_string(),
-            ttl_seconds: 0,
-            reuse_name: false,
-            scope: None,
+            ..Default::default()
         })
         .await
         .with_context(|| format!("no token for cluster {name}"))?;

@@ -226,6 +226,7 @@ fake! {
     raise_feature_level(api::hub::RaiseFeatureLevelRequest) -> api::hub::RaiseFeatureLevelResponse;
     list_quotas(api::hub::ListQuotasRequest) -> api::hub::ListQuotasResponse;
     set_scope(api::hub::SetScopeRequest) -> MembershipChange;
+    check_export(api::hub::CheckExportRequest) -> api::hub::CheckExportResponse;
     hand_over(api::hub::HandOverRequest) -> MembershipChange;
     set_quota(api::hub::SetQuotaRequest) -> api::hub::ClusterQuota;
 }

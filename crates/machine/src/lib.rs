@@ -20,6 +20,6 @@ pub mod system;
 
 pub use directory::Directory;
 pub use server::Server;
-pub use settings::{ExportedPort, ServicePort, Settings};
+pub use settings::{ExportOptions, ExportedPort, ServicePort, Settings};
 #[cfg(target_os = "linux")]
 pub use supervisor::{has_started, supervise};

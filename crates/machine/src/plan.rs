@@ -3,8 +3,8 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use federation_crds::{
-    EXPORT_TO_ANNOTATION, EXTERNAL_ANNOTATION, MESHED_ANNOTATION, POD_LABELS_ANNOTATION, SERVICE_ACCOUNT_ANNOTATION,
-    UNMESHED_ACCOUNT_ANNOTATION,
+    EXPORT_TO_ANNOTATION, EXTERNAL_ANNOTATION, FREE_NAME_ANNOTATION, MESHED_ANNOTATION, POD_LABELS_ANNOTATION,
+    SERVICE_ACCOUNT_ANNOTATION, UNMESHED_ACCOUNT_ANNOTATION,
 };
 use hub_client::MemberFile;
 use mesh::model::{ClusterName, MTLS_PORT, SYSTEM_NAMESPACE, ServiceName};
@@ -260,6 +260,9 @@ fn service_export(export: &Export) -> Value {
         metadata["annotations"][EXPORT_TO_ANNOTATION] =
             json!(Vec::from_iter(export.to.iter().map(ClusterName::as_str)).join(","));
     }
+    if export.needs_free_name {
+        metadata["annotations"][FREE_NAME_ANNOTATION] = json!("true");
+    }
     json!({"apiVersion": "multicluster.x-k8s.io/v1beta1", "kind": "ServiceExport", "metadata": metadata})
 }
 
@@ -284,7 +287,8 @@ mod tests {
         for (local, expected) in [("5432", None), ("db.example.com:5432", Some(&json!(true)))] {
             let mut settings = Settings::new(Ipv4Addr::LOCALHOST);
             let port = ExportedPort { local: local.parse().unwrap(), protocol: Protocol::Tcp };
-            settings.export(&"db.shop:5432".parse().unwrap(), port, None).unwrap();
+            let options = crate::ExportOptions { to: Some(Vec::new()), is_shared: false };
+            settings.export(&"db.shop:5432".parse().unwrap(), port, options).unwrap();
 
             let agent = processes(&directory, &member, &settings).into_iter().find(|it| it.name == AGENT).unwrap();
             assert_eq!(agent.config.get("allow_all_external_hosts"), expected, "{local}");

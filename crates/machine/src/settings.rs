@@ -36,7 +36,19 @@ pub(crate) struct Export {
     pub(crate) ports: BTreeMap<u16, ExportedPort>,
     /// Empty for every cluster.
     pub(crate) to: Vec<ClusterName>,
+    /// Whether the hub must reject the export if another member has the name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) needs_free_name: bool,
     pub(crate) host: u8,
+}
+
+/// The options of an export that concern all ports of its service.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ExportOptions {
+    /// The clusters that may call the service; empty for all. `None` keeps those of an exported service.
+    pub to: Option<Vec<ClusterName>>,
+    /// Whether other members may export the name too. A service that is shared stays so.
+    pub is_shared: bool,
 }
 
 impl Export {
@@ -103,8 +115,10 @@ impl Settings {
         Self { network, relays: Vec::new(), environment: BTreeMap::new(), exports: Vec::new(), imports: Vec::new() }
     }
 
-    /// Adds or changes a port. Without `to`, a service keeps its clusters, so that adding a port never widens access.
-    pub fn export(&mut self, target: &ServicePort, port: ExportedPort, to: Option<Vec<ClusterName>>) -> Result<()> {
+    /// Adds or changes a port. A new service needs `to` and any other keeps its clusters, so that omitting the option
+    /// never widens access.
+    pub fn export(&mut self, target: &ServicePort, port: ExportedPort, options: ExportOptions) -> Result<()> {
+        let ExportOptions { to, is_shared } = options;
         refuse_system_namespace(&target.service)?;
         self.check_host_name(target, &port)?;
 
@@ -114,19 +128,27 @@ impl Settings {
                 if let Some(to) = to {
                     export.to = to;
                 }
+                export.needs_free_name &= !is_shared;
             }
             None => {
                 let service = target.service.clone();
+                let to = to.ok_or_else(|| {
+                    Hint::error(
+                        format!("{target} is a new export, so it needs --to or --to-all"),
+                        "name the clusters that may call it, as in --to east,west, or allow all with --to-all",
+                    )
+                })?;
+                let ports = [(target.port, port)].into();
                 let host = self.free_host()?;
-                self.exports.push(Export {
-                    service,
-                    ports: [(target.port, port)].into(),
-                    to: to.unwrap_or_default(),
-                    host,
-                });
+                self.exports.push(Export { service, ports, to, needs_free_name: !is_shared, host });
             }
         }
         self.refuse_loop()
+    }
+
+    /// Whether any port of a service is exported.
+    pub fn exports(&self, service: &ServiceName) -> bool {
+        self.exports.iter().any(|export| export.service == *service)
     }
 
     /// The settings of a port, if it is exported.
@@ -241,11 +263,8 @@ mod tests {
 
     fn export(settings: &mut Settings, target: &str, to: &[&str]) -> Result<()> {
         let port = ExportedPort { local: "5432".parse().unwrap(), protocol: Protocol::Tcp };
-        settings.export(
-            &target.parse().unwrap(),
-            port,
-            (!to.is_empty()).then(|| to.iter().map(|name| name.parse().unwrap()).collect()),
-        )
+        let to = (!to.is_empty()).then(|| to.iter().map(|name| name.parse().unwrap()).collect());
+        settings.export(&target.parse().unwrap(), port, ExportOptions { to, is_shared: false })
     }
 
     fn import(settings: &mut Settings, target: &str, port: u16) -> Result<()> {
@@ -279,11 +298,47 @@ mod tests {
     }
 
     #[test]
+    fn a_new_export_needs_its_clusters_also_after_a_removal() {
+        let settings = &mut Settings::new(Ipv4Addr::LOCALHOST);
+        assert!(export(settings, "db.shop:1", &[]).is_err());
+
+        export(settings, "db.shop:1", &["east"]).unwrap();
+        settings.remove(&"db.shop:1".parse().unwrap()).unwrap();
+        assert!(export(settings, "db.shop:2", &[]).is_err());
+        assert_eq!(settings.exports, []);
+    }
+
+    #[test]
+    fn an_export_needs_a_free_name_until_it_is_shared() {
+        let settings = &mut Settings::new(Ipv4Addr::LOCALHOST);
+        export(settings, "db.shop:1", &["east"]).unwrap();
+        export(settings, "db.shop:2", &[]).unwrap();
+        assert!(settings.exports[0].needs_free_name);
+
+        let target = "db.shop:1".parse().unwrap();
+        let port = settings.exported(&target).unwrap();
+        settings.export(&target, port, ExportOptions { to: None, is_shared: true }).unwrap();
+        export(settings, "db.shop:3", &[]).unwrap();
+        assert!(!settings.exports[0].needs_free_name);
+    }
+
+    #[test]
+    fn a_stored_export_without_a_demand_for_its_name_stays_shared_and_open() {
+        let stored = r#"{"service": "shop/db", "ports": {}, "to": [], "host": 10}"#;
+        let settings = &mut Settings::new(Ipv4Addr::LOCALHOST);
+        settings.exports.push(serde_json::from_str(stored).unwrap());
+
+        export(settings, "db.shop:1", &[]).unwrap();
+        assert!(settings.exports[0].to.is_empty() && !settings.exports[0].needs_free_name);
+    }
+
+    #[test]
     fn all_ports_of_a_service_with_a_host_name_have_that_name_and_use_tcp() {
         let mut settings = Settings::new(Ipv4Addr::LOCALHOST);
         let mut is_accepted = |target: &str, local: &str, protocol| {
             let port = ExportedPort { local: local.parse().unwrap(), protocol };
-            settings.export(&target.parse().unwrap(), port, None).is_ok()
+            let options = ExportOptions { to: Some(Vec::new()), is_shared: false };
+            settings.export(&target.parse().unwrap(), port, options).is_ok()
         };
 
         assert!(is_accepted("db.shop:1", "5432", Protocol::Tcp));
@@ -298,9 +353,9 @@ mod tests {
     #[test]
     fn conflicts_and_excess_are_refused() {
         let settings = &mut Settings::new(Ipv4Addr::LOCALHOST);
-        export(settings, "db.shop:1", &[]).unwrap();
+        export(settings, "db.shop:1", &["east"]).unwrap();
         assert!(import(&mut settings.clone(), "db.shop:1", 5432).is_err());
-        assert!(export(settings, "gateway.isthmus-system:1", &[]).is_err());
+        assert!(export(settings, "gateway.isthmus-system:1", &["east"]).is_err());
         import(settings, "web.shop:1", 1).unwrap();
         assert!(import(settings, "other.shop:1", 1).is_err());
         assert_eq!(

@@ -8,6 +8,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::leadership::{leadership, leadership_changed, while_leading};
 use crate::environment::Environment;
+use crate::free_names::NameDemand;
 use crate::metrics::Metrics;
 use crate::peer::Peers;
 use crate::raft_types::{Batch, Raft};
@@ -25,6 +26,8 @@ const QUEUE: usize = 1024;
 pub(super) struct PendingCommand {
     actor: String,
     action: Action,
+    /// The names that the action's exports need to be free.
+    demands: Vec<NameDemand>,
     /// Dropped if there is no result.
     answer: oneshot::Sender<Result<Outcome, Refusal>>,
 }
@@ -43,7 +46,8 @@ impl Proposer {
     /// command may be in the log all the same.
     pub(super) async fn propose(&self, actor: String, action: Action) -> Option<Result<Outcome, Refusal>> {
         let (answer, answered) = oneshot::channel();
-        self.0.send(PendingCommand { actor, action, answer }).await.ok()?;
+        let demands = NameDemand::all_of(&action);
+        self.0.send(PendingCommand { actor, action, demands, answer }).await.ok()?;
         answered.await.ok()
     }
 }
@@ -107,13 +111,15 @@ impl BatchWriter {
 
     /// Adds the commands that wait; returns the one that belongs into the next entry.
     fn fill(&mut self, batch: &mut Vec<PendingCommand>) -> Option<PendingCommand> {
-        // At level 1 a join is checked only before it is proposed, so nothing may be applied in between.
+        // A demand for a name, and at level 1 a join, is checked only before it is proposed, so nothing may be applied in
+        // between.
         let joins_come_first = self.replica.read(State::feature_level) == FeatureLevel::INITIAL;
         let mut bytes: usize = batch.iter().map(|pending| size(&pending.action)).sum();
         while batch.len() < COMMANDS_MAX {
             let pending = self.queue.try_recv().ok()?;
             bytes += size(&pending.action);
-            if bytes > BYTES_MAX || (joins_come_first && matches!(pending.action, Action::Join(_))) {
+            let is_early_join = joins_come_first && matches!(pending.action, Action::Join(_));
+            if bytes > BYTES_MAX || is_early_join || !pending.demands.is_empty() {
                 return Some(pending);
             }
             batch.push(pending);
@@ -125,9 +131,13 @@ impl BatchWriter {
         let now_ms = self.environment.now_ms();
         let (mut commands, mut answers) = (Vec::new(), Vec::new());
         // Commands whose callers have gone need no entry.
-        for PendingCommand { actor, action, answer } in batch.into_iter().filter(|pending| !pending.answer.is_closed())
-        {
-            match self.replica.read(|state| state.check_before_proposing(&action)) {
+        let awaited = batch.into_iter().filter(|pending| !pending.answer.is_closed());
+        for PendingCommand { actor, action, demands, answer } in awaited {
+            let check = |state: &State| {
+                state.check_before_proposing(&action)?;
+                demands.iter().try_for_each(|demand| demand.check(state))
+            };
+            match self.replica.read(check) {
                 Ok(()) => {
                     commands.push(Command { actor, now_ms, action });
                     answers.push(answer);

@@ -73,11 +73,9 @@ async fn the_hub_s_own_name_and_trust_domain_are_reserved() {
     let hub = one_node().await;
     for (cluster, trust_domain) in [("hub", ""), ("east", "hub.demo"), ("east", "hub.other")] {
         let request = pb::CreateTokenRequest {
-            scope: None,
             cluster: cluster.to_owned(),
             trust_domain: trust_domain.to_owned(),
-            ttl_seconds: 0,
-            reuse_name: false,
+            ..Default::default()
         };
         let error = hub.client.create_token(request).await.expect_err("reserved");
         assert_eq!(error.code(), Some(Code::InvalidArgument), "{cluster} {trust_domain}");

@@ -7,6 +7,7 @@ mod advertised;
 mod certificates;
 mod cluster_limits;
 mod credentials;
+mod free_names;
 mod joining;
 mod leases;
 mod listed_clusters;

@@ -17,12 +17,13 @@ const READERS: &str = "shared root admin read-only";
 const RESOURCE_READERS: &str = "shared root admin read-only agent";
 const RESOURCE_WRITERS: &str = "shared root admin agent";
 
-const ALLOWED: [(&str, &str); 36] = [
+const ALLOWED: [(&str, &str); 37] = [
     ("Hub/Transact", RESOURCE_WRITERS),
     ("Hub/Read", RESOURCE_READERS),
     ("Hub/ReadPages", RESOURCE_READERS),
     ("Hub/Watch", RESOURCE_READERS),
     ("Hub/RenewLease", "agent"),
+    ("Hub/CheckExport", "agent"),
     ("Hub/DrainCluster", RESOURCE_WRITERS),
     ("Hub/UndrainCluster", RESOURCE_WRITERS),
     ("Hub/LeaveCluster", RESOURCE_WRITERS),

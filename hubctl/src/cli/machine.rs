@@ -40,12 +40,15 @@ pub(crate) enum MachineCommand {
         /// tcp, tcp-server-first, http, http2, grpc or udp [default: tcp]
         #[arg(long, value_parser = parse_protocol)]
         protocol: Option<Protocol>,
-        /// Clusters that may call the service [default: those that may already, otherwise all]
+        /// Clusters that may call the service [default: those that may already; a new service needs this or --to-all]
         #[arg(long, value_name = "CLUSTER", value_delimiter = ',')]
         to: Option<Vec<ClusterName>>,
-        /// Let all clusters call the service again
+        /// Let all clusters call the service
         #[arg(long, conflicts_with = "to")]
         to_all: bool,
+        /// Export the name even if another member exports it, and divide its connections between them
+        #[arg(long)]
+        shared: bool,
     },
     /// Make a service of the mesh available on a TCP port of this machine. For a port that is imported already, omitted options keep their values
     Import {

@@ -1,6 +1,7 @@
 //! `hubctl machine`: one Linux machine as an outbound-only cluster.
 
 mod credential;
+mod new_export;
 mod ports;
 mod status;
 
@@ -11,7 +12,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use hub_client::{JoinConfig, MemberFile};
-use machine::{Directory, Settings, system};
+use machine::{Directory, ExportOptions, Settings, system};
 use mesh::CollectTree as _;
 
 use crate::cli::{CredentialArgs, JoinMachine, Leave, Machine, MachineCommand};
@@ -36,8 +37,12 @@ pub(super) async fn run(context: &Context, Machine { dir, command }: Machine) ->
     match command {
         MachineCommand::Join(options) => join(&directory, options).await,
         MachineCommand::Run => supervise(&directory).await,
-        MachineCommand::Export { target, local, protocol, to, to_all } => {
-            ports::export(&directory, &target, local, protocol, to.or(to_all.then(Vec::new))).await
+        MachineCommand::Export { target, local, protocol, to, to_all, shared } => {
+            if let Some(code) = repeat_with_stored_proxy(&directory.load()?.1)? {
+                return Ok(code);
+            }
+            let options = ExportOptions { to: to.or(to_all.then(Vec::new)), is_shared: shared };
+            ports::export(&directory, &target, local, protocol, options).await
         }
         MachineCommand::Import { target, local, identity } => ports::import(&directory, &target, local, identity).await,
         MachineCommand::Remove { target } => {
@@ -211,19 +216,29 @@ async fn supervise(directory: &Directory) -> Result<u8> {
     Ok(0)
 }
 
-async fn leave(context: &Context, directory: &Directory, is_offline: bool) -> Result<u8> {
-    let (member, settings) = directory.load()?;
-    let name = member.cluster.to_string();
+/// Runs this command again with the stored HTTP proxy, which may be the only way to the hub, and returns its exit code.
+/// Returns `None` if this process has those variables already.
+fn repeat_with_stored_proxy(settings: &Settings) -> Result<Option<u8>> {
     let unset: Vec<_> = settings
         .environment
         .iter()
         .filter(|(key, value)| !value.is_empty() && http_proxy::variable(key).is_none())
         .collect();
-    if !unset.is_empty() {
-        // The hub may be reachable only through the stored proxy.
-        let mut again = Command::new(fleet::executable::own_path()?);
-        return Ok(u8::from(!again.args(std::env::args_os().skip(1)).envs(unset).status()?.success()));
+    if unset.is_empty() {
+        return Ok(None);
     }
+
+    let mut again = Command::new(fleet::executable::own_path()?);
+    Ok(Some(u8::from(!again.args(std::env::args_os().skip(1)).envs(unset).status()?.success())))
+}
+
+async fn leave(context: &Context, directory: &Directory, is_offline: bool) -> Result<u8> {
+    let (member, settings) = directory.load()?;
+    if let Some(code) = repeat_with_stored_proxy(&settings)? {
+        return Ok(code);
+    }
+
+    let name = member.cluster.to_string();
     if is_offline {
         note(&format!(
             "the hub was not told; if this was a copy of {name}, nothing is left to do; otherwise an operator must run \

@@ -2,8 +2,10 @@
 
 use anyhow::Result;
 use api::hub::{CreateTokenRequest, CreateTokenResponse};
-use hub_client::{KubernetesHub, OperatorCredential};
+use hint::Hint;
+use hub_client::{HubClient, KubernetesHub, OperatorCredential};
 use mesh::model::{ClusterName, TrustDomain};
+use tonic::Code;
 
 use crate::cli::{CreateToken, InstallOptions, TokenCommand};
 use crate::context::Context;
@@ -24,7 +26,7 @@ pub(super) async fn run(context: &Context, command: TokenCommand) -> Result<u8> 
 }
 
 async fn create(context: &Context, options: CreateToken) -> Result<u8> {
-    let CreateToken { cluster, trust_domain, ttl, reuse_name, machine: is_machine, scope } = options;
+    let CreateToken { cluster, trust_domain, ttl, reuse_name, machine: is_machine, unrestricted, scope } = options;
     let cluster = ClusterName::new(cluster)?;
     let trust_domain = trust_domain.map(TrustDomain::new).transpose()?;
     let mut wanted = scope.over(None)?;
@@ -46,8 +48,9 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
         ttl_seconds: ttl,
         reuse_name,
         scope: wanted.as_ref().map(Into::into),
+        needs_scope: is_machine && !unrestricted,
     };
-    let token = operator.client()?.create_token(request).await?;
+    let token = request_token(&operator.client()?, request).await?;
     let scope = token.scope.as_ref().map(api::trust::Scope::rights);
     if let Some(scope) = &scope {
         super::scope::warn_before_join(context, &cluster, scope).await?;
@@ -95,13 +98,29 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
     Ok(0)
 }
 
+/// Creates a token. Only the hub knows whether the caller's ceiling or the member's name supplies a scope that is needed.
+async fn request_token(hub: &HubClient, request: CreateTokenRequest) -> Result<CreateTokenResponse> {
+    let needs_scope = request.needs_scope;
+    let unscoped = Hint::error(
+        format!("a token for a machine needs a scope, or {} would get all rights", request.cluster),
+        "list its rights with --may-export, --may-import, --may-call-as and --peers, or pass --unrestricted",
+    );
+
+    match hub.create_token(request).await {
+        Err(error) if needs_scope && error.code() == Some(Code::OutOfRange) => Err(unscoped),
+        // Nobody learns the secret of a token that has more rights than were requested.
+        Ok(token) if needs_scope && token.scope.is_none() && !token.is_name_scoped => Err(unscoped),
+        outcome => Ok(outcome?),
+    }
+}
+
 fn describe_rights(cluster: &ClusterName, token: &CreateTokenResponse, is_machine: bool) {
     if let Some(scope) = &token.scope {
         note(&format!("the scope of {cluster}: {}", scope.rights()));
     } else if is_machine && !token.is_name_scoped {
         note(
             "the machine will be able to export any name, call every service that is exported to it, call as any \
-             namespace, and list the other members\nhint: limit it with --may-export, --may-import, --may-call-as and --peers",
+             namespace, and list the other members",
         );
     }
     if token.is_name_scoped {

@@ -17,7 +17,7 @@ expect() {
   done
 }
 
-read -ra join < <(hubctl token create --cluster box --machine)
+read -ra join < <(hubctl token create --cluster box --machine --may-import default --may-call-as default)
 "${join[@]}" --dir "$tmp/box" >/dev/null 2>&1 &
 machine=$!
 expect "no import" hubctl machine --dir "$tmp/box" import api.default:9080 --local "$address"

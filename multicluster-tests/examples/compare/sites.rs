@@ -103,7 +103,10 @@ async fn used_machine(scenario: &Scenario, name: &str) -> Machine {
     let machine = Machine::join(scenario, name, &[]).await;
     let local = scenario.unused_address(1, 9080).to_string();
     machine.hubctl(&["import", "api.default:9080", "--local", &local]).await.expect("imported");
-    machine.hubctl(&["export", "again.default:80", "--local", &local, "--protocol=http"]).await.expect("exported");
+    machine
+        .hubctl(&["export", "again.default:80", "--local", &local, "--protocol=http", "--to-all"])
+        .await
+        .expect("exported");
     eventually("a request passes both", TEST_TIMEOUT, async || {
         let outcome = scenario.get_from("central/api", "http://again.default.svc.clusterset.local/", &[]).await;
         (outcome.status == 200).then_some(()).ok_or(outcome.body)

@@ -76,7 +76,7 @@ async fn check_reports_every_fault_that_makes_calls_fail() {
     let scenario = &Scenario::up(SITES).await;
     let mut machine = Machine::join(scenario, "vm", &["--relay", "north"]).await;
     let server = scenario.application("west/of-vm-1").to_string();
-    machine.hubctl(&["export", "db.default:9080", "--local", &server, "--protocol=http"]).await.unwrap();
+    machine.hubctl(&["export", "db.default:9080", "--local", &server, "--protocol=http", "--to-all"]).await.unwrap();
 
     let mut faults = [PROCESSES.map(Fault::Hang), PROCESSES.map(Fault::Kill)].concat();
     faults.extend((1..=3).map(Fault::HangInMachine).chain([Fault::KillMachine]));

@@ -417,7 +417,8 @@ fn a_machine_exports_a_host_by_its_name() {
         let machine = Machine::join_with_resolver_of(scenario, "vm", "west/primary-1").await;
 
         let server = format!("{HOST}:5432");
-        let exported = machine.hubctl(&["export", "orders.default:5432", "--local", &server]).await.unwrap();
+        let exported =
+            machine.hubctl(&["export", "orders.default:5432", "--local", &server, "--to-all"]).await.unwrap();
         assert!(exported.contains(&format!("{server} is exported as {CLUSTERSET_NAME}:5432")), "{exported}");
         let [web, plain] = orders.clients().await;
         assert!(machine.until_status_shows(&format!("at {server}")).await);
@@ -434,7 +435,7 @@ fn a_machine_exports_a_host_by_its_name() {
         assert_eq!(web.connect().await, Ok(orders.standby.address));
 
         step("a name without an address");
-        let local = ["export", "typo.default:5432", "--local", "missing.example.test:5432"];
+        let local = ["export", "typo.default:5432", "--local", "missing.example.test:5432", "--to-all"];
         let warned = machine.hubctl(&local).await.unwrap();
         assert!(warned.contains("warning: missing.example.test has no address in DNS"), "{warned}");
     });

@@ -358,6 +358,11 @@ clusters:
       - {name: reviews, export: true, ports: *ports}
 ";
     let scenario = Scenario::up(FLEET).await;
+    // East's own pod could then answer for the clusterset name.
+    let with_local_pods = "{apiVersion: v1, kind: ConfigMap, metadata: {name: istio, namespace: istio-system}, \
+        data: {mesh: 'isthmus: {clustersetEndpoints: all}'}}";
+    scenario.apply("east", with_local_pods).await;
+
     let assert_requests = async |case: &str, verdict: &str| {
         let (succeeded, rows) = check(&scenario).await;
         let requests = rows.iter().filter(|row| row["hop"].as_str().unwrap().contains(&format!("-> {REVIEWS}")));

@@ -63,6 +63,9 @@ impl Hub for HostileHub {
     async fn set_scope(&self, _request: Request<hub::SetScopeRequest>) -> Answer<hub::MembershipChange> {
         not_here()
     }
+    async fn check_export(&self, _request: Request<hub::CheckExportRequest>) -> Answer<hub::CheckExportResponse> {
+        not_here()
+    }
     async fn hand_over(&self, _request: Request<hub::HandOverRequest>) -> Answer<hub::MembershipChange> {
         not_here()
     }

@@ -286,6 +286,7 @@ fn local_export(export: &ServiceExport, to_clusters: BTreeSet<ClusterName>, unme
         unmeshed,
         identifies_clients: federation_crds::identifies_clients(export),
         has_global_addresses: federation_crds::has_global_addresses(export),
+        needs_free_name: federation_crds::needs_free_name(export),
         has_routing: routing.is_none_or(|value| value != "false"),
     }
 }

@@ -255,6 +255,12 @@ impl Store {
         self.services().contains_key(name) || self.imported().contains_key(name)
     }
 
+    /// Whether a local Service is part of the clusterset service of its name only if it is exported. The label
+    /// `isthmus.dev/global` and `clustersetEndpoints: all` also declare that the two are the same.
+    pub(crate) fn needs_export_to_join(&self, name: &ServiceName) -> bool {
+        self.mesh_config.exported_only && self.services().get(name).is_some_and(|service| !service.global)
+    }
+
     pub(crate) fn pods(&self) -> Input<'_, String, Pod> {
         Input::new(&self.graph, "pods", &self.local.pods)
     }

@@ -157,10 +157,15 @@ impl Service {
         self.config.clusters.as_ref()?.unmeshed_clients_from.as_ref()
     }
 
+    /// Whether the local Service only has the name of what other clusters export. The clusterset name and address then
+    /// lead neither to its endpoints nor to its `externalName` (KEP-1645).
+    pub fn is_outside_clusterset(&self) -> bool {
+        self.export.is_none() && self.config.clusters.as_ref().is_some_and(|rules| rules.exported_only)
+    }
+
     /// The local endpoints that its clusterset name and address lead to.
     pub fn clusterset_endpoints(&self) -> &[Endpoint] {
-        let exported_only = self.config.clusters.as_ref().is_some_and(|rules| rules.exported_only);
-        if exported_only && self.export.is_none() { &[] } else { &self.endpoints }
+        if self.is_outside_clusterset() { &[] } else { &self.endpoints }
     }
 
     /// Whether this is an exported Service of type ExternalName (ADR 49). Its one endpoint has the host's current

@@ -57,6 +57,14 @@ pub(super) fn scope_for(
     scopes::of_new_token(wanted, ceiling.as_ref())
 }
 
+impl State {
+    /// Whether a member that joins with a token of this actor gets a scope that the token does not ask for: from the
+    /// actor's ceiling, or because its name has one.
+    pub fn imposes_scope(&self, actor: &str, cluster: &ClusterName) -> Result<bool, Refusal> {
+        Ok(scope_for(self, actor, cluster, None)?.is_some() || self.is_restricted(cluster))
+    }
+}
+
 fn store(context: &mut ApplyContext<'_>, new: &NewToken, now_ms: u64) -> Result<CommandEffect, Refusal> {
     check_not_reserved(&new.cluster, &new.trust_domain)?;
     if let Some(owner) = context.state().cluster_of(&new.trust_domain)

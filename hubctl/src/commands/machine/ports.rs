@@ -5,9 +5,10 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
-use machine::{Directory, ExportedPort, Server, ServicePort, Settings};
-use mesh::model::{ClusterName, Protocol, ServiceName};
+use machine::{Directory, ExportOptions, ExportedPort, Server, ServicePort, Settings};
+use mesh::model::{Protocol, ServiceName};
 
+use super::new_export::NewExport;
 use super::status;
 
 /// Exports a port, or changes its export. An option that is `None` keeps its value.
@@ -16,16 +17,26 @@ pub(super) async fn export(
     target: &ServicePort,
     local: Option<Server>,
     protocol: Option<Protocol>,
-    to: Option<Vec<ClusterName>>,
+    options: ExportOptions,
 ) -> Result<u8> {
-    directory.update(|settings| {
+    let change = |settings: &mut Settings| {
         machine::manifests::read(directory).context("nothing was changed, because a policy may not be in effect")?;
         let known = settings
             .exported(target)
             .unwrap_or(ExportedPort { local: Server::Address(at_same_port(target)), protocol: Protocol::Tcp });
-        let port = ExportedPort { local: local.unwrap_or(known.local), protocol: protocol.unwrap_or(known.protocol) };
-        settings.export(target, port, to)
-    })?;
+        let port =
+            ExportedPort { local: local.clone().unwrap_or(known.local), protocol: protocol.unwrap_or(known.protocol) };
+        settings.export(target, port, options.clone())
+    };
+
+    let (_, mut trial) = directory.load()?;
+    if trial.exports(&target.service) {
+        directory.update(change)?;
+    } else {
+        // Mistakes in the command are reported without the hub.
+        change(&mut trial)?;
+        NewExport::new(directory, target, &options)?.publish(change).await?;
+    }
     status::until_served(directory, target).await
 }
 

@@ -11,6 +11,7 @@ use anyhow::{Context as _, Result};
 use hint::Hint;
 use machine::plan::{self, Process, ServedPort};
 use machine::{Directory, ServicePort, Settings};
+use mesh::model::ServiceName;
 use probe::http::{get, get_document};
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
@@ -78,6 +79,17 @@ pub(super) async fn until_served(directory: &Directory, target: &ServicePort) ->
         }
     }
     Ok(0)
+}
+
+/// Whether the agent reports that it cannot publish the export of a service.
+pub(super) async fn is_refused(directory: &Directory, service: &ServiceName) -> bool {
+    let Ok((member, settings)) = directory.load() else { return false };
+    let processes = plan::processes(directory, &member, &settings);
+    let Some(agent) = processes.iter().find(|process| process.name == plan::AGENT) else { return false };
+
+    let exports = get_document(agent.admin, &GetExports, ADMIN_TIMEOUT).await.unwrap_or_default().exports;
+    let own = exports.iter().filter(|it| it.service == service.to_string());
+    own.flat_map(|it| &it.conditions).any(|it| it.reason == "Refused")
 }
 
 async fn retry<T>(limit: Duration, attempt: impl AsyncFn() -> Result<T, String>) -> Result<T, String> {

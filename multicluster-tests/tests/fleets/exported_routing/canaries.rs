@@ -156,7 +156,7 @@ async fn another_cluster_follows_a_rollout_and_no_call_fails() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_rollout_fails_over_to_the_stable_pods_of_a_cluster_that_has_aborted_its_version() {
-    let app = "{name: app, labels: {app: app, rollouts-pod-template-hash: bad}, ports: [{name: http, port: 9080, protocol: http}]}";
+    let app = "{name: app, export: true, labels: {app: app, rollouts-pod-template-hash: bad}, ports: [{name: http, port: 9080, protocol: http}]}";
     let scenario = Scenario::up(&FLEET.replace("[{name: web}]", &format!("[{{name: web}}, {app}]"))).await;
     roll_out(&scenario, "west", ["old", "bad"], 0).await;
     roll_out(&scenario, "east", ["bad", "bad"], 0).await;

@@ -217,7 +217,7 @@ async fn a_machine_says_why_the_hub_turns_it_away_and_a_new_token_repairs_it() {
     let scenario = &Scenario::up(SMALL).await;
     let mut machine = exporting_machine(scenario).await;
     let repair = async |machine: &Machine| {
-        let line = scenario.ok(&["token", "create", "--cluster", "vm", "--machine"]).await;
+        let line = scenario.ok(&["token", "create", "--cluster", "vm", "--machine", "--unrestricted"]).await;
         machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap();
         eventually("it is well", TEST_TIMEOUT, async || machine.hubctl(&["status"]).await).await;
         until_served_by(scenario, ORIGINAL).await;

@@ -185,8 +185,9 @@ async fn a_customer_whose_scope_no_peer_knows_cannot_join_again_with_all_rights(
     scenario.ok(&["hub", "restore", &backup]).await;
 
     step("a token without a scope is rejected");
-    let (line, notes) =
-        multicluster_tests::texts(&scenario.hubctl(&["token", "create", "--cluster", "acme", "--machine"]).await);
+    let (line, notes) = multicluster_tests::texts(
+        &scenario.hubctl(&["token", "create", "--cluster", "acme", "--machine", "--unrestricted"]).await,
+    );
     assert!(notes.contains("the token gives it all rights"), "{notes}");
     let error = machine.hubctl(&Vec::from_iter(line.split_whitespace().skip(2))).await.unwrap_err();
 

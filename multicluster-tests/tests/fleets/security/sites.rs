@@ -74,12 +74,16 @@ async fn sites_are_kept_apart_and_outlive_their_credential() {
 
     step("each exports only in its own namespace");
     let server = scenario.application("central/till-1").to_string();
-    machines[0].hubctl(&["export", "till.store-1:9080", "--local", &server, "--protocol", "http"]).await.unwrap();
+    machines[0]
+        .hubctl(&["export", "till.store-1:9080", "--local", &server, "--protocol=http", "--to-all"])
+        .await
+        .unwrap();
     until("the till answers", async || {
         status(scenario, "central/web", "till.store-1.svc.clusterset.local").await == 200
     })
     .await;
-    let _reported = machines[0].hubctl(&["export", "till.store-2:9080", "--local", &server]).await;
+    let refused = machines[0].hubctl(&["export", "till.store-2:9080", "--local", &server, "--to-all"]).await;
+    assert!(refused.as_ref().is_err_and(|it| it.contains("outside may-export")), "{refused:?}");
     machines[0].until_status_shows("scope").await;
     assert!(!scenario.ok(&["services"]).await.contains("store-2"));
 

@@ -88,6 +88,8 @@ pub struct LocalExport {
     pub has_routing: bool,
     /// Whether each pod with a hostname has one address in all clusters (ADR 50).
     pub has_global_addresses: bool,
+    /// Whether the hub must reject it if another member exports the name.
+    pub needs_free_name: bool,
 }
 
 /// Whether gateways serve the unmeshed endpoints of an export.

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use super::context::Context;
 use super::decision::{Affinity, RouteDecision, SetCookie};
 use super::draw::{DrawPurpose, draw};
+use super::lookup::ResolvedService;
 use super::matching::{header, parameter};
-use crate::model::{Balancer, HashKey, HashTable, Reason, Service, TrafficPolicy};
+use crate::model::{Balancer, HashKey, HashTable, Reason, TrafficPolicy};
 use crate::request::{HttpRequest, cookie_values};
 
 /// Istio's default for consistent hashing.
@@ -15,11 +16,11 @@ const DEFAULT_TABLE: HashTable = HashTable::Ring { minimum_size: 1024 };
 
 /// Where no policy sets a load balancer, applies the consistent hashing of the exporters, or `sessionAffinity: ClientIP`.
 /// A hash has no timeout: a client keeps its endpoint as long as that is usable, so longer than any timeout requires.
-pub(super) fn apply_default(service: &Service, decision: &mut RouteDecision) {
+pub(super) fn apply_default(resolved: &ResolvedService<'_>, decision: &mut RouteDecision) {
     if decision.policy.balancer != Balancer::default() {
         return;
     }
-    let (key, text) = match (exported_key(service, decision), service.config.session_affinity) {
+    let (key, text) = match (exported_key(resolved, decision), resolved.service.config.session_affinity) {
         (Some(key), _) => (key.clone(), "the exporter's consistentHash chooses the endpoint".to_owned()),
         (None, Some(seconds)) => {
             let how = "the endpoint is chosen by a hash of the client's address";
@@ -33,12 +34,12 @@ pub(super) fn apply_default(service: &Service, decision: &mut RouteDecision) {
 }
 
 /// The key that every exporter of the port asks for. One cluster must not decide how the pods of another are balanced.
-fn exported_key<'a>(service: &'a Service, decision: &RouteDecision) -> Option<&'a HashKey> {
-    if !service.endpoints.is_empty() {
+fn exported_key<'a>(resolved: &ResolvedService<'a>, decision: &RouteDecision) -> Option<&'a HashKey> {
+    if !resolved.local_endpoints().is_empty() {
         return None;
     }
     let udp = decision.protocol.is_udp();
-    let with_port = service.imports.values().filter(|import| import.port_over(decision.port, udp).is_some());
+    let with_port = resolved.service.imports.values().filter(|import| import.port_over(decision.port, udp).is_some());
     let mut keys = with_port.map(|import| import.route(decision.port, udp)?.hash_key.as_ref());
     let first = keys.next()??;
     keys.all(|key| key == Some(first)).then_some(first)

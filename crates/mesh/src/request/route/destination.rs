@@ -190,7 +190,7 @@ pub(super) fn route_to_service(
         let subset = decision.subset.clone();
         decision.reasons.push(Reason::TrafficPolicy { object, subset });
     }
-    affinity::apply_default(service, decision);
+    affinity::apply_default(resolved, decision);
     if let Some(tls) = resolved.tls {
         let tls = ClientTls::Originate(Box::new(tls.clone()));
         decision.policy = Arc::new(TrafficPolicy { tls, ..TrafficPolicy::clone(&decision.policy) });

@@ -53,7 +53,17 @@ impl<'a> ResolvedService<'a> {
     }
 
     pub(super) fn entry(&self) -> Option<&'a ServiceEntryConfig> {
-        self.service.config.entry.as_ref()
+        self.service.config.entry.as_ref().filter(|_| !self.skips_local_service())
+    }
+
+    /// Whether the client has asked for the exported service, and the local Service is no part of it.
+    pub(super) fn skips_local_service(&self) -> bool {
+        self.clusterset && self.service.is_outside_clusterset()
+    }
+
+    /// The local endpoints that the requested name leads to.
+    pub(super) fn local_endpoints(&self) -> &'a [Endpoint] {
+        if self.clusterset { self.service.clusterset_endpoints() } else { &self.service.endpoints }
     }
 
     /// The routes of the Gateway API that decide this client's request or connection, if any do.
@@ -74,7 +84,8 @@ pub(super) fn find<'a>(context: &Context<'a>, host: &Host, by: NamedBy) -> Looku
     let mut found = find_host(context, host, by);
     for _ in 0..crate::request::ALIASES_MAX {
         let LookupResult::Service(resolved) = &found else { break };
-        let Some(target) = &resolved.service.config.alias else { break };
+        let target = resolved.service.config.alias.as_ref().filter(|_| !resolved.skips_local_service());
+        let Some(target) = target else { break };
         let alias = Some(&resolved.service.name);
         found = match (find_host(context, target, by), target.service()) {
             (LookupResult::Service(behind), _) => LookupResult::Service(ResolvedService { alias, ..behind }),
@@ -192,8 +203,9 @@ fn pod_named<'a>(
             (*import.pods.iter().find(named)?.addresses.first()?, remote_service_port(context, import))
         }
         None => {
-            let by_hostname = service.endpoints.iter().find(|own| own.hostname.as_deref() == Some(pod));
-            let by_name = || service.endpoints.iter().find(|own| own.name == pod || own.addresses().any(at));
+            let endpoints = if cluster.is_some() { service.clusterset_endpoints() } else { &service.endpoints };
+            let by_hostname = endpoints.iter().find(|own| own.hostname.as_deref() == Some(pod));
+            let by_name = || endpoints.iter().find(|own| own.name == pod || own.addresses().any(at));
             let endpoint = by_hostname.or_else(by_name)?;
             (endpoint.address, local_service_port(context, endpoint))
         }

@@ -85,10 +85,9 @@ fn compute_tiers(
     let service = resolved.service;
     let own = context.view.cluster();
     // A pod that is dialled by its address is meant whatever the name.
-    let by_clusterset = resolved.clusterset && filter.address.is_none();
-    let endpoints = if by_clusterset { service.clusterset_endpoints() } else { &service.endpoints };
+    let endpoints = if filter.address.is_none() { resolved.local_endpoints() } else { &service.endpoints };
     if endpoints.len() < service.endpoints.len() {
-        let text = "the local Service is not exported, and MeshConfig has clustersetEndpoints: exported".to_owned();
+        let text = "the local Service is not exported, so the clusterset name leaves out its endpoints".to_owned();
         decision.reasons.push(Reason::Note { text });
     }
 

@@ -1,6 +1,7 @@
-//! Visibility of Services, and the targets of those with type ExternalName.
+//! Visibility of Services, their part in the clusterset, and the targets of those with type ExternalName.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use federation_crds::Kind;
 use mesh::model::{
@@ -16,6 +17,10 @@ pub(super) fn configure(resolved: &Resolved<'_>, name: &ServiceName, config: &mu
     config.alias = external_name.map(|it| alias_target(it, name, resolved));
     if let Some(Host::External(host)) = &config.alias {
         config.entry = Some(entry(name, host));
+    }
+
+    if resolved.needs_export_to_join(name) && resolved.imported().contains_key(name) {
+        Arc::make_mut(config.clusters.get_or_insert_default()).exported_only = true;
     }
 }
 

@@ -157,3 +157,21 @@ fn the_clusterset_name_leaves_out_an_unexported_local_service_if_the_mesh_says_s
         assert_eq!(describe(&route(&view, &RouteRequest::to(&local_name, 9080))), "east");
     }
 }
+
+#[test]
+fn neither_an_alias_nor_a_pod_of_an_unexported_service_has_a_clusterset_name() {
+    let rules = ClusterTraffic { exported_only: true, ..ClusterTraffic::default() };
+    let mesh = Mesh::east().local("other", 1).private("reviews", 1).import("reviews", "west", 3);
+    let mut view = mesh.clusters("reviews", rules).view();
+    let name = crate::fixture::service("reviews");
+    let to = |view: &View, host: &str| route(view, &RouteRequest::to(&Host::parse(host, name.namespace()), 9080));
+
+    let pod = view.services[&name].endpoints[0].name.clone();
+    assert_eq!(to(&view, &format!("{pod}.reviews.default.svc.cluster.local")).service, Some(name.clone()));
+    assert_eq!(to(&view, &format!("{pod}.east.reviews.default.svc.clusterset.local")).service, None);
+
+    let service = std::sync::Arc::make_mut(&mut view.services[&name]);
+    std::sync::Arc::make_mut(&mut service.config).alias = Some(Host::parse("other", name.namespace()));
+    assert_eq!(describe(&to(&view, "reviews")), "east");
+    assert_eq!(describe(&to(&view, "reviews.default.svc.clusterset.local")), "west");
+}
