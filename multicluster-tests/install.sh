@@ -23,7 +23,8 @@ check_console() (
   exec < <(exec hubctl dashboard --no-browser)
   trap 'kill $!' EXIT
   read -r -t 60 address
-  curl --silent --show-error --fail --max-time 60 --location --cookie '' "$address" | grep '<title>Isthmus'
+  curl --silent --show-error --fail --max-time 60 "$address" | grep '<title>Isthmus'
+  curl --silent --show-error --fail --max-time 60 --oauth2-bearer "${address#*token=}" "${address%%\?*}api/mesh" | grep meshId
 )
 export -f check_console
 

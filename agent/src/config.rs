@@ -1,6 +1,7 @@
 //! The agent's configuration file.
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -29,6 +30,8 @@ pub struct Config {
     pub hub_addresses: Vec<String>,
     /// Where the agent listens.
     pub listen: ListenAddresses,
+    /// The other machines that may read debug pages.
+    pub debug_from: Vec<IpAddr>,
     /// The east-west gateways of the cluster.
     pub gateways: Vec<GatewayConfig>,
     /// Who dials, and who relays.
@@ -159,6 +162,7 @@ impl Config {
             join: raw.join,
             hub_addresses: raw.hub_addresses,
             sidecar_pull_secrets: raw.sidecar_pull_secrets,
+            debug_from: settings::debug_clients(&raw.listen.debug_from)?,
             listen: raw.listen,
             gateways: raw.gateways,
             connectivity: connectivity(raw.outbound_only, ("relays", &raw.relays), ("relay_for", &raw.relay_for))?,

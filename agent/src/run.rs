@@ -105,6 +105,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let rate_limits = RateLimitServer::new(wiring.receivers.snapshots.clone(), holder, shutdown.draining(), &registry);
     let admin = admin(registry, Readiness::new(), debug_state, wiring.receivers.trust.clone(), federation);
     let admin = Control::start(config.listen.admin, None, &shutdown).announce_on(traffic.serve_on(admin));
+    let admin = admin.with_debug_clients(telemetry::DebugClients::own_namespace_and(&config.debug_from));
     let client_pods = ClientPodService { content: wiring.receivers.content.clone() };
     // From here on, only the tasks and the servers hold receivers.
     drop(wiring);

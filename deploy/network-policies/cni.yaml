@@ -6,7 +6,7 @@ spec:
   podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-cni}}
   policyTypes: [Ingress, Egress]
   ingress:
-    # Prometheus. The port also serves debug pages.
+    # Prometheus.
     - from:
         - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}

@@ -7,7 +7,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - ports: [{port: 7443, endPort: 7444}]
-    # Prometheus. The port also serves debug pages.
+    # Prometheus.
     - from:
         - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}

@@ -12,7 +12,7 @@ spec:
       ports: [{port: 15010}, {port: 15012}]
     # The API server calls the webhook.
     - ports: [{port: 10250}]
-    # Prometheus. The port also serves debug pages.
+    # Prometheus.
     - from:
         - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
@@ -37,7 +37,7 @@ spec:
       ports: [{port: 15008}, {port: 20000, endPort: 27999}]
     # Gateways of other clusters.
     - ports: [{port: 15443, protocol: UDP}, {port: 15443}]
-    # Prometheus. The port also serves debug pages.
+    # Prometheus.
     - from:
         - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
@@ -67,7 +67,7 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - ports: [{port: 15053, protocol: UDP}, {port: 15053}]
-    # Prometheus. The port also serves debug pages.
+    # Prometheus.
     - from:
         - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}

@@ -11,7 +11,7 @@ spec:
         - {namespaceSelector: {}, podSelector: {matchLabels: {isthmus.dev/meshed: "true"}}}
         - {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}, podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-gateway}}}
       ports: [{port: 15008}]
-    # Prometheus. The port also serves debug pages.
+    # Prometheus.
     - from:
         - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}

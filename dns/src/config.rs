@@ -1,6 +1,6 @@
 //! `dns.yaml`: deserialized, then validated.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -22,6 +22,8 @@ pub struct Config {
     pub listen_dns: SocketAddr,
     /// The admin listener.
     pub listen_admin: SocketAddr,
+    /// The other machines that may read debug pages.
+    pub debug_from: Vec<IpAddr>,
     /// Upstream servers for names outside the shim's zones. If empty, such queries get REFUSED.
     pub forward: Vec<Upstream>,
     /// The shim is the cluster's only DNS server and answers `cluster.local` and the reverse names of its addresses.
@@ -52,6 +54,7 @@ impl Config {
             cache_dir: raw.cache_dir,
             listen_dns,
             listen_admin: address("listen.admin", &raw.listen.admin)?,
+            debug_from: settings::debug_clients(&raw.listen.debug_from)?,
             forward,
             serve_cluster_domain: raw.serve_cluster_domain,
             cache: cache(&raw.cache),

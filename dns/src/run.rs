@@ -88,6 +88,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let admin_api = admin::routes(Admin::new(registry, readiness), &client, Arc::clone(&shim.view), zones, kept);
     let admin_api = admin_api.document(|GetPodResolver| pod_resolver::check(system_name_servers()));
     let admin_api = Control::start(config.listen_admin, None, &shutdown).announce_on(admin_api);
+    let admin_api = admin_api.with_debug_clients(telemetry::DebugClients::own_namespace_and(&config.debug_from));
     let admin_shutdown = shutdown.clone();
     telemetry::spawn(async move {
         if let Err(error) = admin_api.serve(admin, admin_shutdown).await {

@@ -1,7 +1,7 @@
 //! `hub.yaml`: parsed, then validated into a [`Config`].
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -32,6 +32,8 @@ pub struct Config {
     pub listen_join: SocketAddr,
     /// The admin listener.
     pub listen_admin: SocketAddr,
+    /// The other machines that may read debug pages.
+    pub debug_from: Vec<IpAddr>,
     /// The initial members of the hub.
     pub members: BTreeMap<u64, Member>,
     /// How long a lease lasts without renewal; then the cluster's announcements are stale.
@@ -113,6 +115,7 @@ impl Config {
             listen_api: address("listen.api", &raw.listen.api)?,
             listen_join: address("listen.join", &raw.listen.join)?,
             listen_admin: address("listen.admin", &raw.listen.admin)?,
+            debug_from: settings::debug_clients(&raw.listen.debug_from)?,
             members: members(raw.node_id, raw.members)?,
             lease_ttl: Duration::from_millis(raw.lease_ttl_ms.unwrap_or(LEASE_TTL_DEFAULT_MS)),
             snapshot_every: raw.snapshot_every.unwrap_or(Self::SNAPSHOT_EVERY),

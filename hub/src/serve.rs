@@ -157,7 +157,8 @@ async fn serve_listeners(
     let mut refreshing = tokio::task::JoinSet::new();
     refreshing.spawn(Arc::clone(&entries).refresh_keys(node.clone()));
     let join_service = JoinService { node: node.clone(), trust: Arc::clone(trust), entries };
-    let admin = admin::admin(node, registry, readiness);
+    let admin = admin::admin(node, registry, readiness)
+        .with_debug_clients(telemetry::DebugClients::localhost_and(&config.debug_from));
     tracing::info!(node = config.node_id, mesh = %config.mesh_id, "the hub node is serving");
 
     let api = server()

@@ -30,6 +30,8 @@ pub struct Config {
     pub listen_mtls: SocketAddr,
     /// The admin listener.
     pub listen_admin: SocketAddr,
+    /// The other machines that may read debug pages.
+    pub debug_from: Vec<IpAddr>,
     /// The workload's address; without capture the sidecar listens on its ports there.
     pub bind: IpAddr,
     /// Transparent capture; then the application listens on its ports itself.
@@ -141,6 +143,10 @@ struct RawListen {
     mtls: String,
     /// `ip:port` of the HTTP admin listener, which serves health checks, metrics and debug pages.
     admin: String,
+    /// IP addresses of other machines that may read the debug pages of `listen.admin`, without TLS. These pages show the
+    /// configuration, including any API keys in it.
+    #[serde(default)]
+    debug_from: Vec<String>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -239,6 +245,7 @@ impl Config {
             listen_outbound: raw.listen.outbound.map(|text| address("listen.outbound", &text)).transpose()?,
             listen_mtls: address("listen.mtls", &raw.listen.mtls)?,
             listen_admin: address("listen.admin", &raw.listen.admin)?,
+            debug_from: settings::debug_clients(&raw.listen.debug_from)?,
             bind,
             ports,
             plain_text: raw.plain_text,

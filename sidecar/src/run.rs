@@ -175,6 +175,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     client.report_expiry(&readiness);
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
     let admin = control.announce_on(admin_api(&client, (&inbound, &outbound), scope, registry.clone(), readiness));
+    let admin = admin.with_debug_clients(telemetry::DebugClients::own_namespace_and(&config.debug_from));
     let admin = app_metrics::serve_on(admin, scraped, &registry, dialer);
     let admin = serve_pod(
         &config,

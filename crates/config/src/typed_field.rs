@@ -28,8 +28,22 @@ pub fn deserialize<T: DeserializeOwned>(path: &str, value: &Value) -> Result<T, 
             inner if path.is_empty() || inner.starts_with('[') => format!("{path}{inner}"),
             inner => format!("{path}.{inner}"),
         };
-        InvalidValue { path, message: error.into_inner().to_string() }
+        InvalidValue { path, message: without_secret(error.into_inner().to_string()) }
     })
+}
+
+/// Removes the value from serde's message about a wrong type, where it can be an API key: a text in place of a list or a
+/// section, and a number in place of a text. These messages are logged.
+fn without_secret(message: String) -> String {
+    let parts = message.strip_prefix("invalid type: ").and_then(|rest| rest.rsplit_once(", expected "));
+    let Some((found, expected)) = parts else { return message };
+
+    let is_collection = ["a sequence", "a map", "struct "].iter().any(|start| expected.starts_with(start));
+    match found.split_once(' ') {
+        Some(("string", _)) if is_collection => format!("invalid type: string, expected {expected}"),
+        Some(("integer", _)) if expected == "a string" => format!("invalid type: integer, expected {expected}"),
+        _ => message,
+    }
 }
 
 #[cfg(test)]
@@ -39,6 +53,14 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn an_error_does_not_quote_what_can_be_a_key() {
+        let message = |value| deserialize::<Vec<String>>("headers", &value).unwrap_err().message;
+
+        assert_eq!(message(json!("api-key: sesame")), "invalid type: string, expected a sequence");
+        assert_eq!(message(json!([73_519_024])), "invalid type: integer, expected a string");
+    }
 
     #[test]
     fn an_error_has_the_path_of_the_innermost_field() {

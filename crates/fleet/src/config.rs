@@ -264,7 +264,7 @@ fn register_proxy(
     Ok(path)
 }
 
-fn write_yaml(path: &Path, config: &Value) -> Result<()> {
+pub(crate) fn write_yaml(path: &Path, config: &Value) -> Result<()> {
     let text = serde_saphyr::to_string(config).with_context(|| format!("cannot write {}", path.display()))?;
     write_atomic(path, text.as_bytes())
 }

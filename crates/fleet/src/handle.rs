@@ -1,5 +1,6 @@
 //! An existing fleet, which any process can open from its directory.
 
+mod debug_access;
 mod launch;
 
 pub use launch::{BINARIES, ENV_BIN_DIR, PLAYGROUND, find_binaries};
@@ -15,6 +16,7 @@ use tokio::time::Instant;
 
 use crate::block;
 use crate::layout::Layout;
+use crate::network_mode::NetworkMode;
 use crate::plan::{ClusterPlan, Plan, PodPlan, ProcessPlan};
 use crate::process::{PidRecord, ProcessState, spawn};
 use crate::wait::{POLL_INTERVAL, is_ready};
@@ -145,6 +147,10 @@ impl Fleet {
         if let Some(record) = self.record(&process.name).filter(PidRecord::is_alive) {
             let hint = format!("stop it first with `hubctl fleet kill {}`", process.name);
             return Err(Hint::error(format!("{} is already running as {}", process.name, record.pid), hint));
+        }
+
+        if let Some(config) = self.config_of(process).filter(|_| self.plan().ground == NetworkMode::Netns) {
+            debug_access::prepare(&self.executable(process.kind.binary())?, &config)?;
         }
         spawn(&self.launch(process)?)
     }

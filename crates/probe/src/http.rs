@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use admin_api::{Raw, Route};
+use admin_api::{Failure, Raw, Route};
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
 use http_body_util::{BodyExt, Empty, Limited};
@@ -40,6 +40,14 @@ pub enum GetError {
         address: SocketAddr,
         /// Why the exchange failed.
         why: String,
+    },
+    /// The listener does not show the page to this client.
+    #[error("{address}: {}\nhint: {}", failure.error, failure.hint.as_deref().unwrap_or_default())]
+    Denied {
+        /// The address of the HTTP listener.
+        address: SocketAddr,
+        /// The listener's reason, and its hint.
+        failure: Failure,
     },
     /// The response is not JSON.
     #[error("{address}{path} returned {status}, not JSON: {body}")]
@@ -94,6 +102,12 @@ pub fn parse_json(
     path: &str,
     (status, body): (StatusCode, Bytes),
 ) -> Result<serde_json::Value, GetError> {
+    if status == StatusCode::FORBIDDEN
+        && let Ok(failure) = serde_json::from_slice(&body)
+    {
+        return Err(GetError::Denied { address, failure });
+    }
+
     let parsed = if status.is_success() { serde_json::from_slice(&body).ok() } else { None };
     parsed.ok_or_else(|| {
         let body: String = String::from_utf8_lossy(&body).trim().chars().take(300).collect();

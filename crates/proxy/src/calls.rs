@@ -65,7 +65,7 @@ impl CallClient {
 
     /// Gets a key set or a discovery document from an `http` or `https` URL.
     pub async fn fetch(&self, url: &str, fetch: &KeyFetch) -> Result<Bytes, UpstreamError> {
-        let failed = |why: &str| UpstreamError::connect(format!("{url}: {why}"));
+        let failed = |why: &str| UpstreamError::connect(format!("{}: {why}", mesh::model::JwksSource::redact_url(url)));
         let UrlServer { host, port, https, absolute } =
             UrlServer::of(url).ok_or_else(|| failed("not an http or https URL"))?;
         let request = Request::get(url).header(http::header::ACCEPT, "application/json").body(body::empty());

@@ -29,6 +29,10 @@ pub struct ListenAddresses {
     pub ca: SocketAddr,
     /// `ip:port` that serves health checks, metrics and debug pages (HTTP).
     pub admin: SocketAddr,
+    /// IP addresses of other machines that may read the debug pages of `listen.admin`, without TLS. These pages show the
+    /// configuration, including any API keys in it.
+    #[serde(default)]
+    pub debug_from: Vec<String>,
     /// `ip:port` of the sidecar injection webhook (HTTPS). Requires `source.kubernetes`.
     pub webhook: Option<SocketAddr>,
 }

@@ -101,6 +101,10 @@ pub struct Listen {
     pub dns: String,
     /// `ip:port` of the HTTP admin listener, which serves health checks, metrics and debug pages.
     pub admin: String,
+    /// IP addresses of other machines that may read the debug pages of `listen.admin`, without TLS. These pages show the
+    /// configuration, including any API keys in it.
+    #[serde(default)]
+    pub debug_from: Vec<String>,
 }
 
 /// Where queries are forwarded.

@@ -70,6 +70,10 @@ pub struct Listen {
     pub join: String,
     /// `ip:port` that serves health checks, metrics and debug pages (HTTP).
     pub admin: String,
+    /// IP addresses of other machines that may read the debug pages of `listen.admin`, without TLS. These pages list the
+    /// members and their exports.
+    #[serde(default)]
+    pub debug_from: Vec<String>,
 }
 
 /// An element of `members`.

@@ -17,7 +17,7 @@ pub mod joins;
 mod overrides;
 mod reference;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
@@ -82,6 +82,18 @@ pub fn address(field: impl Into<String>, text: &str) -> Result<SocketAddr, Inval
     text.parse().map_err(|_| InvalidField::new(field, format!("{text:?} is not an address"), hint))
 }
 
+/// The addresses in `listen.debug_from`. Networks are not supported, so that the key cannot make debug pages public.
+pub fn debug_clients(listed: &[String]) -> Result<Vec<IpAddr>, InvalidField> {
+    let parse = |(index, text): (usize, &String)| {
+        text.parse::<IpAddr>().ok().filter(|address| !address.is_unspecified()).ok_or_else(|| {
+            let why = format!("{text:?} is not the IP address of one client");
+            let hint = "list each machine that runs hubctl, such as 10.0.0.9, without a port or a prefix length";
+            InvalidField::new(format!("listen.debug_from[{index}]"), why, hint)
+        })
+    };
+    listed.iter().enumerate().map(parse).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use serde::Deserialize;
@@ -96,6 +108,16 @@ mod tests {
 
     fn check(raw: Raw) -> Result<SocketAddr, InvalidField> {
         address("listen", &raw.listen)
+    }
+
+    #[test]
+    fn debug_clients_are_single_addresses() {
+        assert_eq!(debug_clients(&["10.0.0.9".into(), "fd00::9".into()]).unwrap().len(), 2);
+
+        for wrong in ["0.0.0.0", "::", "0.0.0.0/0", "*", "10.0.0.9:1", "laptop"] {
+            let error = debug_clients(&["10.0.0.9".into(), wrong.into()]).unwrap_err();
+            assert_eq!(error.field, "listen.debug_from[1]", "{wrong}");
+        }
     }
 
     #[test]

@@ -1,9 +1,11 @@
 //! The admin listener that every process has: health, readiness, metrics, and the JSON debug pages of the process.
 
+mod clients;
+
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +29,8 @@ use crate::registry::Registry;
 use crate::scrape::{self, Body, MetricsText};
 use crate::shed::record_shed_connection;
 use crate::shutdown::Shutdown;
+use clients::Connection;
+pub use clients::DebugClients;
 
 /// How many connections are served at a time; more are closed at once.
 const MAX_CONNECTIONS: usize = 256;
@@ -66,6 +70,7 @@ type MergeFuture = Pin<Box<dyn Future<Output = (Format, MetricsText)> + Send>>;
 type Merge = Arc<dyn Fn(HeaderMap, Format) -> MergeFuture + Send + Sync>;
 
 /// Answers `GET /healthz`, `/readyz`, `/metrics`, `/stats/prometheus`, and the `/debug/…` paths that were added.
+/// Only probes and metrics are public.
 #[derive(Clone)]
 pub struct Admin {
     registry: Registry,
@@ -77,6 +82,7 @@ pub struct Admin {
     merge: Option<Merge>,
     is_evacuated: Option<ServingCheck>,
     access: Access,
+    debug_clients: DebugClients,
 }
 
 /// What clients of a listener may do.
@@ -122,7 +128,14 @@ impl Admin {
             merge: None,
             is_evacuated: None,
             access: Access::Read,
+            debug_clients: DebugClients::default(),
         }
+    }
+
+    /// Sets who may read debug pages. By default, only clients in the same network namespace may.
+    #[must_use]
+    pub fn with_debug_clients(self, debug_clients: DebugClients) -> Self {
+        Self { debug_clients, ..self }
     }
 
     /// Lets clients in the same network namespace drain the process with `POST /quitquitquit`.
@@ -268,18 +281,13 @@ fn is_transient(error: &io::Error) -> bool {
     !matches!(error.kind(), io::ErrorKind::InvalidInput | io::ErrorKind::NotConnected | io::ErrorKind::Unsupported)
 }
 
-/// Other loopback addresses do not count: a sidecar forwards connections of other pods from 127.0.0.6.
-fn is_own_namespace(peer: IpAddr, own: IpAddr) -> bool {
-    let peer = peer.to_canonical();
-    peer == own.to_canonical() || peer == Ipv4Addr::LOCALHOST || peer == Ipv6Addr::LOCALHOST
-}
-
 async fn serve_connection(serving: Arc<AdminService>, stream: TcpStream) {
-    let ends = stream.peer_addr().ok().zip(stream.local_addr().ok());
-    let is_local = ends.is_some_and(|(peer, own)| is_own_namespace(peer.ip(), own.ip()));
+    let (Ok(client), Ok(listener)) = (stream.peer_addr(), stream.local_addr()) else { return };
+    let addresses = Connection::new(client.ip(), listener.ip());
+
     let service = service_fn(move |request| {
         let serving = Arc::clone(&serving);
-        async move { Ok::<_, Infallible>(serving.answer(&request, is_local).await) }
+        async move { Ok::<_, Infallible>(serving.answer(&request, addresses).await) }
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -303,7 +311,13 @@ struct AdminService {
 }
 
 impl AdminService {
-    async fn answer(&self, request: &Request<Incoming>, is_local: bool) -> Response<Body> {
+    async fn answer(&self, request: &Request<Incoming>, connection: Connection) -> Response<Body> {
+        if self.admin.access != Access::Status
+            && let Err(failure) = self.admin.debug_clients.admit(connection, request.uri().path(), request.headers())
+        {
+            return json_response(StatusCode::FORBIDDEN, &json!(failure));
+        }
+
         match (request.uri().path(), request.method(), self.admin.access) {
             (STATUS_PATH, &Method::GET | &Method::HEAD, _) => return self.ready(),
             // HAProxy checks with OPTIONS by default.
@@ -315,7 +329,7 @@ impl AdminService {
                 return self.health("serving", is_evacuated.then_some("the cluster is evacuated"));
             }
             (_, _, Access::Status) => return response(StatusCode::NOT_FOUND, TEXT, "not found\n".to_owned()),
-            (QUIT_PATH, &Method::POST, Access::ReadAndQuit) => return self.quit(is_local),
+            (QUIT_PATH, &Method::POST, Access::ReadAndQuit) => return self.quit(connection),
             (QUIT_PATH, _, Access::ReadAndQuit) => return only("POST"),
             (_, &Method::GET, _) => {}
             _ => return only("GET"),
@@ -364,8 +378,8 @@ impl AdminService {
         scrape::response(headers, format, text)
     }
 
-    fn quit(&self, is_local: bool) -> Response<Body> {
-        if !is_local {
+    fn quit(&self, connection: Connection) -> Response<Body> {
+        if !connection.is_local() {
             return json_response(StatusCode::FORBIDDEN, &json!({"error": "only the pod itself may end its sidecar"}));
         }
         tracing::info!("draining because of POST {QUIT_PATH}");
@@ -427,7 +441,13 @@ mod tests {
     }
 
     async fn ask(address: std::net::SocketAddr, method: &str, path: &str) -> (u16, String) {
-        let mut stream = TcpStream::connect(address).await.unwrap();
+        ask_from("127.0.0.1", address, method, path).await
+    }
+
+    async fn ask_from(client: &str, address: SocketAddr, method: &str, path: &str) -> (u16, String) {
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind(SocketAddr::new(client.parse().unwrap(), 0)).unwrap();
+        let mut stream = socket.connect(address).await.unwrap();
         let request = format!("{method} {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
         let mut text = String::new();
@@ -461,6 +481,19 @@ mod tests {
         assert_eq!(ask(address, "GET", "/debug/other").await.0, 404);
         assert_eq!(ask(address, "POST", "/debug/echo").await.0, 405);
         assert!(ask(address, "GET", "/metrics").await.1.contains("isthmus_build_info"));
+    }
+
+    #[tokio::test]
+    async fn a_client_that_is_not_local_is_told_how_to_read_debug_pages() {
+        let admin = Admin::new(Registry::default(), Readiness::new())
+            .route("/debug/view", |_| async { json!("sesame") })
+            .with_debug_clients(DebugClients::own_namespace_and(&[[127, 0, 0, 7].into()]));
+        let address = start(admin, &Shutdown::manual()).await;
+
+        let (status, body) = ask_from("127.0.0.6", address, "GET", "/debug/view").await;
+        assert!(status == 403 && body.contains("listen.debug_from") && !body.contains("sesame"), "{status} {body}");
+        assert_eq!(ask_from("127.0.0.6", address, "GET", "/readyz?reachable").await.0, 200);
+        assert_eq!(ask_from("127.0.0.7", address, "GET", "/debug/view").await.0, 200);
     }
 
     #[tokio::test]
@@ -542,16 +575,14 @@ mod tests {
         let shutdown = Shutdown::manual();
         let admin = Admin::new(Registry::default(), Readiness::new());
         assert_eq!(ask(start(admin.clone(), &shutdown).await, "POST", QUIT_PATH).await.0, 405);
-        let address = start(admin.with_quit(), &shutdown).await;
+        let listed = DebugClients::own_namespace_and(&[[127, 0, 0, 7].into()]);
+        let address = start(admin.with_quit().with_debug_clients(listed), &shutdown).await;
         assert_eq!(ask(address, "GET", QUIT_PATH).await.0, 405);
 
-        let socket = tokio::net::TcpSocket::new_v4().unwrap();
-        socket.bind("127.0.0.6:0".parse().unwrap()).unwrap();
-        let mut forwarded = socket.connect(address).await.unwrap();
-        let mut status = [0; 12];
-        forwarded.write_all(b"POST /quitquitquit HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
-        forwarded.read_exact(&mut status).await.unwrap();
-        assert_eq!((&status, shutdown.draining().is_cancelled()), (b"HTTP/1.1 403", false));
+        for client in ["127.0.0.6", "127.0.0.7"] {
+            assert_eq!(ask_from(client, address, "POST", QUIT_PATH).await.0, 403, "{client}");
+        }
+        assert!(!shutdown.draining().is_cancelled());
 
         assert_eq!(ask(address, "POST", QUIT_PATH).await.0, 200);
         assert!(shutdown.draining().is_cancelled());

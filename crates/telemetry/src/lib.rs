@@ -8,6 +8,7 @@
 //! * Nothing here slows the data path: metrics are atomics, and the access log never waits for its reader (it counts what
 //!   it drops).
 //! * The admin listener is bounded in connections, header size and time, and only ever reads.
+//! * Only its probes and metrics are public. [`DebugClients`] decides who gets any other route.
 //! * Whatever changes a process or shows single requests is on the [`Control`] listener, on loopback.
 //! * Logs go to stderr, data (the access log) to stdout.
 //!
@@ -40,7 +41,7 @@ mod workers;
 
 pub use accept_errors::warn_accept_failed;
 pub use access_log::{AccessLog, STDERR_PATH};
-pub use admin::{Admin, AdminError, Query, STATUS_PORT};
+pub use admin::{Admin, AdminError, DebugClients, Query, STATUS_PORT};
 pub use bind_retry::{BIND_RETRY_TIMEOUT, bind_with_retry};
 pub use control::{CONTROL_PORT, Control, OpenTap};
 pub use descriptors::raise_descriptor_limit;

@@ -109,8 +109,9 @@ fn key_set(text: &str) -> ValidationResult {
 fn web_url(uri: &str) -> ValidationResult {
     let rest = uri.strip_prefix("https://").or_else(|| uri.strip_prefix("http://"));
     let example = "use a URL such as https://accounts.example.com/keys";
+    let shown = mesh::model::JwksSource::redact_url(uri);
     let Some(rest) = rest else {
-        return Err(ValidationError::new(format!("{uri:?} must begin with http:// or https://"), example));
+        return Err(ValidationError::new(format!("{shown:?} must begin with http:// or https://"), example));
     };
     let authority = rest.split(['/', '?', '#']).next().unwrap_or_default();
     let plain = |c: char| c.is_ascii_graphic() && !matches!(c, '\\' | '"' | '<' | '>');
@@ -120,7 +121,7 @@ fn web_url(uri: &str) -> ValidationResult {
     };
     let good_port = port.is_none_or(|port| port.parse::<u16>().is_ok_and(|port| port > 0));
     if host.is_empty() || authority.contains('@') || !uri.chars().all(plain) || !good_port {
-        return Err(ValidationError::new(format!("{uri:?} is not a URL with a host"), example));
+        return Err(ValidationError::new(format!("{shown:?} is not a URL with a host"), example));
     }
     Ok(())
 }

@@ -86,7 +86,7 @@ fn check_values(headers: &BTreeMap<String, String>, path: &str, errors: &mut Fie
         if value.trim() != value || !value.bytes().all(|byte| matches!(byte, b' '..=b'~' | b'\t')) {
             errors.add(
                 path,
-                format!("invalid header value {value:?}"),
+                "invalid header value",
                 "use one line of printable ASCII, without spaces at its start or end; in YAML, fold a long value with >-",
             );
         }

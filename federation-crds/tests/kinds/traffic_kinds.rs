@@ -185,7 +185,7 @@ fn http_conditions() {
         &[
             (
                 "{hosts: [a], http: [{match: [{uri: {regex: '('}}], route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].match[0].uri.regex: invalid regular expression \"(\""],
+                &["spec.http[0].match[0].uri.regex: invalid regular expression: unclosed group"],
             ),
             (
                 "{hosts: [a], http: [{match: [{uri: {regex: '(?=a)'}}], route: [{destination: {host: a}}]}]}",

@@ -20,6 +20,8 @@ pub struct Config {
     pub cache_dir: PathBuf,
     /// TCP: health, metrics and debug pages.
     pub admin: SocketAddr,
+    /// The other machines that may read debug pages.
+    pub debug_from: Vec<IpAddr>,
     /// How long open flows may continue after SIGTERM.
     pub drain: Duration,
     /// Its role, and the addresses of that role.
@@ -79,6 +81,7 @@ impl Config {
             credential: raw.credential,
             cache_dir: raw.cache_dir,
             admin: raw.listen.admin,
+            debug_from: settings::debug_clients(&raw.listen.debug_from)?,
             drain: Duration::from_secs(raw.drain_seconds),
             role,
         })

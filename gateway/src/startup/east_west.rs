@@ -423,6 +423,7 @@ pub(super) async fn run(
 
     let control = Control::start(config.admin, Some(running.live.tap_opener()), &shutdown);
     let admin = running.admin(control.announce_on(Admin::new(registry, readiness).with_reachability(reachability)));
+    let admin = admin.with_debug_clients(telemetry::DebugClients::own_namespace_and(&config.debug_from));
     let reporter = running.report_traffic(&client);
     // It stays ready for as long as it takes new flows.
     let own = &running.context.shutdown;

@@ -75,6 +75,7 @@ pub(super) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let live = Arc::clone(&edge.recorder.live);
     let control = Control::start(config.admin, Some(live.tap_opener()), &shutdown);
     let admin = edge.admin(control.announce_on(Admin::new(registry, readiness)));
+    let admin = admin.with_debug_clients(telemetry::DebugClients::own_namespace_and(&config.debug_from));
     let reporter = client.report_traffic(move || live.take());
     telemetry::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
     let serving = telemetry::spawn(admin.serve(admin_listener, shutdown.clone()));

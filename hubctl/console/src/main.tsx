@@ -1,7 +1,9 @@
 import { render } from "preact";
 import { App } from "./App";
+import { storeToken } from "./data/token";
 import { escapeDisplayedText } from "./escaping";
 
+storeToken();
 escapeDisplayedText();
 
 const root = document.getElementById("app");

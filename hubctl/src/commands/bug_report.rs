@@ -1,12 +1,14 @@
 //! `hubctl bug-report`: what helps to understand a failure, in one archive that can be given away.
 //!
-//! **Invariant:** no secrets. Of Secrets there are names alone, and of users' configuration, whose headers may hold
-//! credentials, only what the agent reported about it.
+//! **Invariant:** of each object, only the fields in [`fields`] are copied. Logs and pages come only from the programs of
+//! Isthmus, and no page shows the configuration, whose headers and conditions can hold credentials.
+
+mod fields;
+mod listed;
 
 use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use admin_api::Route as _;
 use admin_api::agent::{GetClients, GetExports, GetImports, GetSource};
@@ -27,15 +29,15 @@ use serde_json::{Value, json};
 use crate::cli::BugReport;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::manifests::{CNI_NAMESPACE, EDGE_ROLE_LABEL, HUB_NAMESPACE, all_crds};
+use crate::kubernetes::pod_admin;
 use crate::kubernetes::removal::objects_of;
 use crate::output::note;
+use listed::{Field, copy};
 
 /// Number of lines collected from the end of each log.
 const LOG_LINES: i64 = 20_000;
-/// A NetworkPolicy may drop the API server's requests for a page.
-const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
-const PROXY_CONTAINERS: [&str; 4] =
-    ["isthmus-gateway", injection::SIDECAR_CONTAINER, injection::CAPTURE_CONTAINER, injection::VALIDATION_CONTAINER];
+/// The start of the name of each container that runs a program of Isthmus.
+const CONTAINER_PREFIX: &str = "isthmus-";
 /// Pages of every program, and those of the agent. Its snapshot has keys of gateways and is not among them.
 const PAGES: [&str; 2] = ["/readyz", "/metrics"];
 const AGENT_PAGES: [&str; 4] = [GetSource::PATH, GetExports::PATH, GetImports::PATH, GetClients::PATH];
@@ -47,11 +49,16 @@ pub(super) async fn run(options: BugReport) -> Result<u8> {
         sidecars.extend(pods_with_sidecars(&client, selected).await?);
     }
     let mut report = collect(&client).await?;
-    add_gateways(&client, &mut report).await?;
-    add_proxies(&client, "sidecars", Ok(sidecars), &mut report).await?;
+    add_gateways(&client, &mut report).await;
+    add_proxies(&client, "sidecars", Ok(sidecars), &mut report).await;
     let path = options.file.unwrap_or_else(|| default_path(&options.context));
     write(&path, &report).with_context(|| format!("{} cannot be written", path.display()))?;
-    note(&format!("wrote {} with {} files and no secrets", path.display(), report.files.len()));
+    note(&format!(
+        "wrote {} with {} files, without the values of Secrets, environment variables or annotations, and without your \
+         mesh configuration\nhint: review the logs before you share it, because they have the URLs of requests",
+        path.display(),
+        report.files.len()
+    ));
     Ok(0)
 }
 
@@ -71,17 +78,22 @@ impl Report {
         self.files.push((name.into(), content.into()));
     }
 
-    /// Objects, or why there are none: half a report is better than none.
-    fn add_objects<K: serde::Serialize>(
+    /// Adds the listed fields of objects.
+    fn add_objects<K: serde::Serialize>(&mut self, name: &str, objects: kube::Result<Vec<K>>, fields: &[Field]) {
+        self.add_in_form(name, objects, |object| copy(object, fields));
+    }
+
+    /// Adds objects, or why there are none: half a report is better than none.
+    fn add_in_form<K: serde::Serialize>(
         &mut self,
         name: &str,
         objects: kube::Result<Vec<K>>,
-        form: fn(Value) -> Value,
+        form: impl Fn(&Value) -> Value,
     ) {
         let content = match objects {
             Ok(objects) => {
-                let values = objects.iter().filter_map(|object| serde_json::to_value(object).ok()).map(form);
-                serde_json::to_vec_pretty(&values.collect::<Vec<_>>()).unwrap_or_default()
+                let values = objects.iter().filter_map(|object| serde_json::to_value(object).ok());
+                serde_json::to_vec_pretty(&values.map(|object| form(&object)).collect::<Vec<_>>()).unwrap_or_default()
             }
             Err(error) => format!("{:#}\n", explain(error)).into_bytes(),
         };
@@ -94,36 +106,39 @@ async fn collect(client: &Client) -> Result<Report> {
     let server = client.apiserver_version().await.map_err(explain)?;
     let version = json!({"hubctl": env!("CARGO_PKG_VERSION"), "kubernetes": server.git_version});
     report.add("version.json", serde_json::to_vec_pretty(&version)?);
+
     let all = ListParams::default();
-    macro_rules! add {
-        ($($name:literal: $kind:ty, $form:expr;)+) => {$(
-            for (directory, namespace) in [("", SYSTEM_NAMESPACE), ("hub/", HUB_NAMESPACE), ("cni/", CNI_NAMESPACE)] {
-                let api: Api<$kind> = Api::namespaced(client.clone(), namespace);
-                report.add_objects(&[directory, $name].concat(), api.list(&all).await.map(|list| list.items), $form);
-            }
-        )+};
-    }
-    add! {
-        "pods": Pod, without_noise;
-        "deployments": Deployment, without_noise;
-        "statefulsets": StatefulSet, without_noise;
-        "daemonsets": DaemonSet, without_noise;
-        "services": Service, without_noise;
-        "configmaps": ConfigMap, without_noise;
-        "volume-claims": PersistentVolumeClaim, without_noise;
-        "events": Event, without_noise;
-        "secrets": Secret, names_only;
-    }
-    let nodes: Api<Node> = Api::all(client.clone());
-    report.add_objects("nodes", nodes.list(&all).await.map(|list| list.items), without_noise);
-    add_custom_objects(client, &mut report).await;
-    for namespace in [SYSTEM_NAMESPACE, HUB_NAMESPACE, CNI_NAMESPACE] {
+    for (directory, namespace) in [("", SYSTEM_NAMESPACE), ("hub/", HUB_NAMESPACE), ("cni/", CNI_NAMESPACE)] {
+        add_namespace(client, directory, namespace, &mut report).await;
         for pod in Api::<Pod>::namespaced(client.clone(), namespace).list(&all).await.map_err(explain)? {
-            let containers = pod.spec.iter().flat_map(|spec| &spec.containers).map(|it| it.name.as_str());
-            add_pod(client, "", &pod, containers.collect(), &mut report).await?;
+            add_pod(client, "", &pod, &mut report).await;
         }
     }
+
+    let nodes: Api<Node> = Api::all(client.clone());
+    report.add_objects("nodes", nodes.list(&all).await.map(|list| list.items), fields::NODE);
+    add_custom_objects(client, &mut report).await;
     Ok(report)
+}
+
+/// The objects in a namespace of Isthmus.
+async fn add_namespace(client: &Client, directory: &str, namespace: &str, report: &mut Report) {
+    macro_rules! list {
+        ($kind:ty) => {
+            Api::<$kind>::namespaced(client.clone(), namespace).list(&ListParams::default()).await.map(|it| it.items)
+        };
+    }
+    let file = |name: &str| [directory, name].concat();
+
+    report.add_objects(&file("pods"), list!(Pod), fields::POD);
+    report.add_objects(&file("deployments"), list!(Deployment), fields::WORKLOAD);
+    report.add_objects(&file("statefulsets"), list!(StatefulSet), fields::WORKLOAD);
+    report.add_objects(&file("daemonsets"), list!(DaemonSet), fields::WORKLOAD);
+    report.add_objects(&file("services"), list!(Service), fields::SERVICE);
+    report.add_in_form(&file("configmaps"), list!(ConfigMap), fields::config_map);
+    report.add_objects(&file("volume-claims"), list!(PersistentVolumeClaim), fields::VOLUME_CLAIM);
+    report.add_objects(&file("events"), list!(Event), fields::EVENT);
+    report.add_objects(&file("secrets"), list!(Secret), fields::SECRET);
 }
 
 /// What the agent says about each object that it reads.
@@ -134,7 +149,11 @@ async fn add_custom_objects(client: &Client, report: &mut Report) {
         let file = format!("objects/{name}");
         match objects_of(client, &name, &ListParams::default()).await {
             Ok(found) => {
-                report.add_objects(&file, Ok(found.map(|(_, objects)| objects).unwrap_or_default()), status_only)
+                report.add_objects(
+                    &file,
+                    Ok(found.map(|(_, objects)| objects).unwrap_or_default()),
+                    fields::USER_OBJECT,
+                );
             }
             Err(error) => report.add(format!("{file}.json"), format!("{error:#}\n")),
         }
@@ -142,14 +161,14 @@ async fn add_custom_objects(client: &Client, report: &mut Report) {
 }
 
 /// Ingress and egress gateways, in all namespaces.
-async fn add_gateways(client: &Client, report: &mut Report) -> Result<()> {
+async fn add_gateways(client: &Client, report: &mut Report) {
     let labelled = ListParams::default().labels(EDGE_ROLE_LABEL);
     let deployments = Api::<Deployment>::all(client.clone()).list(&labelled).await;
-    report.add_objects("gateways/deployments", deployments.map(|list| list.items), status_only);
+    report.add_objects("gateways/deployments", deployments.map(|list| list.items), fields::USER_OBJECT);
     let services = Api::<Service>::all(client.clone()).list(&labelled).await;
-    report.add_objects("gateways/services", services.map(|list| list.items), without_noise);
+    report.add_objects("gateways/services", services.map(|list| list.items), fields::SERVICE);
     let pods = Api::<Pod>::all(client.clone()).list(&labelled).await;
-    add_proxies(client, "gateways", pods.map(|list| list.items), report).await
+    add_proxies(client, "gateways", pods.map(|list| list.items), report).await;
 }
 
 /// `selected` is `<namespace>` or `<namespace>/<pod>`.
@@ -169,41 +188,28 @@ async fn pods_with_sidecars(client: &Client, selected: &str) -> Result<Vec<Pod>>
     Ok(pods)
 }
 
-/// Pods in the namespaces of users. Their specifications, annotations and other containers may hold credentials.
-async fn add_proxies(
-    client: &Client,
-    directory: &str,
-    pods: kube::Result<Vec<Pod>>,
-    report: &mut Report,
-) -> Result<()> {
+/// Pods in the namespaces of users.
+async fn add_proxies(client: &Client, directory: &str, pods: kube::Result<Vec<Pod>>, report: &mut Report) {
     for pod in pods.iter().flatten() {
-        let all = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
-        let own = all.map(|it| it.name.as_str()).filter(|name| PROXY_CONTAINERS.contains(name));
-        let directory = format!("{directory}/{}/", pod.namespace().unwrap_or_default());
-        add_pod(client, &directory, pod, own.collect(), report).await?;
+        add_pod(client, &format!("{directory}/{}/", pod.namespace().unwrap_or_default()), pod, report).await;
     }
-    report.add_objects(&format!("{directory}/pods"), pods, |mut pod| {
-        pod["metadata"]["annotations"].take();
-        status_only(pod)
-    });
-    Ok(())
+    report.add_objects(&format!("{directory}/pods"), pods, fields::USER_OBJECT);
 }
 
-/// The debug pages of a pod, and the logs of these containers.
-async fn add_pod(
-    client: &Client,
-    directory: &str,
-    pod: &Pod,
-    containers: Vec<&str>,
-    report: &mut Report,
-) -> Result<()> {
+/// The logs and pages of the programs of Isthmus in a pod. Other containers may log credentials.
+async fn add_pod(client: &Client, directory: &str, pod: &Pod, report: &mut Report) {
+    let all = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
+    let containers: Vec<&str> = all.map(|it| it.name.as_str()).filter(|it| it.starts_with(CONTAINER_PREFIX)).collect();
+    if containers.is_empty() {
+        return;
+    }
+
     let name = pod.name_any();
-    let namespace = pod.namespace().unwrap_or_default();
-    let pods: Api<Pod> = Api::namespaced(client.clone(), &namespace);
-    for container in containers {
+    let pods: Api<Pod> = Api::namespaced(client.clone(), &pod.namespace().unwrap_or_default());
+    for container in &containers {
         for (previous, suffix) in [(false, ""), (true, ".previous")] {
             let parameters = LogParams {
-                container: Some(container.to_owned()),
+                container: Some((*container).to_owned()),
                 previous,
                 tail_lines: Some(LOG_LINES),
                 ..LogParams::default()
@@ -214,38 +220,13 @@ async fn add_pod(
             }
         }
     }
-    let agent_pages = if directory.is_empty() && name.starts_with("agent-") { AGENT_PAGES.as_slice() } else { &[] };
+
+    let agent_pages = if containers.contains(&"isthmus-agent") { AGENT_PAGES.as_slice() } else { &[] };
     for page in PAGES.iter().chain(agent_pages) {
-        let path = format!("/api/v1/namespaces/{namespace}/pods/{name}:15020/proxy{page}");
-        let request = client.request_text(http::Request::get(path).body(Vec::new())?);
-        let text = tokio::time::timeout(PAGE_TIMEOUT, request).await.unwrap_or_else(|_| Ok("timed out\n".to_owned()));
-        let text = text.unwrap_or_else(|error| format!("{:#}\n", explain(error)));
-        report.add(format!("{directory}pages/{name}/{}", page.trim_start_matches('/').replace('/', "-")), text);
+        let response = pod_admin::get_page(client, pod, page).await;
+        let content = response.map_or_else(|error| format!("{error:#}\n").into_bytes(), |(_, body)| body.to_vec());
+        report.add(format!("{directory}pages/{name}/{}", page.trim_start_matches('/').replace('/', "-")), content);
     }
-    Ok(())
-}
-
-/// Without who set which field, and without the copy of the manifest that `kubectl apply` leaves.
-fn without_noise(mut object: Value) -> Value {
-    if let Some(metadata) = object["metadata"].as_object_mut() {
-        metadata.remove("managedFields");
-        if let Some(annotations) = metadata.get_mut("annotations").and_then(Value::as_object_mut) {
-            annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
-        }
-    }
-    object
-}
-
-/// The object without its specification.
-fn status_only(object: Value) -> Value {
-    let object = without_noise(object);
-    json!({"metadata": object["metadata"], "status": object["status"]})
-}
-
-/// The name of a Secret and those of its entries.
-fn names_only(object: Value) -> Value {
-    let keys: Vec<&String> = object["data"].as_object().into_iter().flat_map(|data| data.keys()).collect();
-    json!({"name": object["metadata"]["name"], "type": object["type"], "keys": keys})
 }
 
 /// For its owner only: logs name hosts and addresses.
@@ -267,20 +248,6 @@ mod tests {
     use std::io::Read as _;
 
     use super::*;
-
-    #[test]
-    fn what_may_be_secret_is_left_out() {
-        let annotations = json!({"kubectl.kubernetes.io/last-applied-configuration": "hunter2", "a": "b"});
-        let object = json!({
-            "metadata": {"name": "x", "managedFields": ["hunter2"], "annotations": annotations},
-            "type": "Opaque", "data": {"password": "hunter2"}, "spec": {"headers": "hunter2"}, "status": {"ok": true},
-        });
-        assert_eq!(names_only(object.clone()), json!({"name": "x", "type": "Opaque", "keys": ["password"]}));
-        assert_eq!(
-            status_only(object),
-            json!({"metadata": {"name": "x", "annotations": {"a": "b"}}, "status": {"ok": true}})
-        );
-    }
 
     #[test]
     fn the_archive_has_every_file() {

@@ -66,12 +66,12 @@ async fn open(context: &Context, options: &Dashboard) -> Result<()> {
     let (port, token) = (listener.local_addr()?.port(), access::secret()?);
     output::text(&format!("{}\n", console_url(port, &token)))?;
     note("serving the console; press Ctrl-C to stop");
-    serve::run(asynchronous(listener)?, Access::new(port, token, ticket), api::Api::new(context, installation)).await
+    serve::run(asynchronous(listener)?, Access::new(token, ticket), api::Api::new(context, installation)).await
 }
 
 async fn forward(found: addon::Found, options: &Dashboard) -> Result<()> {
     let listener = bind(options.port, found.port())?;
-    // Browsers send the cookies of 127.0.0.1, where the console is, to all of its ports.
+    // Not 127.0.0.1: an add-on on the console's port would share its origin, and could read the stored token.
     let url = format!("http://localhost:{}", listener.local_addr()?.port());
     output::text(&format!("{url}\n"))?;
     note(&format!("forwarding to {found}; press Ctrl-C to stop"));

@@ -115,7 +115,9 @@ impl Controlled {
     async fn locate(&self) -> Result<ControlAddress> {
         let (status, body) = Box::pin(self.admin.get(GetControl::PATH, TIMEOUT)).await?;
         ensure!(status != StatusCode::NOT_FOUND, "its version has no control listener; upgrade it");
-        let control: Option<ControlAddress> = serde_json::from_slice(&body).context("invalid control address")?;
+
+        let json = probe::http::parse_json(self.admin.address(), GetControl::PATH, (status, body))?;
+        let control: Option<ControlAddress> = serde_json::from_value(json).context("invalid control address")?;
         let control = control.context("it could not open its control listener; see its log")?;
         ensure!(control.address.ip().is_loopback(), "its control address {} is not on loopback", control.address);
         Ok(control)

@@ -1,11 +1,13 @@
 //! The admin pages of single pods, through the API server.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use admin_api::{Raw, Route};
 use anyhow::{Context as _, Result};
 use futures_util::future::join_all;
+use hyper::StatusCode;
+use hyper::body::Bytes;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
@@ -15,6 +17,8 @@ use super::client::explain;
 use super::manifests::NAME_LABEL;
 
 pub(crate) const ADMIN_PORT: u16 = 15020;
+/// The admin listener, as a forwarded port reaches it.
+const ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), ADMIN_PORT);
 const TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The ready pods with these labels, of one namespace or of all.
@@ -38,15 +42,19 @@ pub(crate) async fn ask_agents<R: Route>(client: &Client, route: &R) -> Vec<R::D
 /// The document of a route.
 pub(crate) async fn get<R: Route>(client: &Client, pod: &Pod, route: &R) -> Result<R::Document> {
     let path = &route.target();
-    let (name, address) = (pod.name_any(), SocketAddr::from((Ipv4Addr::LOCALHOST, ADMIN_PORT)));
+    let json = probe::http::parse_json(ADDRESS, path, get_page(client, pod, path).await?)?;
+    Ok(probe::http::read_document::<R>(ADDRESS, &Raw::from_json(json))?)
+}
+
+/// Requests a path through a forwarded port. The API server's proxy is no local client, so it gets no debug pages.
+pub(crate) async fn get_page(client: &Client, pod: &Pod, path: &str) -> Result<(StatusCode, Bytes)> {
+    let name = pod.name_any();
     let pods = Api::<Pod>::namespaced(client.clone(), &pod.namespace().unwrap_or_default());
     let get = async {
         let mut forwarded = pods.portforward(&name, &[ADMIN_PORT]).await.map_err(explain)?;
         let stream = forwarded.take_stream(ADMIN_PORT).context("the port is not forwarded")?;
-        anyhow::Ok(probe::http::get_over(stream, address, path).await?)
+        anyhow::Ok(probe::http::get_over(stream, ADDRESS, path).await?)
     };
     let response = tokio::time::timeout(TIMEOUT, get).await.unwrap_or_else(|late| Err(late.into()));
-    let response = response.with_context(|| format!("the pod {name} cannot be asked"))?;
-    let json = probe::http::parse_json(address, path, response)?;
-    Ok(probe::http::read_document::<R>(address, &Raw::from_json(json))?)
+    response.with_context(|| format!("the pod {name} cannot be asked"))
 }

@@ -2,6 +2,7 @@
 
 mod api_server;
 mod backup;
+mod bug_report;
 mod dashboard;
 mod forwards;
 mod from_istio;

@@ -91,8 +91,13 @@ async fn an_api_server_that_is_away_for_minutes_fails_no_request() {
     for address in addresses.split(' ') {
         let curl = "crictl exec $(crictl ps -q --name isthmus-dns | head -1) curl -sS --fail";
         west.on_node(&format!("{curl} http://{address}:15020/readyz")).await.expect("the agent stays ready");
-        let source = west.on_node(&format!("{curl} http://{address}:15020/debug/source")).await.expect("an answer");
-        let source: serde_json::Value = serde_json::from_str(&source).expect("JSON");
+    }
+    // Debug pages answer only inside the pod.
+    let agents = west.on_node("crictl ps -q --name isthmus-agent").await.expect("the containers");
+    assert_eq!(agents.split_whitespace().count(), addresses.split(' ').count(), "{agents}");
+    for agent in agents.split_whitespace() {
+        let source = west.on_node(&format!("crictl exec {agent} curl -sS --fail localhost:15020/debug/source")).await;
+        let source: serde_json::Value = serde_json::from_str(&source.expect("an answer")).expect("JSON");
         assert!(source["lost_since_ms"].is_u64(), "the agent shows the age of what it serves: {source}");
     }
     step("it returns");

@@ -9,6 +9,7 @@
 
 mod cases;
 mod clustered;
+mod debug_pages;
 mod exported_hosts;
 mod global_addresses;
 mod ground;

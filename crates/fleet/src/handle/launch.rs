@@ -71,9 +71,9 @@ impl Fleet {
             ProcessKind::Sidecar if process.namespace.is_some() => {
                 (self.sidecar_with_capture(process)?, sidecar_environment())
             }
-            ProcessKind::Sidecar => (self.component(process, process.kind)?, sidecar_environment()),
+            ProcessKind::Sidecar => (self.component(process)?, sidecar_environment()),
             ProcessKind::Pause => (self.pause_command(process)?, Vec::new()),
-            kind => (self.component(process, kind)?, Vec::new()),
+            _ => (self.component(process)?, Vec::new()),
         };
         let command = match &process.namespace {
             Some(namespace) if process.kind != ProcessKind::Pause => [self.enter(namespace)?, command].concat(),
@@ -88,25 +88,25 @@ impl Fleet {
         })
     }
 
-    fn component(&self, process: &ProcessPlan, kind: ProcessKind) -> Result<Vec<String>> {
+    fn component(&self, process: &ProcessPlan) -> Result<Vec<String>> {
+        let config = self.config_of(process).with_context(|| format!("{} has no configuration file", process.name))?;
+        let binary = text(&self.executable(process.kind.binary())?)?;
+        Ok(vec![binary, "--config".to_owned(), text(&config)?])
+    }
+
+    /// The configuration file of a component of the mesh. `None` for any other process.
+    pub(super) fn config_of(&self, process: &ProcessPlan) -> Option<PathBuf> {
         let cluster = process.cluster.as_deref().unwrap_or_default();
-        let name = process.name.rsplit_once('/').map_or(process.name.as_str(), |(_, last)| last);
-        let config = match kind {
+        let name = process.name.split('/').nth(1).unwrap_or_default();
+
+        Some(match process.kind {
             ProcessKind::Hub => self.layout.root().join(&process.name).join("hub.yaml"),
             ProcessKind::Agent => self.layout.agent(cluster).join("agent.yaml"),
             ProcessKind::Gateway | ProcessKind::Edge => self.layout.component(cluster, name).join("gateway.yaml"),
             ProcessKind::Dns => self.layout.component(cluster, name).join("dns.yaml"),
-            ProcessKind::Sidecar
-            | ProcessKind::App
-            | ProcessKind::Pause
-            | ProcessKind::Wan
-            | ProcessKind::KubeProxy => {
-                let pod = process.name.split('/').nth(1).unwrap_or_default();
-                self.layout.pod(cluster, pod).join("sidecar.yaml")
-            }
-        };
-        let binary = text(&self.executable(kind.binary())?)?;
-        Ok(vec![binary, "--config".to_owned(), text(&config)?])
+            ProcessKind::Sidecar => self.layout.pod(cluster, name).join("sidecar.yaml"),
+            ProcessKind::App | ProcessKind::Pause | ProcessKind::Wan | ProcessKind::KubeProxy => return None,
+        })
     }
 
     /// An emulated link, with the addresses and routes that a direct one would have.
@@ -146,7 +146,7 @@ impl Fleet {
         let annotations = text(&self.layout.pod(cluster.name.as_str(), &pod.name).join(ANNOTATIONS))?;
         let script = "\"$0\" capture apply --config \"$2\" --annotations \"$3\" && exec \"$0\" \"$1\" \"$2\"";
         let shell = ["sh", "-c", script].map(str::to_owned).to_vec();
-        Ok([shell, self.component(process, ProcessKind::Sidecar)?, vec![annotations]].concat())
+        Ok([shell, self.component(process)?, vec![annotations]].concat())
     }
 
     fn app(&self, pod: &PodPlan) -> Result<Vec<String>> {

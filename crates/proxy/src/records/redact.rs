@@ -1,4 +1,4 @@
-//! Hides credentials from the admin listener, which has no authentication.
+//! Hides the credentials of the mesh's operator from debug pages, which the application in the pod can read.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
 import type { Failure } from "../api";
+import { authorization } from "./token";
 
 class RequestError extends Error {
   constructor(readonly failure: Failure) {
@@ -8,7 +9,7 @@ class RequestError extends Error {
 
 /** A successful response. Pass what it throws to `failureOf`. */
 export async function request(url: string, signal: AbortSignal): Promise<Response> {
-  const response = await fetch(url, { signal, cache: "no-store" });
+  const response = await fetch(url, { signal, cache: "no-store", headers: authorization() });
   if (response.ok) return response;
   const body = (await response.json().catch(() => null)) as Partial<Failure> | null;
   throw new RequestError({ error: body?.error ?? `hubctl answered with status ${response.status}`, hint: body?.hint });

@@ -66,10 +66,12 @@ function isComplete() {
   });
 }
 
-test("the token leaves the address, and scripts cannot read it", async () => {
+test("the token leaves the address, survives a reload, and is in no cookie", async () => {
   await tab.open("hub");
   assert.match(tab.page.url(), /^http:\/\/127\.0\.0\.1:\d+\/#\/hub$/);
-  assert.equal(await tab.page.evaluate(() => document.cookie), "");
+  await tab.page.reload();
+  await isComplete();
+  assert.deepEqual(await tab.page.context().cookies(), []);
   assert.equal((await fetch(new URL("/api/mesh", tab.page.url()))).status, 401);
 });
 

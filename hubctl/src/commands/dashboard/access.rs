@@ -1,12 +1,13 @@
 //! Who may use the console. It acts with the operator's credentials, and both other users of the machine and any web
 //! page can send requests to loopback.
+//!
+//! The page sends the token in a header. A cookie would go to the servers on every other port of loopback too.
 
 use std::cell::Cell;
 
 use anyhow::Result;
 use http::header::{AUTHORIZATION, HOST, ORIGIN};
 use http::{HeaderMap, Method, Uri};
-use mesh::request::cookie_values;
 use url::form_urlencoded;
 
 /// The names of loopback. Any other name may have been rebound to it by a web page.
@@ -18,8 +19,6 @@ pub(super) fn secret() -> Result<String> {
 }
 
 pub(super) struct Access {
-    /// Contains the port, because all ports of a host share their cookies.
-    cookie_name: String,
     token: String,
     /// Works once. The browser gets it in place of the token, because other users can read its arguments.
     ticket: Cell<Option<String>>,
@@ -27,12 +26,12 @@ pub(super) struct Access {
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
+    /// A query with the token.
     Allowed,
-    /// The token moves from the address bar into a cookie.
-    SignIn {
-        cookie: String,
-        location: String,
-    },
+    /// A file of the page. It has no data, and the page needs it before it can send the token.
+    File,
+    /// The address of the page, with the token in place of the ticket, or without a wrong token.
+    Redirect(String),
     Unauthorized,
     /// The request is for another host name, or was made by another site.
     Foreign,
@@ -40,8 +39,8 @@ pub(super) enum Verdict {
 }
 
 impl Access {
-    pub(super) fn new(port: u16, token: String, ticket: Option<String>) -> Self {
-        Self { cookie_name: format!("isthmus-console-{port}"), token, ticket: Cell::new(ticket) }
+    pub(super) fn new(token: String, ticket: Option<String>) -> Self {
+        Self { token, ticket: Cell::new(ticket) }
     }
 
     pub(super) fn check(&self, method: &Method, uri: &Uri, headers: &HeaderMap) -> Verdict {
@@ -51,26 +50,24 @@ impl Access {
         if method != Method::GET && method != Method::HEAD {
             return Verdict::NotReadOnly;
         }
-        let pairs = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
-        let (tokens, others): (Vec<_>, Vec<_>) = pairs.partition(|(name, _)| name == "token");
-        let is_signed_in = self.presented(headers).any(|token| same(token, &self.token));
-        match tokens.first().filter(|_| uri.path() == "/") {
-            Some((_, token)) if is_signed_in || same(token, &self.token) || self.redeem(token) => {
-                let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(others).finish();
-                Verdict::SignIn {
-                    // Lax, so that links from other pages open. `is_own` refuses their other requests.
-                    cookie: format!("{}={}; Path=/; HttpOnly; SameSite=Lax", self.cookie_name, self.token),
-                    location: if query.is_empty() { "/".to_owned() } else { format!("/?{query}") },
-                }
-            }
-            _ if is_signed_in => Verdict::Allowed,
-            _ => Verdict::Unauthorized,
+
+        if uri.path().starts_with("/api/") {
+            return if self.has_token(headers) { Verdict::Allowed } else { Verdict::Unauthorized };
+        }
+
+        // The page stores the token of its address, so a link with a wrong token must not reach the page.
+        let mut pairs = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
+        match pairs.find(|(name, _)| name == "token") {
+            Some((_, token)) if same(&token, &self.token) => Verdict::File,
+            Some((_, ticket)) if self.redeem(&ticket) => Verdict::Redirect(format!("/?token={}", self.token)),
+            Some(_) => Verdict::Redirect("/".to_owned()),
+            None => Verdict::File,
         }
     }
 
-    fn presented<'a>(&self, headers: &'a HeaderMap) -> impl Iterator<Item = &'a str> {
+    fn has_token(&self, headers: &HeaderMap) -> bool {
         let bearer = headers.get_all(AUTHORIZATION).into_iter().filter_map(|it| it.as_bytes().strip_prefix(b"Bearer "));
-        cookie_values(headers, &self.cookie_name).chain(bearer).filter_map(|token| str::from_utf8(token).ok())
+        bearer.filter_map(|token| str::from_utf8(token).ok()).any(|token| same(token, &self.token))
     }
 
     fn redeem(&self, presented: &str) -> bool {
@@ -103,10 +100,10 @@ fn same(presented: &str, secret: &str) -> bool {
 mod tests {
     use super::*;
 
-    const SIGNED_IN: (&str, &str) = ("cookie", "theme=dark; isthmus-console-80=secret");
+    const SIGNED_IN: (&str, &str) = ("authorization", "Bearer secret");
 
     fn access() -> Access {
-        Access::new(80, "secret".to_owned(), Some("ticket".to_owned()))
+        Access::new("secret".to_owned(), Some("ticket".to_owned()))
     }
 
     fn get(access: &Access, target: &str, headers: &[(&'static str, &str)]) -> Verdict {
@@ -118,29 +115,31 @@ mod tests {
     }
 
     #[test]
-    fn only_the_token_gives_access() {
-        for header in [SIGNED_IN, ("authorization", "Bearer secret")] {
-            assert_eq!(get(&access(), "/api/mesh", &[header]), Verdict::Allowed, "{header:?}");
+    fn only_the_token_in_a_header_gives_access() {
+        assert_eq!(get(&access(), "/api/mesh", &[SIGNED_IN]), Verdict::Allowed);
+
+        for header in [
+            ("authorization", "Bearer "),
+            ("authorization", "Bearer ticket"),
+            ("authorization", "secret"),
+            ("cookie", "isthmus-console-80=secret"),
+        ] {
+            assert_eq!(get(&access(), "/api/mesh", &[header]), Verdict::Unauthorized, "{header:?}");
         }
-        let wrong = ["isthmus-console-80=", "isthmus-console-80=ticket", "isthmus-console-81=secret", "secret"];
-        for cookie in wrong {
-            assert_eq!(get(&access(), "/api/mesh", &[("cookie", cookie)]), Verdict::Unauthorized, "{cookie}");
-        }
-        for target in ["/", "/?token=", "/?token=secre", "/api/mesh?token=secret"] {
-            assert_eq!(get(&access(), target, &[]), Verdict::Unauthorized, "{target}");
-        }
+        assert_eq!(get(&access(), "/api/mesh?token=secret", &[]), Verdict::Unauthorized);
     }
 
     #[test]
-    fn the_token_moves_into_a_cookie_and_the_ticket_works_once() {
+    fn the_page_gets_only_the_right_token_and_the_ticket_works_once() {
         let access = access();
-        let cookie = "isthmus-console-80=secret; Path=/; HttpOnly; SameSite=Lax";
-        let signed_in = |location: &str| Verdict::SignIn { cookie: cookie.to_owned(), location: location.to_owned() };
-        assert_eq!(get(&access, "/?a=%0d%0a&token=secret", &[]), signed_in("/?a=%0D%0A"));
-        assert_eq!(get(&access, "/?token=guess", &[]), Verdict::Unauthorized);
-        assert_eq!(get(&access, "/?token=ticket", &[]), signed_in("/"));
-        assert_eq!(get(&access, "/?token=ticket", &[]), Verdict::Unauthorized);
-        assert_eq!(get(&access, "/?token=ticket", &[SIGNED_IN]), signed_in("/"));
+        let redirect = |location: &str| Verdict::Redirect(location.to_owned());
+
+        for target in ["/", "/app.js", "/?token=secret"] {
+            assert_eq!(get(&access, target, &[]), Verdict::File, "{target}");
+        }
+        assert_eq!(get(&access, "/?token=guess", &[]), redirect("/"));
+        assert_eq!(get(&access, "/?token=ticket", &[]), redirect("/?token=secret"));
+        assert_eq!(get(&access, "/?token=ticket", &[]), redirect("/"));
     }
 
     #[test]
@@ -157,7 +156,7 @@ mod tests {
             assert_eq!(get(&access(), "/api/tap", &[SIGNED_IN, header]), Verdict::Foreign, "{header:?}");
         }
         let link = [SIGNED_IN, ("sec-fetch-site", "cross-site"), ("sec-fetch-dest", "document")];
-        assert_eq!(get(&access(), "/", &link), Verdict::Allowed);
+        assert_eq!(get(&access(), "/", &link), Verdict::File);
         assert_eq!(get(&access(), "/api/tap", &link), Verdict::Foreign);
         let tunnel = [SIGNED_IN, ("host", "localhost:8080"), ("origin", "http://localhost:8080")];
         assert_eq!(get(&access(), "/api/tap", &tunnel), Verdict::Allowed);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use admin_api::Failure;
 use admin_api::live::TapItem;
 use anyhow::Result;
-use http::header::{ALLOW, CONTENT_TYPE, LOCATION, SET_COOKIE};
+use http::header::{ALLOW, CONTENT_TYPE, LOCATION};
 use http::{HeaderValue, Request, Response, StatusCode};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt as _, Full, StreamBody};
@@ -73,19 +73,19 @@ async fn respond(access: &Access, api: &Api, request: &Request<Incoming>) -> Res
             response.headers_mut().insert(ALLOW, HeaderValue::from_static("GET, HEAD"));
             response
         }
-        Verdict::SignIn { cookie, location } => {
-            let redirect = Response::builder().status(StatusCode::SEE_OTHER).header(LOCATION, location);
-            redirect.header(SET_COOKIE, cookie).body(Body::default())?
+        Verdict::Redirect(location) => {
+            Response::builder().status(StatusCode::SEE_OTHER).header(LOCATION, location).body(Body::default())?
         }
-        Verdict::Allowed => match assets::find(path) {
+        Verdict::File => match assets::find(path) {
             Some((media_type, content)) => whole(StatusCode::OK, media_type, content)?,
-            None => match Box::pin(api.answer(path, query)).await {
-                Ok(Reply::Document(json)) => whole(StatusCode::OK, "application/json", json.into())?,
-                Ok(Reply::Tap(items)) => {
-                    Response::builder().header(CONTENT_TYPE, "text/event-stream").body(events(items))?
-                }
-                Err(Refusal { status, failure: why }) => failure(path, status, &why)?,
-            },
+            None => refuse(StatusCode::NOT_FOUND, "the console has no such page", reopen)?,
+        },
+        Verdict::Allowed => match Box::pin(api.answer(path, query)).await {
+            Ok(Reply::Document(json)) => whole(StatusCode::OK, "application/json", json.into())?,
+            Ok(Reply::Tap(items)) => {
+                Response::builder().header(CONTENT_TYPE, "text/event-stream").body(events(items))?
+            }
+            Err(Refusal { status, failure: why }) => failure(path, status, &why)?,
         },
     };
     for (name, value) in HEADERS {

@@ -36,17 +36,12 @@ async fn the_console_shows_what_the_commands_show_also_without_the_hub() {
 
     step("access");
     let bearer = format!("Bearer {}", console.token);
-    let signed_in = console.send("GET", &format!("/?token={}", console.token), &[]).await;
-    let cookie = str::from_utf8(signed_in.headers()["set-cookie"].as_bytes())
-        .expect("text")
-        .split(';')
-        .next()
-        .expect("a cookie");
+    let address = format!("/?token={}", console.token);
     for (method, target, headers, status) in [
-        ("GET", "/", &[("cookie", cookie)][..], 200),
-        ("GET", "/", &[], 401),
+        ("GET", address.as_str(), &[][..], 200),
+        ("GET", "/?token=guess", &[], 303),
         ("GET", "/api/mesh", &[], 401),
-        ("GET", "/api/mesh", &[("authorization", &bearer), ("host", "mesh.example")], 403),
+        ("GET", "/api/mesh", &[("authorization", bearer.as_str()), ("host", "mesh.example")], 403),
         ("POST", "/api/mesh", &[("authorization", &bearer)], 405),
         ("GET", "/api/traffic?window=x", &[("authorization", &bearer)], 400),
         ("GET", "/api/nothing", &[("authorization", &bearer)], 404),
@@ -54,6 +49,7 @@ async fn the_console_shows_what_the_commands_show_also_without_the_hub() {
         let response = console.send(method, target, headers).await;
         assert_eq!(response.status(), status, "{method} {target} {headers:?}");
         assert!(response.headers().contains_key("content-security-policy"));
+        assert!(!response.headers().contains_key("set-cookie"));
     }
 
     step("documents");

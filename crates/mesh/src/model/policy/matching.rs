@@ -25,7 +25,7 @@ impl Pattern {
         let source = source.into();
         match RegularExpression::new(&source, Usage::Whole) {
             Ok(anchored) => Ok(Self { source, anchored, searching: OnceLock::new() }),
-            Err(why) => Err(PatternError { source_text: source, why }),
+            Err(why) => Err(PatternError { why }),
         }
     }
 
@@ -36,7 +36,7 @@ impl Pattern {
 
     /// What it costs in `uriRegexRewrite`, which can exceed a limit that a condition does not.
     pub fn rewrite_cost(&self) -> Result<PatternCost, PatternError> {
-        let error = |why: &RegexError| PatternError { source_text: self.source.clone(), why: why.clone() };
+        let error = |why: &RegexError| PatternError { why: why.clone() };
         self.searching().map(RegularExpression::cost).map_err(error)
     }
 
@@ -56,11 +56,10 @@ impl Pattern {
     }
 }
 
-/// Why a text is no regular expression.
+/// Why a text is no regular expression. It does not quote the text, which may match an API key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("invalid regular expression {source_text:?}: {why}")]
+#[error("invalid regular expression: {why}")]
 pub struct PatternError {
-    source_text: String,
     why: RegexError,
 }
 

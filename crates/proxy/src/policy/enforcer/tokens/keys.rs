@@ -154,7 +154,7 @@ impl RemoteKeySet {
             }
             Err(error) => {
                 tracing::warn!(
-                    source = ?self.source,
+                    source = self.source.url().map(JwksSource::redact_url),
                     error,
                     kept = state.keys.is_some(),
                     "cannot fetch the keys of a JWT issuer"
