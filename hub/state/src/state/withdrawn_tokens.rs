@@ -3,6 +3,7 @@
 //! The stored form of a token is released, and does not name its creator. The audit log does, and is the same on every
 //! node. It also covers the tokens and revocations that a node of the previous release has written.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::CollectTree as _;
@@ -54,7 +55,7 @@ impl State {
     /// A credential can push its own entries out of the audit log by creating more tokens. A token without an entry
     /// therefore ends with any credential.
     pub fn withdrawn_tokens(&self) -> BTreeSet<&str> {
-        let origins = Origins::of(self);
+        let origins = LazyCell::new(|| Origins::of(self));
         let is_withdrawn = |id: &str, token: &Token| match origins.creators.get(id) {
             Some(creator) => origins.revoked.contains(id) || self.is_revoked(creator),
             None => origins.may_precede_revocation(token),
