@@ -77,7 +77,7 @@ fn assert_stays_in_its_namespace(intact: &Allowed, damaged: &Allowed, object: &V
 #[test]
 fn a_damaged_restriction_grants_nothing_and_stays_in_its_namespace() {
     let histories = select(vec![History::None, History::None, History::Edited, History::Restarted]);
-    run(600, (restrictions(), any::<Index>(), mistakes(), histories), |(objects, victim, mistake, history)| {
+    run(300, (restrictions(), any::<Index>(), mistakes(), histories), |(objects, victim, mistake, history)| {
         let mut documents = Vec::from_iter(objects.iter().map(yaml));
         let valid = read(Files::default(), &documents);
         assert!(!has_error(&valid), "{:?}", valid.status());

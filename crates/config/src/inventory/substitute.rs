@@ -52,7 +52,12 @@ impl Substitute {
         };
 
         let field = if draft.kind == Kind::ConfigMap { "data" } else { "spec" };
-        let object = json!({"metadata": metadata(rejected, &draft), field: draft.content});
+        let object = json!({
+            "apiVersion": draft.kind.api_versions()[0],
+            "kind": draft.kind.as_str(),
+            "metadata": metadata(rejected, &draft),
+            field: draft.content,
+        });
         Some(Self { manifest: Manifest::unvalidated(draft.kind, object)?, effect: draft.effect })
     }
 }

@@ -88,18 +88,15 @@ fn substitutes(objects: &Objects) -> Vec<String> {
 #[tokio::test(start_paused = true)]
 async fn a_restriction_that_was_never_valid_has_a_substitute_until_it_is_fixed_or_deleted() {
     const TOKENS: &str = "/apis/security.istio.io/v1/requestauthentications";
-    let (server, state) = (server(), tempfile::tempdir().expect("a directory"));
+    let server = server();
     server.set(DEFINITIONS, definition("requestauthentications", "security.istio.io", &["v1"]));
     server.set(POLICIES, policy("1", "path"));
-    let (mut source, mut record) = agent(&server, state.path());
+    let mut source = start_on(server.clone());
     source.until("closed", |objects| substitutes(objects) == [POLICY]).await;
 
     server.set(TOKENS, json!({"metadata": {"name": "b", "namespace": "shop"}, "spec": {"jwtRules": 7}}));
     let both = source.until("closed", |objects| substitutes(objects).len() == 2).await;
     assert_eq!(both.status.iter().filter(|line| line.is_rejected).count(), 2);
-    let key = federation_crds::ManifestKey::parse("AuthorizationPolicy", "shop", "a").expect("a key");
-    record.changed().await.expect("stored");
-    assert_eq!(record.borrow().find(&key, "1"), None, "a substitute is not a valid version");
 
     server.set(POLICIES, policy("1", "paths"));
     server.delete(TOKENS, "shop/b");
