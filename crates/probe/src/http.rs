@@ -42,7 +42,7 @@ pub enum GetError {
         why: String,
     },
     /// The listener does not show the page to this client.
-    #[error("{address}: {}\nhint: {}", failure.error, failure.hint.as_deref().unwrap_or_default())]
+    #[error("{address}: {}; hint: {}", failure.error, failure.hint.as_deref().unwrap_or_default())]
     Denied {
         /// The address of the HTTP listener.
         address: SocketAddr,

@@ -11,10 +11,12 @@ use anyhow::Result;
 use hint::Hint;
 use mesh::CollectTree as _;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
+use probe::http::GetError;
 use serde::Deserialize;
 
 use super::listener::Listener;
 use super::model::{Cluster, EdgeGateway, Pod, Process, Sidecar};
+use crate::output::note;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -67,7 +69,24 @@ pub(super) async fn clusters(path: &Path) -> Result<(Vec<Cluster>, Directories)>
     let beside = path.parent().unwrap_or(path);
     let directory = |entry: &ClusterEntry| Some((entry.name.to_string(), beside.join(entry.manifests.as_ref()?)));
     let directories = file.clusters.iter().filter_map(directory).collect_tree();
-    Ok((futures_util::future::join_all(file.clusters.iter().map(cluster)).await, directories))
+
+    let clusters = futures_util::future::join_all(file.clusters.iter().map(cluster));
+    let (clusters, ()) = tokio::join!(clusters, warn_of_denials(&file));
+    Ok((clusters, directories))
+}
+
+/// Reports the processes that deny their debug pages to this machine. Commands would show them as unreachable or empty.
+async fn warn_of_denials(file: &File) {
+    let of_proxies = file.clusters.iter().flat_map(|cluster| &cluster.proxies).map(|proxy| proxy.admin);
+    let listeners = file.clusters.iter().map(|cluster| cluster.agent).chain(of_proxies);
+    let requests = listeners.map(|admin| probe::http::get_json(admin, "/debug", REQUEST_TIMEOUT));
+
+    for response in futures_util::future::join_all(requests).await {
+        if let Err(GetError::Denied { address, failure }) = response {
+            let hint = "add that address to listen.debug_from in the configuration file of the process, and restart it";
+            note(&hint::join(&format!("warning: {address}: {}", failure.error), hint));
+        }
+    }
 }
 
 async fn cluster(entry: &ClusterEntry) -> Cluster {

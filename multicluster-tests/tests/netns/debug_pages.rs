@@ -3,7 +3,7 @@
 use std::net::SocketAddr;
 
 use fleet::plan::{ProcessKind, port};
-use multicluster_tests::{Scenario, require_tool, step, with_netns_fleet};
+use multicluster_tests::{Scenario, binaries, require_tool, step, with_netns_fleet};
 
 const FLEET: &str = "
 name: debug-pages
@@ -83,5 +83,14 @@ fn debug_pages_answer_no_other_pod() {
 
         step("hubctl reads the pages");
         scenario.ok(&["proxy-status"]).await;
+
+        step("hubctl on a machine that is not listed names the key");
+        let agent = SocketAddr::from((scenario.fleet.cluster("east").unwrap().agent, port::ADMIN));
+        let file = scenario.write_test_file("hosts.yaml", &format!("clusters: [{{name: east, agent: '{agent}'}}]"));
+        let hubctl = binaries().join("hubctl").display().to_string();
+        let exec = ["fleet", "exec", "east/outsider", "--", "env", "-u", "ISTHMUS_FLEET", &hubctl];
+        let output = scenario.hubctl(&[&exec[..], &["--installation", &file, "proxy-status"]].concat()).await;
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(stderr.contains("listen.debug_from"), "{stderr}");
     });
 }
