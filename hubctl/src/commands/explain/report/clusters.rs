@@ -58,4 +58,22 @@ mod tests {
              3 of at most 20 requests to other clusters are in flight; now 50 % stay here, 1 of 4 endpoints are healthy"
         );
     }
+
+    #[test]
+    fn an_inherited_field_is_shown_with_its_policy() {
+        let policy = |name: &str| {
+            let kind = "ClusterTrafficPolicy".to_owned();
+            std::sync::Arc::new(mesh::model::ObjectRef { kind, namespace: "shop".to_owned(), name: name.to_owned() })
+        };
+        let rules = ClusterTraffic {
+            origin: Some(policy("pay")),
+            inherited: [(ClusterTraffic::MODE.to_owned(), policy("all"))].into(),
+            mode: ClusterMode::Weighted,
+            ..ClusterTraffic::default()
+        };
+        assert_eq!(
+            render(&rules, &Division::default()),
+            "ClusterTrafficPolicy shop/pay: weighted; inherits mode from ClusterTrafficPolicy shop/all"
+        );
+    }
 }
