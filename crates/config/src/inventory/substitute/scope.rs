@@ -62,7 +62,7 @@ fn valid_labels(mut labels: Labels) -> Labels {
 fn describe(labels: &Labels) -> String {
     let pairs = Vec::from_iter(labels.iter().map(|(key, value)| format!("{key}={value}")));
     if pairs.is_empty() {
-        return "all workloads that its namespace can configure".to_owned();
+        return "all workloads in its namespace (everywhere, if that is the root namespace)".to_owned();
     }
     format!("the workloads with {}", pairs.join(","))
 }

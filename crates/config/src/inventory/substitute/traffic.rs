@@ -52,7 +52,7 @@ pub(super) fn of_cluster_policy(rejected: &Rejected) -> Option<Draft> {
         services.clear();
     }
     let words = match services.as_slice() {
-        [] => "all services that its namespace can configure".to_owned(),
+        [] => "all services in its namespace (everywhere, if that is the root namespace)".to_owned(),
         names => format!("the services {}", names.join(", ")),
     };
 
