@@ -11,6 +11,7 @@ use hint::Hint;
 use hub_client::{HubClient, HubError, member_client};
 use machine::{Directory, ExportOptions, ServicePort, Settings};
 use tokio::time::{Instant, sleep};
+use tonic::Code;
 
 use super::status;
 use crate::output::note;
@@ -39,7 +40,7 @@ impl<'a> NewExport<'a> {
             Ok(_) => self.directory.update(change)?,
             Err(error) if self.needs_free_name => return Err(self.undecided(&error)),
             Err(error) => {
-                note(&format!("warning: the hub has not checked the machine's scope: {}", error.for_member()));
+                note(&format!("warning: the hub has not checked the machine's scope: {}", cause(&error)));
                 return self.directory.update(change);
             }
         }
@@ -78,12 +79,17 @@ impl<'a> NewExport<'a> {
     }
 
     fn undecided(&self, error: &HubError) -> anyhow::Error {
-        let cause = error.for_member();
-        let what = format!(
-            "{} is not exported, because the hub has not confirmed that the name is free: {}",
-            self.target,
-            hint::split(&cause).message
-        );
+        let (target, cause) = (self.target, cause(error));
+        let what =
+            format!("{target} is not exported, because the hub has not confirmed that the name is free: {cause}");
         Hint::error(what, "check that the hub is reachable and not older than hubctl, or pass --shared")
+    }
+}
+
+/// Why the hub has given no answer, without a hint.
+fn cause(error: &HubError) -> String {
+    match error.code() {
+        Some(Code::Unimplemented) => "the hub does not support this check".to_owned(),
+        _ => hint::split(&error.for_member()).message.to_owned(),
     }
 }

@@ -167,8 +167,9 @@ fn neither_an_alias_nor_a_pod_of_an_unexported_service_has_a_clusterset_name() {
     let to = |view: &View, host: &str| route(view, &RouteRequest::to(&Host::parse(host, name.namespace()), 9080));
 
     let pod = view.services[&name].endpoints[0].name.clone();
-    assert_eq!(to(&view, &format!("{pod}.reviews.default.svc.cluster.local")).service, Some(name.clone()));
-    assert_eq!(to(&view, &format!("{pod}.east.reviews.default.svc.clusterset.local")).service, None);
+    let is_forwarded = |host: String| matches!(to(&view, &host).outcome, RouteOutcome::Forward { .. });
+    assert!(is_forwarded(format!("{pod}.reviews.default.svc.cluster.local")));
+    assert!(!is_forwarded(format!("{pod}.east.reviews.default.svc.clusterset.local")));
 
     let service = std::sync::Arc::make_mut(&mut view.services[&name]);
     std::sync::Arc::make_mut(&mut service.config).alias = Some(Host::parse("other", name.namespace()));
