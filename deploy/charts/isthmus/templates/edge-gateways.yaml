@@ -24,7 +24,7 @@
   {{- range $at, $port := $service.spec.ports }}
     {{- $target := int $port.targetPort }}
     {{- $hostPort := get ($gateway.hostPorts | default dict) (toString $target) }}
-    {{- /* 15020 also has debug pages, so health checks go to 15021 instead. */}}
+    {{- /* 15020 also has the metrics, so health checks go to 15021 instead. */}}
     {{- if eq $target 15020 }}{{ $target = 15021 }}{{ $_ = set $port "targetPort" $target }}{{ end }}
     {{- if or (not $target) (eq $target 15008) }}
       {{- fail (printf "edgeGateways[%d].service.ports[%d]: it has no usable targetPort\nhint: write a number such as 8080" $index $at) }}

@@ -22,6 +22,28 @@ impl StringMatch {
     pub fn is_for_members_only(&self) -> bool {
         matches!(self, Self::Regex(pattern) if pattern.as_str().starts_with(ANY_TRUST_DOMAIN))
     }
+
+    /// Compares with a part of a member's identity. A value from [`Self::in_every_member`] is compared as text, because
+    /// a rule can have thousands of them, and compiling them would delay a request.
+    pub fn matches_member(&self, part: &str) -> bool {
+        let Self::Regex(pattern) = self else { return self.matches(part) };
+        let Some(wanted) = pattern.as_str().strip_prefix(ANY_TRUST_DOMAIN) else { return self.matches(part) };
+
+        let path = part.find('/').map_or("", |slash| &part[slash..]);
+        match wanted.strip_suffix(ANY_REST) {
+            Some(start) => {
+                let mut path = path.bytes();
+                unescaped(start).all(|byte| path.next() == Some(byte))
+            }
+            None => unescaped(wanted).eq(path.bytes()),
+        }
+    }
+}
+
+/// Undoes [`regex::escape`].
+fn unescaped(text: &str) -> impl Iterator<Item = u8> {
+    let mut bytes = text.bytes();
+    std::iter::from_fn(move || bytes.next().and_then(|byte| if byte == b'\\' { bytes.next() } else { Some(byte) }))
 }
 
 #[cfg(test)]
@@ -36,9 +58,16 @@ mod tests {
             ("/ns/a/sa/b", "west.demo/ns/a/sa/bb", false),
             ("/ns/s*", "west.demo/ns/shop/sa/b", true),
             ("/ns/s*", "west.demo/ns/ns/sa/b", false),
+            ("/ns/a-b/sa/*", "west.demo/ns/a-b/sa/c", true),
+            ("/ns/a/sa/bb*", "west.demo/ns/a/sa/b", false),
+            ("/ns/a/sa/\\b", "west.demo/ns/a/sa/b", false),
+            ("*", "west.demo/ns/a/sa/b", true),
             ("", "west.demo", true),
+            ("", "west.demo/ns/a/sa/b", false),
         ] {
-            assert_eq!(StringMatch::in_every_member(path).unwrap().matches(text), expected, "{path} {text}");
+            let value = StringMatch::in_every_member(path).unwrap();
+            assert_eq!(value.matches_member(text), expected, "{path} {text}");
+            assert_eq!(value.matches(text), expected, "as a regular expression: {path} {text}");
         }
     }
 

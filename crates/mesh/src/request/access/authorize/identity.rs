@@ -68,7 +68,7 @@ impl<'a> MeshIdentity<'a> {
     }
 
     fn matches_verified(&self, part: Part, wanted: &StringMatch) -> bool {
-        wanted.matches(match part {
+        wanted.matches_member(match part {
             Part::Principal => &self.principal,
             Part::TrustDomain => self.id.trust_domain().as_str(),
             Part::Namespace => self.id.namespace().as_str(),
@@ -87,7 +87,7 @@ impl LocalPrincipals {
             {
                 wanted.matches(&self.generic)
             }
-            (Part::Principal, _) => wanted.matches(&self.marked),
+            (Part::Principal, _) => wanted.matches_member(&self.marked),
             (Part::TrustDomain, StringMatch::Exact(name)) => [HOME_TRUST_DOMAIN, CLUSTER_ZONE].contains(&name.as_str()),
             (Part::TrustDomain | Part::Namespace | Part::ServiceAccount, _) => false,
         }
