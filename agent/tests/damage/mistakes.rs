@@ -7,9 +7,31 @@ use serde_json::{Value, json};
 /// One mistake, for any object.
 #[derive(Debug, Clone)]
 pub(crate) enum Mistake {
-    MisspelledKey { key: Index, position: Index, typo: Typo },
-    WrongType { field: Index, replacement: Index },
-    BrokenLine { line: Index },
+    MisspelledKey {
+        key: Index,
+        position: Index,
+        typo: Typo,
+    },
+    WrongType {
+        field: Index,
+        replacement: Index,
+    },
+    BrokenLine {
+        line: Index,
+    },
+    /// A broken line in an object whose labels and annotations mention another namespace.
+    BrokenLineWithDecoys {
+        line: Index,
+    },
+    /// A missing comma in a List, as `kubectl get -o json` prints it or on one line.
+    BrokenList {
+        comma: Index,
+        is_indented: bool,
+    },
+    /// A missing space or lost indentation in MeshConfig. Other objects get a broken line.
+    Slip {
+        form: Index,
+    },
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -32,6 +54,9 @@ pub(crate) fn mistakes() -> impl Strategy<Value = Mistake> {
         2 => (any::<[Index; 2]>(), typos).prop_map(|([key, position], typo)| Mistake::MisspelledKey { key, position, typo }),
         2 => any::<[Index; 2]>().prop_map(|[field, replacement]| Mistake::WrongType { field, replacement }),
         1 => any::<Index>().prop_map(|line| Mistake::BrokenLine { line }),
+        1 => any::<Index>().prop_map(|line| Mistake::BrokenLineWithDecoys { line }),
+        1 => any::<(Index, bool)>().prop_map(|(comma, is_indented)| Mistake::BrokenList { comma, is_indented }),
+        1 => any::<Index>().prop_map(|form| Mistake::Slip { form }),
     ]
 }
 
@@ -82,7 +107,39 @@ impl Mistake {
                 let names_config_map = is_mesh_config && ["/kind", "/metadata/name"].contains(&pointer.as_str());
                 Damage { text: yaml(&object), hides_namespace: names_place || names_config_map }
             }
-            Self::BrokenLine { line } => {
+            Self::BrokenLineWithDecoys { line } => {
+                let mut metadata =
+                    json!({"annotations": {"note": "Blocks namespace blog"}, "labels": {"namespace": "blog"}});
+                metadata.as_object_mut().unwrap().extend(intact["metadata"].as_object().unwrap().clone());
+                object["metadata"] = metadata;
+                Self::BrokenLine { line: *line }.apply(&object)
+            }
+            Self::BrokenList { comma, is_indented } => {
+                let metadata = json!({"name": "audit", "namespace": "blog"});
+                let neighbour = json!({
+                    "apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy",
+                    "metadata": metadata, "spec": {"action": "AUDIT", "rules": [{}]},
+                });
+                if let Some(fields) = object.pointer_mut("/data/mesh") {
+                    *fields = serde_saphyr::to_string(&*fields).unwrap().into();
+                }
+
+                let list = json!({"apiVersion": "v1", "items": [neighbour, object], "kind": "List"});
+                let mut text = if *is_indented { format!("{list:#}") } else { list.to_string() };
+                let commas = Vec::from_iter(text.match_indices(',').map(|(index, _)| index));
+                text.remove(*comma.get(&commas));
+                Damage { text, hides_namespace: false }
+            }
+            Self::Slip { form } if is_mesh_config => {
+                let mut others = intact["data"]["mesh"].as_object().unwrap().clone();
+                others.remove("outboundTrafficPolicy");
+                let others = String::from_iter(others.iter().map(|(name, value)| format!("{name}: {value}\n")));
+
+                let slip = form.get(&[":{mode: REGISTRY_ONLY}", ": {mode:REGISTRY_ONLY}", ":\nmode: REGISTRY_ONLY"]);
+                object["data"]["mesh"] = format!("{others}outboundTrafficPolicy{slip}\n").into();
+                Damage { text: yaml(&object), hides_namespace: false }
+            }
+            Self::BrokenLine { line } | Self::Slip { form: line } => {
                 let text = yaml(intact);
                 let mut lines = Vec::from_iter(text.lines());
                 lines.insert(line.index(lines.len() + 1), "]: {[");

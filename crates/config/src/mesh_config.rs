@@ -13,6 +13,7 @@ mod retries;
 mod scoping;
 mod service;
 mod settings;
+mod slips;
 mod telemetry;
 mod telemetry_settings;
 mod trust_domains;
@@ -29,6 +30,7 @@ pub use external_hosts::ExternalHosts;
 pub use federation::{BundleEndpoint, BundleSource, EndpointProfile, Federation, OwnEndpoint};
 pub use scoping::{ExportDefaults, NamespaceSelector};
 pub use settings::{MeshConfig, ROOT_NAMESPACE};
+pub(crate) use slips::slips;
 pub use telemetry_settings::MeshTelemetry;
 pub(crate) use telemetry_settings::{DEFAULT_LOG_PROVIDER, LogFile, Provider, custom_tag, unsupported_operators};
 

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value};
 
-use super::{salvage, values};
+use super::salvage;
 use crate::manifest::{Kind, Manifest};
 use crate::schema::respell::{fields, respell, respell_keys};
 use crate::suggest::nearest;
@@ -57,8 +57,7 @@ impl Rejected {
 
     /// Reads the objects of a document that is not valid YAML.
     pub(super) fn of_text(text: &str) -> Vec<Self> {
-        let of_part = |part: &str| values::objects(part).unwrap_or_else(|_| vec![salvage::object(part)]);
-        let objects = salvage::parts(text).into_iter().flat_map(of_part).filter(|it| !is_of_other_kind(it));
+        let objects = salvage::objects(text).into_iter().filter(|it| !is_of_other_kind(it));
         objects.filter_map(Self::of_value).map(|it| Self { is_complete: false, ..it }).collect()
     }
 }

@@ -1,117 +1,58 @@
 //! Reads what a text with a syntax error still says about the kind, name and scope of its objects.
+//!
+//! A tolerant scanner finds the keys and their nesting. The YAML parser then reads each value by itself.
+
+mod content;
+mod metadata;
+mod parts;
+mod scanned;
+mod tokens;
+mod tree;
 
 use serde_json::{Value, json};
 
-use super::values::yaml_options;
-use crate::istio::authorization_policy::DRY_RUN_ANNOTATION;
 use crate::manifest::Kind;
-use crate::schema::respell::unreadable;
 use crate::suggest::nearest;
+use parts::{Part, parts};
+use scanned::Scanned;
 
-/// Divides a document in which several objects may follow each other, as a list or without `---`.
-pub(super) fn parts(text: &str) -> Vec<&str> {
-    let is_list = text.lines().any(|line| line.starts_with("items:"));
-    let mut keys = ["apiVersion:", "kind:", "{\"apiVersion\""].to_vec();
+/// The objects of a document, each with the fields that can be read by themselves.
+pub(super) fn objects(text: &str) -> Vec<Value> {
+    let scanned = Scanned::new(text);
+    let parts = parts(&scanned);
+    let kinds = Vec::from_iter(parts.iter().map(|part| scanned.agreed(part.field("kind")).unwrap_or_default()));
 
-    let (mut starts, mut offset) = (Vec::new(), 0);
-    for line in text.split_inclusive('\n') {
-        let content = if is_list { line.trim_start_matches([' ', '-']) } else { line };
-        if let Some(key) = keys.iter().copied().find(|key| content.starts_with(key)) {
-            // The first object shows which key comes first.
-            keys = vec![key];
-            starts.push(if starts.is_empty() { 0 } else { offset });
-        }
-        offset += line.len();
-    }
-
-    let starts = if starts.is_empty() { vec![0] } else { starts };
-    let ends = starts.iter().copied().skip(1).chain([text.len()]);
-    starts.iter().zip(ends).map(|(start, end)| &text[*start..end]).collect()
+    // The items of a list such as `SidecarList` need not repeat their kind.
+    let item_kind = kinds.iter().find_map(kind_of_items).filter(|kind| !kind.is_empty());
+    let objects =
+        parts.iter().zip(&kinds).filter(|(part, kind)| !part.fields.is_empty() && kind_of_items(kind).is_none());
+    objects.map(|(part, kind)| object(&scanned, part, kind.as_str().or(item_kind))).collect()
 }
 
-/// The fields of one object that can be read by themselves. Lists are left out, because the error may have cut them short.
-pub(super) fn object(text: &str) -> Value {
-    let words = words(text);
-    let first = |key| values_of(&words, key).next();
-    let kinds = || values_of(&words, "kind").filter_map(|it| nearest(it, Kind::ALL.iter().map(|kind| kind.as_str())));
-    let kind = kinds().next();
+/// The value of a field in a text that may have syntax errors, at any depth except within the field `outside`. `None` if
+/// there is no such field. If the value has a syntax error itself, or the field is repeated with another value, the result
+/// is one that no field accepts.
+pub fn read_field(text: &str, name: &str, outside: &str) -> Option<Value> {
+    let scanned = Scanned::new(text);
+    let named = (0..scanned.entries.len()).filter(|index| scanned.entries[*index].key == Some(name));
+    scanned.agreed(named.filter(|index| scanned.outer_keys(*index).all(|key| key != outside)))
+}
 
-    let action = words.iter().copied().find(|word| matches!(*word, "DENY" | "CUSTOM")).or_else(|| first("action"));
-    let mut spec = json!({
-        "action": action,
-        "selector": read_field(text, "selector"),
-        "workloadSelector": read_field(text, "workloadSelector"),
-    });
-    if kind == Some(Kind::BackendTlsPolicy.as_str()) {
-        // Any name in the text may be that of a backend.
-        let is_entry = kinds().any(|kind| kind == "ServiceEntry");
-        let (group, kind) = if is_entry { ("networking.istio.io", "ServiceEntry") } else { ("", "Service") };
-        spec["targetRefs"] =
-            values_of(&words, "name").map(|name| json!({"group": group, "kind": kind, "name": name})).collect();
-    }
+fn kind_of_items(kind: &Value) -> Option<&str> {
+    kind.as_str()?.strip_suffix("List")
+}
 
-    let annotations = json!({DRY_RUN_ANNOTATION: first(DRY_RUN_ANNOTATION)});
+fn object(scanned: &Scanned<'_>, part: &Part, written_kind: Option<&str>) -> Value {
+    let name = written_kind.and_then(|it| nearest(it, Kind::ALL.iter().map(|kind| kind.as_str())));
+    let kind = Kind::ALL.iter().copied().find(|kind| Some(kind.as_str()) == name);
     json!({
-        "apiVersion": first("apiVersion"),
-        "kind": kind,
-        "metadata": {"name": first("name"), "namespace": first("namespace"), "annotations": annotations},
-        "spec": spec,
-        "data": {"mesh": (kind == Some(Kind::ConfigMap.as_str())).then_some(text)},
+        "apiVersion": scanned.agreed(part.field("apiVersion")),
+        "kind": written_kind,
+        "metadata": metadata::read(scanned, part),
+        "spec": content::spec(scanned, part, kind),
+        "data": {"mesh": (kind == Some(Kind::ConfigMap)).then(|| content::mesh_config(scanned, part))},
     })
 }
 
-/// The value of the first field with this name, in a text that is not valid YAML. `None` if there is no such field. If
-/// the value has a syntax error itself, the result is one that no field accepts.
-pub fn read_field(text: &str, name: &str) -> Option<Value> {
-    let (before, after) = text.match_indices(name).find_map(|(start, _)| {
-        let before = text[..start].rsplit('\n').next()?;
-        let after = text[start + name.len()..].trim_start_matches(['"', '\'']).strip_prefix(':')?;
-        (!before.ends_with(is_of_word) && !before.contains('#')).then_some((before, after))
-    })?;
-
-    let value = if after.trim_start_matches(' ').starts_with(['{', '[']) {
-        in_brackets(after)
-    } else if before.contains(['{', ',']) {
-        after.split([',', '}', '\n']).next().unwrap_or_default()
-    } else {
-        indented(after, before.len())
-    };
-    let parsed = serde_saphyr::from_str_with_options::<Value>(&format!("value: {value}"), yaml_options());
-    Some(parsed.ok().and_then(|mut it| Some(it.get_mut("value")?.take())).unwrap_or_else(unreadable))
-}
-
-/// The text up to the bracket that closes its first one.
-fn in_brackets(text: &str) -> &str {
-    let mut depth = 0;
-    let mut closes = |character| {
-        depth += i32::from(matches!(character, '{' | '[')) - i32::from(matches!(character, '}' | ']'));
-        depth == 0 && character != ' '
-    };
-    text.char_indices().find(|(_, character)| closes(*character)).map_or(text, |(end, _)| &text[..=end])
-}
-
-/// The rest of a key's line, and the lines that belong to a key in this column.
-fn indented(text: &str, column: usize) -> &str {
-    let belongs = |line: &&str| {
-        let content = line.trim_start();
-        let indentation = line.len() - content.len();
-        content.is_empty() || content.starts_with(['#', '-']) || indentation > column
-    };
-    let mut lines = text.split_inclusive('\n');
-    let first = lines.next().unwrap_or_default().len();
-    &text[..first + lines.take_while(belongs).map(str::len).sum::<usize>()]
-}
-
-/// The keys and values of YAML or JSON, without comments and punctuation.
-fn words(text: &str) -> Vec<&str> {
-    let lines = text.lines().filter_map(|line| line.split('#').next());
-    lines.flat_map(|line| line.split(|it| !is_of_word(it))).filter(|word| !word.is_empty()).collect()
-}
-
-fn is_of_word(character: char) -> bool {
-    character.is_alphanumeric() || matches!(character, '-' | '.' | '/' | '_')
-}
-
-fn values_of<'a>(words: &[&'a str], key: &str) -> impl Iterator<Item = &'a str> {
-    words.array_windows().filter(move |[first, _]| *first == key).map(|[_, value]| *value)
-}
+#[cfg(test)]
+mod tests;

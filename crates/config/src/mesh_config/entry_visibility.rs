@@ -54,7 +54,7 @@ impl EntryVisibility {
 
 /// `None` if the setting is only for ambient mode. A setting that cannot be read may forbid any entry, so it hides all.
 pub(super) fn read(value: &Value, path: &str, reader: &mut FieldReader) -> Option<EntryVisibility> {
-    if matches!(value["applyToSidecars"], Value::Null | Value::Bool(false)) {
+    if value.is_object() && matches!(value["applyToSidecars"], Value::Null | Value::Bool(false)) {
         reader.ineffective(path, "applies only to Istio's ambient mode", "set applyToSidecars: true");
         return None;
     }

@@ -94,6 +94,11 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
 
 /// Reads all of them.
 pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader: &mut FieldReader) {
+    let slips = super::slips(members);
+    for slip in &slips {
+        reader.invalid(&format!("data.mesh.{}", slip.path.join(".")), slip.message, &slip.hint);
+    }
+
     // Templates leave keys without a value, which Istio takes for absent.
     for (name, value) in members.iter().filter(|(_, value)| !value.is_null()) {
         let path = format!("data.mesh.{name}");
@@ -132,6 +137,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "isthmus" => super::isthmus::read(config, value, &path, reader),
             // They are read below, after the providers.
             "accessLogFile" | "accessLogFormat" | "accessLogEncoding" | "defaultProviders" | "enableTracing" => {}
+            _ if slips.iter().any(|slip| slip.path == [name.as_str()]) => {}
             _ => unsupported(name, &path, reader),
         }
     }

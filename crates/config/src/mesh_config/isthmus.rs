@@ -6,14 +6,27 @@ use serde_json::Value;
 use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
-const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clustersetEndpoints, network, clusterDomain, \
-     accessLogKeys, istioGatewayClass, federatedTrustDomains, bundleEndpoint, mirrorHost, trustedProxyNamespaces, \
-     externalHosts";
+pub(super) const FIELDS: [&str; 12] = [
+    "unmeshedClients",
+    "unmeshedServers",
+    "clustersetEndpoints",
+    "network",
+    "clusterDomain",
+    "accessLogKeys",
+    "istioGatewayClass",
+    "federatedTrustDomains",
+    "bundleEndpoint",
+    "mirrorHost",
+    "trustedProxyNamespaces",
+    "externalHosts",
+];
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader) {
+    let hint = format!("valid fields: {}", FIELDS.join(", "));
     if !value.is_object() && !value.is_null() {
-        return reader.invalid(path, "is not an object", FIELDS);
+        return reader.invalid(path, "is not an object", &hint);
     }
+
     for (name, value) in value.as_object().into_iter().flatten().filter(|(_, value)| !value.is_null()) {
         let path = format!("{path}.{name}");
         match name.as_str() {
@@ -43,7 +56,7 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             "istioGatewayClass" => config.serves_istio_class = is_on(value, ["serve", "ignore"], &path, reader),
             "federatedTrustDomains" => super::trust_domains::read_spire(&mut config.federation, value, &path, reader),
             "bundleEndpoint" => config.federation.endpoint = reader.typed(&path, value),
-            _ => reader.unsupported(&path, "unknown field", FIELDS),
+            _ => reader.unsupported(&path, "unknown field", &hint),
         }
     }
 }

@@ -1,10 +1,18 @@
 //! The substitute for MeshConfig.
 
+mod repair;
+
 use federation_crds::{Kind, Rejected, read_field};
 use serde_json::{Map, Value, json};
 
 use super::Draft;
 use crate::mesh_config::{self, CONFIG_MAP, ROOT_NAMESPACE};
+
+/// The fields that say what policies apply to, and whom they name. They have no strictest value.
+const SCOPING_FIELDS: [&str; 4] = ["rootNamespace", "trustDomain", "trustDomainAliases", "discoverySelectors"];
+
+/// An invalid value of each field that has a strictest one.
+const UNREADABLE: &str = "unreadable";
 
 /// The readable fields apply, and an unreadable field that can restrict gets its strictest value.
 pub(super) fn of_config_map(rejected: &Rejected) -> Option<Draft> {
@@ -16,7 +24,7 @@ pub(super) fn of_config_map(rejected: &Rejected) -> Option<Draft> {
     let (_, written) = data.iter().find(|(key, _)| mesh_config::may_be_its_key(key))?;
     let mut members = match data.get(CONFIG_MAP.1).unwrap_or(written) {
         Value::String(text) => of_text(text),
-        other => other.as_object().cloned().unwrap_or_default(),
+        other => of_text(&other.to_string()),
     };
 
     let mut effect = "applies only its readable fields".to_owned();
@@ -26,29 +34,39 @@ pub(super) fn of_config_map(rejected: &Rejected) -> Option<Draft> {
             members.insert(name.to_owned(), strictest);
         }
     }
-    if let Some(root) = members.get("rootNamespace").and_then(Rejected::word).map(str::to_ascii_lowercase) {
-        members.insert("rootNamespace".to_owned(), root.into());
-    }
+    repair::wrong_types(&mut members);
 
     let content = json!({CONFIG_MAP.1: Value::from(members).to_string()});
     Some(Draft { kind: Kind::ConfigMap, content, is_oldest: false, effect })
 }
 
-/// Of a text with a syntax error, only the fields that restrict are read.
+/// Of a text with a syntax error, only the fields that restrict are read, and those on which DENY rules depend.
 fn of_text(text: &str) -> Map<String, Value> {
-    if let Ok(members) = serde_saphyr::from_str::<Map<String, Value>>(text)
-        && !members.contains_key("apiVersion")
-    {
-        return members;
+    let parsed = serde_saphyr::from_str::<Map<String, Value>>(text).ok().filter(|it| !it.contains_key("apiVersion"));
+    let has_syntax_error = parsed.is_none();
+    let mut members = parsed.unwrap_or_default();
+
+    let slips = mesh_config::slips(&members);
+    members.retain(|name, _| !slips.iter().any(|slip| slip.path == [name.as_str()]));
+    let has_slip = |name: &str| slips.iter().any(|slip| slip.field == name);
+
+    // Each foreign trust domain has a `trustDomain` too.
+    let read = |name: &str| read_field(text, name, "federatedTrustDomains");
+    for (name, _) in strictest_values() {
+        let value = if has_syntax_error { read(name) } else { has_slip(name).then(|| json!(UNREADABLE)) };
+        members.extend(value.map(|it| (name.to_owned(), if it.is_null() { json!(UNREADABLE) } else { it })));
+    }
+    for name in SCOPING_FIELDS.into_iter().filter(|name| has_syntax_error || has_slip(name)) {
+        members.extend(read(name).map(|value| (name.to_owned(), value)));
+    }
+    if let Some(hops) = read("numTrustedProxies") {
+        repair::trusted_hops(&mut members, &hops);
     }
 
-    let restricting = strictest_values().map(|(name, _)| name);
-    let names = restricting.into_iter().chain(["rootNamespace", "trustDomainAliases"]);
-    let mut members = Map::from_iter(names.filter_map(|name| Some((name.to_owned(), read_field(text, name)?))));
-
     // The error may have separated the mode from its field.
-    if text.lines().any(|line| line.split('#').next().is_some_and(|code| code.contains("REGISTRY_ONLY"))) {
-        members.insert("outboundTrafficPolicy".to_owned(), json!("unreadable"));
+    let names_mode = text.lines().any(|line| line.split('#').next().is_some_and(|code| code.contains("REGISTRY_ONLY")));
+    if names_mode && (has_syntax_error || !slips.is_empty()) {
+        members.insert("outboundTrafficPolicy".to_owned(), json!(UNREADABLE));
     }
     members
 }

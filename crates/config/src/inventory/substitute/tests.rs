@@ -142,3 +142,47 @@ fn mesh_config_keeps_its_readable_restrictions() {
         assert_eq!(serde_json::from_str::<Value>(found["data"]["mesh"].as_str().unwrap()).unwrap(), strict, "{text}");
     }
 }
+
+/// The settings of the substitute for a MeshConfig, which are the same whether the text is in quotes or in a block.
+fn substituted_settings(text: &str) -> crate::mesh_config::MeshConfig {
+    let head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\ndata:\n  mesh:";
+    let [quoted, block] = [json!(text).to_string(), format!("|\n    {}", text.replace('\n', "\n    "))].map(|value| {
+        let read = crate::read_manifests(&format!("{head} {value}\n"), "a.yaml", Purpose::Run);
+        let [rejected] = read.rejected.try_into().unwrap();
+        crate::mesh_config::MeshConfig::read(&[Substitute::of(&rejected).unwrap().manifest], &mut Vec::new())
+    });
+    assert_eq!(quoted, block);
+    block
+}
+
+#[test]
+fn a_slip_in_mesh_config_keeps_registry_only() {
+    for rest in [":{mode: REGISTRY_ONLY}", ": {mode:REGISTRY_ONLY}", ":\nmode: REGISTRY_ONLY", " mode: REGISTRY_ONLY"] {
+        let settings = substituted_settings(&format!("outboundTrafficPolicy{rest}"));
+        assert_eq!(settings.unknown_hosts, mesh::model::UnknownHosts::Refuse, "{rest}");
+    }
+}
+
+#[test]
+fn mesh_config_keeps_what_deny_rules_depend_on() {
+    let intact = "trustDomain: a.test\ntrustDomainAliases: [b.test]\ndiscoverySelectors:\n- matchLabels: {mesh: 'yes'}\n\
+                  defaultConfig:\n  gatewayTopology:\n    numTrustedProxies: 2\n";
+    for (right, wrong) in [
+        ("2\n", "2\na: ["),
+        ("2\n", "2\nisthmus:\n  federatedTrustDomains:\n  - trustDomain: c.test\n  a: ["),
+        ("trustDomain: ", "trustDomain:"),
+        ("a.test", "[a.test]"),
+        ("[b.test]", "b.test"),
+        ("[b.test]", "[b.test, {}]"),
+        ("- matchLabels", "  matchLabels"),
+        ("'yes'}", "'yes'}\n- 7"),
+        ("    numTrusted", "  numTrusted"),
+        (": 2", ":2"),
+        (": 2", ": [2]"),
+    ] {
+        let found = substituted_settings(&intact.replace(right, wrong));
+        assert_eq!(found.istio_trust_domain.as_deref(), Some("a.test"), "{wrong}");
+        assert_eq!(found.trust_domain_aliases, ["b.test"], "{wrong}");
+        assert_eq!((found.trusted_hops, found.discovery_selectors.len()), (2, 1), "{wrong}");
+    }
+}
