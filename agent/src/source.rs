@@ -3,6 +3,7 @@
 //! Writers replace files by a rename; a file that is read half written does not parse, or parses to less, until the
 //! next poll.
 
+mod directory;
 mod file;
 mod files;
 
@@ -15,14 +16,14 @@ use std::time::Duration;
 use config::local::{HostAnswers, MeshAddresses, with_host_answers};
 use config::resolve::lost::Losses;
 use config::{LocalCluster, SharedInventory};
-use federation_crds::{FILE_MAX, Manifest};
+use federation_crds::Manifest;
 use mesh::model::{ServiceName, TrustDomain};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::GatewayConfig;
 use crate::state::{self, StateError};
-use file::TOO_LARGE;
+pub use directory::scan;
 pub use files::Files;
 
 /// How often the directory is read.
@@ -162,38 +163,6 @@ impl ContentSenders {
             changed
         });
     }
-}
-
-/// Reads the files `*.yaml` and `*.yml` of a directory.
-pub fn scan(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
-    let failed = |error: std::io::Error| format!("{} cannot be read: {error}", directory.display());
-    let mut files = BTreeMap::new();
-    for entry in std::fs::read_dir(directory).map_err(failed)? {
-        let entry = entry.map_err(failed)?;
-        let Ok(name) = entry.file_name().into_string() else { continue };
-        if name.starts_with('.') || !(name.ends_with(".yaml") || name.ends_with(".yml")) {
-            continue;
-        }
-        let failed = |error: std::io::Error| format!("{} cannot be read: {error}", entry.path().display());
-        let metadata = match std::fs::metadata(entry.path()) {
-            Ok(metadata) if metadata.is_file() => metadata,
-            Ok(_) => continue,
-            // Removed since it was listed.
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => continue,
-            Err(error) => return Err(failed(error)),
-        };
-        if metadata.len() > FILE_MAX as u64 {
-            // The file is reported, and its previous content stays.
-            files.insert(name, TOO_LARGE.to_vec());
-            continue;
-        }
-        match std::fs::read(entry.path()) {
-            Ok(content) => drop(files.insert(name, content)),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
-            Err(error) => return Err(failed(error)),
-        }
-    }
-    Ok(files)
 }
 
 /// The files as they were last in effect. Blocking.

@@ -57,7 +57,7 @@ impl std::error::Error for ManifestErrors {}
 
 impl ManifestErrors {
     /// An error of a text as a whole.
-    pub(crate) fn of_text(origin: &str, message: String, hint: &str) -> Self {
+    pub fn of_text(origin: &str, message: String, hint: &str) -> Self {
         Self(vec![FieldError::new("", ValidationError::new(message, hint)).of_object(origin, "")])
     }
 }

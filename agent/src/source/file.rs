@@ -1,16 +1,17 @@
 //! One file of the directory, and which version of each of its objects is in effect.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use config::{LostObject, read_manifests};
-use federation_crds::{
-    Manifest, ManifestError, ManifestErrors, ManifestKey, Purpose, Reading, Rejected, decode, too_large,
-};
+use federation_crds::{Manifest, ManifestError, ManifestErrors, Purpose, Reading, Rejected, decode, too_large};
 use mesh::CollectTree as _;
 use mesh::model::ObjectRef;
 
 /// Stands for the content of a file that is too large to be read.
 pub(super) const TOO_LARGE: &[u8] = b"!file-too-large";
+
+/// Followed by the error, stands for the content of a file that cannot be opened or read.
+pub(super) const UNREADABLE_PREFIX: &[u8] = b"!file-unreadable ";
 
 /// One file of the directory.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -51,11 +52,6 @@ impl SourceFile {
         Self { in_effect, never_valid: rejected, is_history_known: true, ..Self::default() }
     }
 
-    /// Whether a version of an object is in effect.
-    pub(super) fn defines(&self, key: &ManifestKey) -> bool {
-        self.in_effect.iter().flat_map(|it| &it.manifests).any(|it| it.kind() == key.kind && it.key() == *key)
-    }
-
     /// Takes over new content. Its valid objects apply. While it has errors, every other object keeps its last valid
     /// version, even one that seems to be deleted, because the error may be what hides it.
     pub(super) fn followed_by(self, name: &str, content: Vec<u8>) -> Self {
@@ -72,8 +68,7 @@ impl SourceFile {
         let valid: BTreeMap<_, _> = read.manifests.iter().map(|it| (it.key(), it)).collect_tree();
         let previous = self.in_effect.iter().flat_map(|it| &it.manifests);
         let kept = Vec::from_iter(previous.filter(|it| !valid.contains_key(&it.key())).cloned());
-        let mut never_valid = read.rejected;
-        never_valid.retain(|rejected| !kept.iter().any(|manifest| is_version_of(manifest, rejected)));
+        let never_valid = without_versions_of(&kept, read.rejected);
 
         let in_effect = InEffect::after(self.in_effect, [read.manifests, kept].concat());
         Self { last_read, in_effect, error: Some(error), never_valid, ..self }
@@ -100,16 +95,28 @@ impl InEffect {
     }
 }
 
-/// An object without a readable name counts as an edit of one of its kind that has left the file.
-fn is_version_of(manifest: &Manifest, rejected: &Rejected) -> bool {
-    let key = manifest.key();
-    key.kind == rejected.kind
-        && key.namespace == rejected.namespace
-        && rejected.name.as_ref().is_none_or(|name| *name == key.name)
+/// The rejected objects that are no edits of the `kept` ones. An object without a readable name counts as an edit of one
+/// of its kind that has left the file.
+fn without_versions_of(kept: &[Manifest], mut rejected: Vec<Rejected>) -> Vec<Rejected> {
+    let keys = Vec::from_iter(kept.iter().map(Manifest::key));
+    let mut known = BTreeSet::new();
+    for key in &keys {
+        known.extend([Some(key.name.as_str()), None].map(|name| (key.kind, key.namespace.as_str(), name)));
+    }
+
+    rejected.retain(|it| !known.contains(&(it.kind, it.namespace.as_str(), it.name.as_deref())));
+    rejected
 }
 
 /// The text of a file and its objects. If the file cannot be decoded, all of its objects are rejected.
 fn read(name: &str, content: &[u8]) -> (String, Reading) {
+    if let Some(error) = content.strip_prefix(UNREADABLE_PREFIX) {
+        let message = format!("cannot be read: {}", String::from_utf8_lossy(error));
+        let ManifestErrors(errors) =
+            ManifestErrors::of_text(name, message, "check that the agent's user may read the file");
+        return (String::new(), Reading { errors, ..Reading::default() });
+    }
+
     let decoded = if content == TOO_LARGE { Err(too_large(name)) } else { decode(content, name) };
     let text = match decoded {
         Ok(text) => text,

@@ -88,12 +88,17 @@ impl Files {
 
     /// What takes the place of the rejected restrictions that have no valid version in any file.
     pub(super) fn substitutes(&self) -> Vec<Manifest> {
+        if self.files.values().all(|file| file.never_valid.is_empty()) {
+            return Vec::new();
+        }
+
+        let first_files = self.first_files();
         let mut substitutes: BTreeMap<ManifestKey, Manifest> = BTreeMap::new();
         for (name, file) in &self.files {
             for rejected in &file.never_valid {
                 let Some(Substitute { mut manifest, .. }) = Substitute::of(rejected) else { continue };
                 let key = manifest.key();
-                let defined_in = self.files.iter().find(|(_, file)| file.defines(&key)).map(|(name, _)| name);
+                let defined_in = first_files.get(&key).copied();
                 if defined_in.is_some_and(|other| other != name) {
                     continue;
                 }
@@ -108,6 +113,17 @@ impl Files {
             }
         }
         substitutes.into_values().collect()
+    }
+
+    /// The first file in which a version of each object is in effect.
+    fn first_files(&self) -> BTreeMap<ManifestKey, &String> {
+        let mut first = BTreeMap::new();
+        for (name, file) in &self.files {
+            for manifest in file.in_effect.iter().flat_map(|good| &good.manifests) {
+                first.entry(manifest.key()).or_insert(name);
+            }
+        }
+        first
     }
 
     /// What was in effect, or may have been, and cannot be read.

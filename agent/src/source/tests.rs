@@ -1,5 +1,6 @@
 //! What is in effect as files change and agents restart.
 
+use super::file::TOO_LARGE;
 use super::*;
 
 const SERVICE: &str = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n";
@@ -154,6 +155,40 @@ fn only_manifests_are_read() {
     }
     let found = scan(directory.path()).expect("readable");
     assert_eq!(found.keys().map(String::as_str).collect::<Vec<_>>(), ["a.yaml"]);
+}
+
+#[test]
+fn a_file_that_cannot_be_opened_keeps_its_objects_and_the_others_apply() {
+    let directory = tempfile::tempdir().expect("directory");
+    let path = directory.path().join("a.yaml");
+    let mut files = Files::default();
+    std::fs::write(&path, SERVICE).expect("written");
+    files.handle_scan(scan(directory.path()));
+
+    // Not even root can open a link to itself.
+    std::fs::remove_file(&path).expect("removed");
+    std::os::unix::fs::symlink(&path, &path).expect("linked");
+    std::fs::write(directory.path().join("b.yaml"), SERVICE.replace("web", "db")).expect("written");
+    files.handle_scan(scan(directory.path()));
+
+    assert_eq!(files.manifests().len(), 2);
+    let [broken, other] = files.status().try_into().expect("two files");
+    assert!(
+        broken.is_rejected && broken.error.is_some_and(|it| it.contains("a.yaml") && it.contains("cannot be read"))
+    );
+    assert_eq!(other.error, None);
+}
+
+#[test]
+fn thousands_of_rejected_objects_are_matched_with_their_valid_versions() {
+    let policies = |count: usize, template: &str| {
+        String::from_iter((0..count).map(|number| template.replace("name: a", &format!("name: a{number}")) + "---\n"))
+    };
+    let mut files = Files::default();
+    files.handle_scan(scan_of(&[("a.yaml", &policies(1000, &UNREADABLE.replace("later: 1, other: 2", "")))]));
+    files.handle_scan(scan_of(&[("a.yaml", &policies(2000, UNREADABLE))]));
+
+    assert_eq!((files.manifests().len(), files.substitutes().len()), (1000, 1000));
 }
 
 const UNREADABLE: &str = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: a}\n\
