@@ -22,13 +22,24 @@ pub(super) fn checks(cluster: &Cluster) -> [Check; 3] {
 async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
     let mut found = (Verdict::Ok, "no object is rejected".to_owned());
     for agent in agents {
-        match agent.get_document(&GetSource, PROBE_TIMEOUT).await.map(|source| manifest_problem(&source)) {
-            Ok(Some(problem)) => return (Verdict::Fail, problem),
+        match agent.get_document(&GetSource, PROBE_TIMEOUT).await.map(|source| manifest_verdict(&source)) {
+            Ok(Some(failure @ (Verdict::Fail, _))) => return failure,
+            Ok(Some(warning)) => found = warning,
             Ok(None) => {}
             Err(error) => found = (Verdict::Warn, unanswered(&error).1),
         }
     }
     found
+}
+
+/// `None` only if no file has an error. Any other error than a rejection also means that an object may not be in effect.
+fn manifest_verdict(source: &Source) -> Option<(Verdict, String)> {
+    if let Some(problem) = manifest_problem(source) {
+        return Some((Verdict::Fail, problem));
+    }
+
+    let (file, error) = source.files.iter().find_map(|it| Some((&it.file, it.error.as_ref()?)))?;
+    Some((Verdict::Warn, format!("{file} may not be in effect: {}", hint::one_line(error))))
 }
 
 /// Names the lost objects, or else the rejected ones.
@@ -72,4 +83,23 @@ async fn exports(agent: Listener) -> Result<String, String> {
         Some(format!("{}: {}", export.service, hint::one_line(&ready.message)))
     });
     refused.map_or_else(|| Ok("none rejected".to_owned()), Err)
+}
+
+#[cfg(test)]
+mod tests {
+    use admin_api::agent::FileStatus;
+
+    use super::*;
+
+    #[test]
+    fn a_file_with_an_error_is_never_reported_as_fine() {
+        let verdict = |error: Option<&str>, is_rejected| {
+            let file = FileStatus { error: error.map(str::to_owned), is_rejected, ..FileStatus::default() };
+            manifest_verdict(&Source { files: vec![file], ..Source::default() }).map(|(verdict, _)| verdict)
+        };
+
+        assert!(matches!(verdict(Some("invalid"), true), Some(Verdict::Fail)));
+        assert!(matches!(verdict(Some("invalid"), false), Some(Verdict::Warn)));
+        assert!(verdict(None, false).is_none());
+    }
 }
