@@ -17,7 +17,7 @@ use super::{Autoscaling, EdgeGateway};
 const NAME_LENGTH_MAX: usize = 47;
 /// The gateway's own port for the mutual TLS of the mesh.
 const MTLS_PORT: u16 = 15008;
-/// Older profiles use it for health checks. Here it also has debug pages, which no Service may expose.
+/// Older profiles use it for health checks. Here it also has the metrics, which no Service may expose.
 const ADMIN_PORT: u16 = 15020;
 /// Serves only the health check.
 pub(crate) const STATUS_PORT: u16 = 15021;
