@@ -9,7 +9,7 @@ const RAW_READS: [&str; 3] = ["fs::read_to_string(", "fs::read(", "io::stdin()"]
 const EXCEPTIONS: &[&str] = &[
     "crates/text-file/",
     // The bytes go to `text_file`, directly or through `federation_crds::decode`, `identity::versioned` or `pem_blocks`.
-    "agent/src/source.rs",
+    "agent/src/source/directory.rs",
     "agent/src/state.rs",
     "crates/fleet/src/handle.rs",
     "crates/identity/src/ca/provided.rs",

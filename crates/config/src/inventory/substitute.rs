@@ -4,15 +4,18 @@
 //! rejected object may have meant, within the namespace and the selector that can be read.
 
 mod authorization;
+mod draft;
 mod mesh_config;
 mod rate_limits;
 mod scope;
 mod traffic;
 
-use federation_crds::{Kind, Manifest, Rejected, parse_served};
+use federation_crds::{Kind, Manifest, Rejected};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
+
+use self::draft::Draft;
 
 /// Marks a substitute. Validation rejects an object with this annotation, so no user can set it.
 const ANNOTATION: &str = "isthmus.dev/substitute";
@@ -24,16 +27,6 @@ pub struct Substitute {
     pub manifest: Manifest,
     /// What it does, such as `denies all requests to all workloads in namespace shop`.
     pub effect: String,
-}
-
-/// A substitute before it has a name.
-struct Draft {
-    kind: Kind,
-    /// Its `spec`, or the `data` of a ConfigMap.
-    content: Value,
-    /// Whether it must prevail over the valid objects of its scope, of which only the oldest applies.
-    is_oldest: bool,
-    effect: String,
 }
 
 impl Substitute {
@@ -81,13 +74,6 @@ fn metadata(rejected: &Rejected, draft: &Draft) -> Value {
         "creationTimestamp": if draft.is_oldest { json!("1970-01-01T00:00:00Z") } else { json!(created) },
         "annotations": {ANNOTATION: "true"},
     })
-}
-
-/// Whether validation accepts a `spec`. It tells the readable parts of an object from the others.
-fn is_valid(kind: Kind, spec: Value) -> bool {
-    let mut object = json!({"metadata": {"name": "part"}});
-    object["spec"] = spec;
-    parse_served(kind, object, "").is_ok()
 }
 
 #[cfg(test)]

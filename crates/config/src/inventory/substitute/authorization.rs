@@ -5,8 +5,8 @@ use federation_crds::{Kind, Rejected};
 use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
+use super::draft::{Draft, is_valid};
 use super::scope::Scope;
-use super::{Draft, is_valid};
 
 /// The fields of a rule.
 const RULE_FIELDS: [&str; 3] = ["from", "to", "when"];

@@ -5,7 +5,7 @@ mod repair;
 use federation_crds::{Kind, Rejected, read_field};
 use serde_json::{Map, Value, json};
 
-use super::Draft;
+use super::draft::Draft;
 use crate::mesh_config::{self, CONFIG_MAP, ROOT_NAMESPACE};
 
 /// The fields that say what policies apply to, and whom they name. They have no strictest value.

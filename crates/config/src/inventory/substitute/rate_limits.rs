@@ -3,8 +3,8 @@
 use federation_crds::{Kind, Rejected};
 use serde_json::{Value, json};
 
+use super::draft::{Draft, is_valid};
 use super::scope::Scope;
-use super::{Draft, is_valid};
 
 /// Readable limits stay, and the others get the lowest valid value. All limits of a request apply, so none can grant.
 pub(super) fn of_policy(rejected: &Rejected) -> Draft {

@@ -4,7 +4,7 @@ use federation_crds::{Kind, Rejected};
 use mesh::model::Labels;
 use serde_json::{Value, json};
 
-use super::is_valid;
+use super::draft::is_valid;
 use crate::inventory::lost::Outline;
 use crate::object::IMPLIED_LABEL;
 

@@ -6,8 +6,8 @@
 use federation_crds::{Kind, Rejected};
 use serde_json::{Map, Value, json};
 
+use super::draft::{Draft, is_valid};
 use super::scope::Scope;
-use super::{Draft, is_valid};
 use crate::inventory::lost::Outline;
 
 /// Requires mTLS, unless every mode of the object accepts plain text.
