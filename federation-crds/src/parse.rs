@@ -24,7 +24,7 @@ pub use other_kinds::is_of_other_kind;
 pub use rejected::Rejected;
 pub use salvage::read_field;
 pub use served::{admit_served, parse_served};
-pub use text::{FILE_MAX, decode, too_large};
+pub use text::{FILE_MAX, decode, is_manifest_name, too_large};
 pub use values::yaml_options;
 
 /// What manifests are read for.

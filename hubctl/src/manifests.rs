@@ -32,7 +32,7 @@ pub(crate) fn read(files: &[PathBuf]) -> Result<Vec<SourceText>> {
             texts.push(read_one(path)?);
             continue;
         }
-        let inside = files_of(path, &["yaml", "yml", "json"]);
+        let inside = files_of(path);
         if inside.is_empty() {
             let hint = "pass files, or a directory with .yaml, .yml or .json files; subdirectories are not read";
             return Err(Hint::error(format!("there is no manifest in {}", path.display()), hint));
@@ -44,14 +44,11 @@ pub(crate) fn read(files: &[PathBuf]) -> Result<Vec<SourceText>> {
     Ok(texts)
 }
 
-/// The files of a directory that end in one of these, in order, without hidden ones.
-fn files_of(directory: &Path, ends: &[&str]) -> Vec<PathBuf> {
+/// The manifests of a directory, in order.
+fn files_of(directory: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
-    let mut files: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
-    files.retain(|path| {
-        let hidden = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
-        !hidden && path.extension().is_some_and(|extension| ends.iter().any(|end| extension == *end))
-    });
+    let manifests = entries.filter(|entry| federation_crds::is_manifest_name(&entry.file_name().to_string_lossy()));
+    let mut files = Vec::from_iter(manifests.map(|entry| entry.path()));
     files.sort();
     files
 }
@@ -145,7 +142,7 @@ pub(crate) fn unnamed_mesh() -> Result<MeshInfo> {
 /// Every object of a directory source, with `newer` on top. An object that the agent rejects is left out, and is a finding.
 pub(crate) fn of_directory(mesh: MeshInfo, directory: &Path, newer: &[Manifest]) -> ClusterManifests {
     let (mut manifests, mut seen, mut found) = (Vec::new(), BTreeSet::new(), Vec::new());
-    for path in files_of(directory, &["yaml", "yml"]) {
+    for path in files_of(directory) {
         let Ok(bytes) = std::fs::read(&path) else { continue };
         let origin = path.display().to_string();
         let read = match decode(&bytes, &origin) {

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-use federation_crds::FILE_MAX;
+use federation_crds::{FILE_MAX, is_manifest_name};
 
 use super::file::{TOO_LARGE, UNREADABLE_PREFIX};
 
-/// Reads the files `*.yaml` and `*.yml` of a directory. A file that cannot be read has a marker for its content, so that
+/// Reads the YAML and JSON files of a directory. A file that cannot be read has a marker for its content, so that
 /// it is reported and keeps its objects while the other files apply.
 pub fn scan(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
     let failed = |error: io::Error| format!("{} cannot be read: {error}", directory.display());
@@ -17,7 +17,7 @@ pub fn scan(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
     for entry in std::fs::read_dir(directory).map_err(failed)? {
         let entry = entry.map_err(failed)?;
         let Ok(name) = entry.file_name().into_string() else { continue };
-        if name.starts_with('.') || !(name.ends_with(".yaml") || name.ends_with(".yml")) {
+        if !is_manifest_name(&name) {
             continue;
         }
 
@@ -40,4 +40,17 @@ fn content(path: &Path) -> io::Result<Option<Vec<u8>>> {
     }
 
     if metadata.len() > FILE_MAX as u64 { Ok(Some(TOO_LARGE.to_vec())) } else { std::fs::read(path).map(Some) }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn json_and_capitals_are_read_but_no_hidden_file_or_backup() {
+        let directory = tempfile::tempdir().unwrap();
+        for name in ["a.yaml", "b.YML", "c.json", ".d.yaml", "e.yaml~", "yaml"] {
+            std::fs::write(directory.path().join(name), "{}").unwrap();
+        }
+
+        assert_eq!(Vec::from_iter(super::scan(directory.path()).unwrap().into_keys()), ["a.yaml", "b.YML", "c.json"]);
+    }
 }

@@ -4,7 +4,7 @@ use std::fs::{self, DirEntry};
 
 use anyhow::{Context as _, Result};
 use config::read_manifests;
-use federation_crds::{FILE_MAX, Manifest, Purpose, decode, too_large};
+use federation_crds::{FILE_MAX, Manifest, Purpose, decode, is_manifest_name, too_large};
 use hint::Hint;
 
 use crate::directory::Directory;
@@ -26,8 +26,8 @@ fn read_file(entry: &DirEntry) -> Result<Vec<Manifest>> {
     if name.starts_with('.') || name.ends_with('~') {
         return Ok(Vec::new());
     }
-    if !entry.path().is_file() || !(name.ends_with(".yaml") || name.ends_with(".yml")) {
-        let hint = "only files named *.yaml or *.yml are read, and no subdirectories; rename or remove it";
+    if !entry.path().is_file() || !is_manifest_name(&name) {
+        let hint = "only files named *.yaml, *.yml or *.json are read, and no subdirectories; rename or remove it";
         return Err(Hint::error(format!("manifests/{name} is ignored"), hint));
     }
     if fs::metadata(entry.path())?.len() > FILE_MAX as u64 {

@@ -124,6 +124,16 @@ impl Settings {
 
         match self.exports.iter_mut().find(|export| export.service == target.service) {
             Some(export) => {
+                let changes_callers =
+                    to.as_ref().is_some_and(|to| BTreeSet::from_iter(to) != BTreeSet::from_iter(&export.to));
+                if changes_callers && !export.ports.contains_key(&target.port) {
+                    return Err(Hint::error(
+                        format!("{target} cannot have other callers than the service's other ports"),
+                        "omit --to and --to-all, or export the port as another service; \
+                         to change the callers of all ports, export an existing port again",
+                    ));
+                }
+
                 export.ports.insert(target.port, port);
                 if let Some(to) = to {
                     export.to = to;
@@ -306,6 +316,20 @@ mod tests {
         settings.remove(&"db.shop:1".parse().unwrap()).unwrap();
         assert!(export(settings, "db.shop:2", &[]).is_err());
         assert_eq!(settings.exports, []);
+    }
+
+    #[test]
+    fn a_new_port_never_changes_who_may_call_the_others() {
+        let settings = &mut Settings::new(Ipv4Addr::LOCALHOST);
+        export(settings, "db.shop:1", &["east", "north"]).unwrap();
+        let before = settings.exports.clone();
+
+        assert!(export(settings, "db.shop:2", &["west"]).is_err());
+        assert_eq!(settings.exports, before);
+
+        export(settings, "db.shop:2", &["north", "east"]).unwrap();
+        export(settings, "db.shop:1", &["west"]).unwrap();
+        assert_eq!(settings.exports[0].to, ["west".parse().unwrap()]);
     }
 
     #[test]

@@ -7,6 +7,12 @@ use crate::error::ManifestErrors;
 /// The maximum size of a file of manifests in bytes: some 15,000 Services as an API server lists them.
 pub const FILE_MAX: usize = 16 * 1024 * 1024;
 
+/// Whether a file in a directory counts as a manifest. Agents and `hubctl` must agree, or a policy that was checked is not applied.
+pub fn is_manifest_name(name: &str) -> bool {
+    let is_known = |extension: &str| ["yaml", "yml", "json"].iter().any(|known| extension.eq_ignore_ascii_case(known));
+    !name.starts_with('.') && name.rsplit_once('.').is_some_and(|(_, extension)| is_known(extension))
+}
+
 /// Decodes a file of manifests. `origin` is part of the errors.
 pub fn decode(bytes: &[u8], origin: &str) -> Result<String, ManifestErrors> {
     if bytes.len() > FILE_MAX {

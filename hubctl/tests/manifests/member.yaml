@@ -1690,6 +1690,8 @@ spec:
           periodSeconds: 2
           timeoutSeconds: 2
         resources:
+          limits:
+            memory: 1Gi
           requests:
             cpu: 100m
             memory: 64Mi
@@ -2163,6 +2165,8 @@ spec:
           periodSeconds: 2
           timeoutSeconds: 2
         resources:
+          limits:
+            memory: 1Gi
           requests:
             cpu: 100m
             memory: 64Mi

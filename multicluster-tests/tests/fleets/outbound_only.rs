@@ -137,9 +137,9 @@ async fn a_machine_changes_one_service_at_a_time_and_outlives_crashes() {
     until_status_shows("eats is not known").await;
     export("--to=east").await.unwrap();
     until_status_shows(&format!("at {server} (http, to east)")).await;
-    std::fs::rename(&policy, policy.with_extension("YAML")).unwrap();
-    until_status_shows("policy.YAML is ignored").await;
-    std::fs::remove_file(policy.with_extension("YAML")).unwrap();
+    std::fs::rename(&policy, policy.with_extension("yaml.txt")).unwrap();
+    until_status_shows("policy.yaml.txt is ignored").await;
+    std::fs::remove_file(policy.with_extension("yaml.txt")).unwrap();
     std::fs::write(&policy, ONLY_EAST.replace("sa/web", "sa/other")).unwrap();
     until_status(&scenario, "east/web", url, 403).await;
     std::fs::write(&policy, ONLY_EAST).unwrap();

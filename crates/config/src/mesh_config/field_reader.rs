@@ -7,7 +7,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
-use super::settings::ROOT_NAMESPACE;
+use super::location::ROOT_NAMESPACE;
 use crate::finding::{Code, Finding, codes};
 use crate::{object, typed_field};
 

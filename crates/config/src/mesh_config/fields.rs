@@ -5,9 +5,10 @@ use mesh::model::{PathNormalization, UnknownHosts};
 use serde_json::{Map, Value};
 
 use super::field_reader::{FieldReader, Number};
+use super::location::ROOT_NAMESPACE;
 use super::providers;
 use super::scoping::export_to;
-use super::settings::{MeshConfig, ROOT_NAMESPACE};
+use super::settings::MeshConfig;
 
 /// Fields that have an effect.
 const SUPPORTED_FIELDS: &[&str] = &[

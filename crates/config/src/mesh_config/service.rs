@@ -6,7 +6,7 @@ use federation_crds::Parsed;
 use mesh::model::{Host, Namespace, ProviderAddress};
 
 use super::field_reader::{InvalidField, Number};
-use super::settings::ROOT_NAMESPACE;
+use super::location::ROOT_NAMESPACE;
 
 /// The hint for `service`.
 const SERVICE: &str = "use <service>.<namespace>.svc.cluster.local, or <namespace>/<host>";

@@ -10,11 +10,9 @@ use mesh::model::{ExternalAuthorizer, PathNormalization, UnknownHosts};
 use super::entry_visibility::EntryVisibility;
 use super::external_hosts::ExternalHosts;
 use super::federation::Federation;
+use super::location::ROOT_NAMESPACE;
 use super::scoping::{ExportDefaults, NamespaceSelector};
 use super::telemetry_settings::MeshTelemetry;
-
-/// The namespace of mesh-wide objects (MeshConfig `rootNamespace`), and of MeshConfig itself.
-pub const ROOT_NAMESPACE: &str = "istio-system";
 
 /// The parts of MeshConfig that have an effect.
 #[derive(Debug, Clone, PartialEq)]

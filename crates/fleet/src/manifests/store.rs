@@ -41,9 +41,9 @@ pub fn documents(source: &str, text: &str) -> Result<Vec<Value>> {
 
 /// The objects of a directory source. Files that cannot be read are skipped; the agent reports them.
 pub fn read_directory(directory: &Path) -> Vec<Value> {
-    let paths = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
-    let manifests = paths.filter(|path| path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml"));
-    manifests.filter_map(|path| documents("", &text_file::read(path).ok()?).ok()).flatten().collect()
+    let entries = std::fs::read_dir(directory).into_iter().flatten().flatten();
+    let manifests = entries.filter(|entry| federation_crds::is_manifest_name(&entry.file_name().to_string_lossy()));
+    manifests.filter_map(|entry| documents("", &text_file::read(entry.path()).ok()?).ok()).flatten().collect()
 }
 
 /// Writes objects into a directory source.

@@ -194,6 +194,9 @@ StatefulSet hub:
             name: tls
             readOnly: true
             subPathExpr: $(POD_NAME)/hub-ca.crt
+          - mountPath: /var/lib/isthmus/tls/root
+            name: root-key
+            readOnly: true
         enableServiceLinks: false
         nodeSelector:
           kubernetes.io/os: linux
@@ -297,6 +300,11 @@ StatefulSet hub:
                   path: hub-7/hub-ca.crt
                 name: hub-7-tls
                 optional: true
+        - name: root-key
+          secret:
+            defaultMode: 288
+            optional: true
+            secretName: hub-root-key
     volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

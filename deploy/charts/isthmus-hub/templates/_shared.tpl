@@ -19,7 +19,13 @@ values.
 {{- $_ = mergeOverwrite $template.spec (pick $pods "nodeSelector" "tolerations" "affinity" "priorityClassName") }}
 {{- with $pods.resources }}
   {{- $_ = mergeOverwrite $container.resources.requests (.requests | default dict) }}
-  {{- with .limits }}{{ $_ = set $container.resources "limits" . }}{{ end }}
+  {{- $limits := $container.resources.limits | default dict }}
+  {{- /* A default limit rises to a higher request, because the API server rejects a request above its limit. */}}
+  {{- range $name, $limit := deepCopy $limits }}
+    {{- $request := get $container.resources.requests $name }}
+    {{- if gt (include "isthmus.amount" $request | float64) (include "isthmus.amount" $limit | float64) }}{{ $_ = set $limits $name $request }}{{ end }}
+  {{- end }}
+  {{- with mergeOverwrite $limits (.limits | default dict) }}{{ $_ = set $container.resources "limits" . }}{{ end }}
 {{- end }}
 {{- $secrets := list }}
 {{- range .root.Values.imagePullSecrets }}{{ $secrets = append $secrets (dict "name" .) }}{{ end }}
@@ -27,6 +33,15 @@ values.
 {{- if and .root.Values.openshift $template.spec.securityContext }}
   {{- $_ = set $template.spec "securityContext" (omit $template.spec.securityContext "runAsUser" "runAsGroup" "fsGroup") }}
 {{- end }}
+{{- end }}
+
+{{/* The number that a quantity of Kubernetes stands for. */}}
+{{- define "isthmus.amount" }}
+{{- $text := toString . | trim }}
+{{- $suffix := regexFind "[A-Za-z]+$" $text }}
+{{- $decimal := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18 }}
+{{- $binary := dict "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
+{{- mulf (trimSuffix $suffix $text | float64) (get (merge $decimal $binary) $suffix | default 1) }}
 {{- end }}
 
 {{/* Changes .service, a NodePort Service of the pod with this .index, to its .type and .options. Its own annotations stay. */}}

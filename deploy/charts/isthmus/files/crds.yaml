@@ -3581,9 +3581,10 @@ others:
           description: ClusterTrafficPolicy distributes the requests for services between clusters.
           properties:
             spec:
-              description: >-
-                The specification of a ClusterTrafficPolicy. The policy applies to clients in
-                the cluster where it is created.
+              description: |-
+                The specification of a ClusterTrafficPolicy. The policy applies to clients in the cluster where it is created.
+                It inherits the fields that it omits from the policy of its namespace or of the whole mesh, but never inherits a
+                permission for clients without a sidecar.
               properties:
                 cap:
                   description: Limits on the requests that are sent to other clusters.
@@ -3676,9 +3677,9 @@ others:
                     type: string
                   type: array
                 tiers:
-                  description: >-
-                    Clusters in order of preference. Clusters that are not listed form one last
-                    tier.
+                  description: |-
+                    Clusters in order of preference. Clusters that are not listed form one last tier. An empty list
+                    replaces inherited tiers.
                   items:
                     description: Clusters of equal preference.
                     properties:
@@ -3704,6 +3705,7 @@ others:
                     required:
                     - clusters
                     type: object
+                  nullable: true
                   type: array
                 unmeshedClients:
                   description: |-

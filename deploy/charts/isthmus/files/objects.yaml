@@ -1112,6 +1112,8 @@ StatefulSet gateway:
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
+            limits:
+              memory: 1Gi
             requests:
               cpu: 100m
               memory: 64Mi
@@ -1775,6 +1777,8 @@ Deployment the-gateway:
             periodSeconds: 2
             timeoutSeconds: 2
           resources:
+            limits:
+              memory: 1Gi
             requests:
               cpu: 100m
               memory: 64Mi

@@ -27,6 +27,12 @@ pub(super) fn of_config_map(rejected: &Rejected) -> Option<Draft> {
         other => of_text(&other.to_string()),
     };
 
+    // A field that has lost its indentation is a key of the ConfigMap, or of its data.
+    for name in strictest_values().map(|(name, _)| name).into_iter().chain(SCOPING_FIELDS) {
+        let beside = data.get(name).or_else(|| rejected.object.get(name));
+        members.extend(beside.map(|value| (name.to_owned(), value.clone())));
+    }
+
     let mut effect = "applies only its readable fields".to_owned();
     for (name, strictest) in strictest_values() {
         if members.get(name).is_some_and(|value| !mesh_config::is_valid_field(name, value)) {

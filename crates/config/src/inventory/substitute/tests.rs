@@ -164,6 +164,16 @@ fn a_slip_in_mesh_config_keeps_registry_only() {
 }
 
 #[test]
+fn a_field_that_has_left_the_text_of_mesh_config_still_restricts() {
+    let head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\ndata:\n  mesh: |\n";
+    for before in ["", "    accessLogEncoding: JSON\n"] {
+        let text = format!("{head}{before}  outboundTrafficPolicy:\n    mode: REGISTRY_ONLY\n");
+        let [found] = substitutes(&text).try_into().unwrap();
+        assert!(found["data"]["mesh"].as_str().unwrap().contains("REGISTRY_ONLY"), "{text}");
+    }
+}
+
+#[test]
 fn mesh_config_keeps_what_deny_rules_depend_on() {
     let intact = "trustDomain: a.test\ntrustDomainAliases: [b.test]\ndiscoverySelectors:\n- matchLabels: {mesh: 'yes'}\n\
                   defaultConfig:\n  gatewayTopology:\n    numTrustedProxies: 2\n";
