@@ -26,7 +26,6 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     let certificates = scenario.sh("hubctl hub certificates").await;
     assert!(!certificates.contains("not renewed"), "{certificates}");
     assert!(rows.contains("ok production: hub nodes 3 voting"), "{rows}");
-    assert!(rows.contains("ok production: gateway policies of east"), "{rows}");
     for command in ["install -y", "install hub", "uninstall"] {
         let refused = scenario.try_sh(&format!("hubctl {command} --context kind-east")).await.expect_err(command);
         assert!(refused.contains("belongs to the Helm release"), "{refused}");

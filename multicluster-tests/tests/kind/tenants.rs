@@ -145,6 +145,12 @@ async fn only_a_global_service_gets_endpoints_from(scenario: &KindScenario, agen
 
     scenario.sh("east -n shop label service pay isthmus.dev/global=true").await;
     scenario.until(&create(&slice), "created").await;
+
+    // With the label, only one admission policy denies the name. Of two, the API server would report either.
+    let mut misnamed = slice.clone();
+    misnamed["metadata"]["name"] = json!("a");
+    let why = refusal(scenario, &create(&misnamed)).await;
+    assert!(why.contains("that it derives from imports"), "{why}");
     scenario.sh("east -n shop label service pay isthmus.dev/global-").await;
 
     slice["metadata"]["labels"]["multicluster.kubernetes.io/source-cluster"] = json!("west");
@@ -163,7 +169,6 @@ async fn the_agent_writes_only_what_is_its_own(scenario: &KindScenario) {
         "-n shop delete service pay".to_owned(),
         "-n default delete endpointslice kubernetes".to_owned(),
         "-n shop create service clusterip derived-a --tcp 80".to_owned(),
-        format!("-n shop create -f - <<'END'\n{slice}\nEND"),
     ] {
         let why = refusal(scenario, &format!("{agent} {command}")).await;
         assert!(why.contains("that it derives from imports"), "{why}");
