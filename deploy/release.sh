@@ -71,7 +71,7 @@ for need in 'cargo:Rust with rustup' 'rustc:Rust with rustup' 'docker:a Docker E
   'python3:the package python3' 'strip:the package binutils' 'dpkg-deb:the package dpkg' 'dpkg-shlibdeps:the package dpkg-dev'; do
   command -v "${need%%:*}" >/dev/null || fail "${need%%:*} is not on the PATH" "install ${need#*:}"
 done
-python3 -c 'import sys; sys.exit(sys.version_info < (3, 15))' || fail "$(python3 --version) is too old" "install Python 3.15 or newer"
+python3 -c 'import sys; sys.exit(sys.version_info < (3, 14))' || fail "$(python3 --version) is too old" "install Python 3.14 or newer"
 registry_pattern='[A-Za-z0-9.-]+(:[0-9]+)?'
 path_pattern='[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*'
 # Without a dot or a port, container tools take the first part for a user of Docker Hub.
