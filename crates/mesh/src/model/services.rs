@@ -51,10 +51,8 @@ impl Protocol {
             "http" | "http1" | "kubernetes.io/ws" => Self::Http,
             "http2" | "kubernetes.io/h2c" => Self::Http2,
             "grpc" | "grpc-web" => Self::Grpc,
-            "tcp" | "tls" | "https" | "redis" => Self::Tcp,
-            "tcp-server-first" | "mysql" | "mongo" | "postgres" | "postgresql" | "smtp" | "ssh" | "ftp" => {
-                Self::TcpServerFirst
-            }
+            "tcp" | "tls" | "https" | "redis" | "mongo" | "postgres" | "postgresql" => Self::Tcp,
+            "tcp-server-first" | "mysql" | "smtp" | "ssh" | "ftp" => Self::TcpServerFirst,
             _ => Self::Auto,
         }
     }
@@ -388,6 +386,9 @@ mod tests {
             (Some("web"), None, Protocol::Auto),
             (None, None, Protocol::Auto),
             (Some("mysql-main"), None, Protocol::TcpServerFirst),
+            (Some("postgres"), None, Protocol::Tcp),
+            (Some("mongo-main"), None, Protocol::Tcp),
+            (None, Some("postgresql"), Protocol::Tcp),
             (None, Some("kubernetes.io/h2c"), Protocol::Http2),
         ];
         for (name, app_protocol, expected) in cases {
