@@ -9,6 +9,7 @@ use tonic::Code;
 
 use crate::cli::{CreateToken, InstallOptions, TokenCommand};
 use crate::context::Context;
+use crate::installation::recorded;
 use crate::kubernetes::client::{context_of_cluster, contexts};
 use crate::kubernetes::home;
 use crate::output::{self, Table, note};
@@ -70,7 +71,11 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
             arguments: String::new(),
             description: "on the machine; add --systemd to start it at each boot".to_owned(),
         },
-        false => join_target(kubernetes_hub(context, &operator), &contexts(), &cluster),
+        false => {
+            let (contexts, recorded) = (contexts(), recorded::context_of(cluster.as_str()));
+            let known = context_of_cluster(cluster.as_str(), recorded.as_deref(), &contexts);
+            join_target(kubernetes_hub(context, &operator), known, &cluster)
+        }
     };
     line.push_str(&target.arguments);
     if context.output.is_document() {
@@ -144,13 +149,13 @@ pub(super) fn kubernetes_hub(context: &Context, credential: &OperatorCredential)
     }
 }
 
-/// On Kubernetes if the hub is there, in the context that looks like the cluster's.
-fn join_target(hub: Option<KubernetesHub>, contexts: &[String], cluster: &ClusterName) -> JoinTarget {
+/// On Kubernetes if the hub is there, in the cluster's context if that is known.
+fn join_target(hub: Option<KubernetesHub>, context: Option<&str>, cluster: &ClusterName) -> JoinTarget {
     let Some(hub) = hub else {
         let description = format!("where the agent of {cluster} will run");
         return JoinTarget { arguments: " --data ./agent".to_owned(), description };
     };
-    let (name, description) = match context_of_cluster(cluster.as_str(), contexts) {
+    let (name, description) = match context {
         Some(found) => (found, format!("to install Isthmus on the cluster of context {found}")),
         // The shell takes it, and `join-cluster` lists the contexts that there are.
         None => (cluster.as_str(), "with --context set to the cluster's kubeconfig context".to_owned()),
@@ -197,7 +202,7 @@ mod tests {
     #[test]
     fn the_name_of_a_context_stays_one_word() {
         let hub = KubernetesHub { image: Some("example/isthmus:1".to_owned()) };
-        let target = join_target(Some(hub), &["it's $HOME; east".to_owned()], &ClusterName::new("east").unwrap());
+        let target = join_target(Some(hub), Some("it's $HOME; east"), &ClusterName::new("east").unwrap());
         assert_eq!(target.arguments, r" --context 'it'\''s $HOME; east' --image example/isthmus:1");
     }
 }

@@ -24,6 +24,11 @@ pub(crate) fn clusters() -> Result<Vec<NamedContext>> {
     Ok(recorded.into_iter().map(named).collect())
 }
 
+/// The context through which a cluster was joined, if the record is readable and has one.
+pub(crate) fn context_of(cluster: &str) -> Option<String> {
+    read(&home::directory().ok()?.join(FILE)).ok()?.remove(cluster)
+}
+
 /// Records that a cluster was joined through a context.
 pub(crate) fn add(cluster: &str, context: &str) -> Result<()> {
     change(&home::directory()?.join(FILE), |contexts| {

@@ -98,21 +98,12 @@ fn no_context(context: &str, contexts: &[String]) -> anyhow::Error {
     Hint::error(format!("the kubeconfig has no context {context:?}"), hint)
 }
 
-/// The context that is most likely the one of a cluster of the mesh: of the same name, `kind-<name>`, or the only one with
-/// the name as its last word, as cloud providers build them.
-pub(crate) fn context_of_cluster<'a>(cluster: &str, contexts: &'a [String]) -> Option<&'a str> {
-    let exact = [cluster.to_owned(), format!("kind-{cluster}")];
-    if let Some(found) = exact.iter().find_map(|name| contexts.iter().find(|context| *context == name)) {
-        return Some(found);
-    }
-    let last_word = |context: &&String| {
-        context.strip_suffix(cluster).is_some_and(|rest| rest.ends_with(|c: char| !c.is_ascii_alphanumeric()))
-    };
-    let mut found = contexts.iter().filter(last_word);
-    match (found.next(), found.next()) {
-        (Some(only), None) => Some(only),
-        _ => None,
-    }
+/// The context of a cluster: the one with its name, the one through which it was joined, or `kind-<name>`. A similar name does
+/// not count, because it may be that of an unrelated cluster.
+pub(crate) fn context_of_cluster<'a>(cluster: &str, recorded: Option<&str>, contexts: &'a [String]) -> Option<&'a str> {
+    let of_kind = format!("kind-{cluster}");
+    let mut candidates = [Some(cluster), recorded, Some(&of_kind)].into_iter().flatten();
+    candidates.find_map(|name| contexts.iter().map(String::as_str).find(|context| *context == name))
 }
 
 /// What the API server said, without the words of the client library.
@@ -149,19 +140,16 @@ mod tests {
     fn the_context_of_a_cluster_is_found_by_its_name() {
         let contexts = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
         let cases = [
-            (contexts(&["kind-west", "kind-east"]), Some("kind-east")),
-            (contexts(&["kind-east", "east"]), Some("east")),
-            (
-                contexts(&["arn:aws:eks:eu-west-1:123:cluster/east", "x"]),
-                Some("arn:aws:eks:eu-west-1:123:cluster/east"),
-            ),
-            (contexts(&["gke_shop_europe-west1_east"]), Some("gke_shop_europe-west1_east")),
-            (contexts(&["admin@east", "dev@east"]), None),
-            (contexts(&["northeast"]), None),
-            (contexts(&[]), None),
+            (contexts(&["kind-west", "kind-east"]), None, Some("kind-east")),
+            (contexts(&["kind-east", "east"]), None, Some("east")),
+            (contexts(&["kind-east", "gke_shop_east"]), Some("gke_shop_east"), Some("gke_shop_east")),
+            (contexts(&["other"]), Some("deleted"), None),
+            (contexts(&["payments-prod-east"]), None, None),
+            (contexts(&["arn:aws:eks:eu-west-1:123:cluster/east"]), None, None),
+            (contexts(&[]), None, None),
         ];
-        for (contexts, expected) in cases {
-            assert_eq!(context_of_cluster("east", &contexts), expected, "{contexts:?}");
+        for (contexts, recorded, expected) in cases {
+            assert_eq!(context_of_cluster("east", recorded, &contexts), expected, "{contexts:?}");
         }
     }
 
