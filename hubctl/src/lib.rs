@@ -11,6 +11,7 @@
 #![cfg_attr(not(fleets), expect(dead_code, reason = "the command line and its helpers are the same in every build"))]
 
 mod announce;
+mod backup_file;
 pub mod cli;
 mod commands;
 mod context;

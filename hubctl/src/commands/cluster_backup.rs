@@ -2,10 +2,10 @@
 
 use anyhow::Result;
 use hint::Hint;
-use identity::files;
 use serde_json::json;
 
 use super::trust::ca_store::CaStore;
+use crate::backup_file;
 use crate::cli::BackUpCluster;
 use crate::context::Context;
 use crate::installation::StateLocation;
@@ -29,13 +29,16 @@ pub(super) async fn run(context: &Context, options: BackUpCluster) -> Result<u8>
         ));
     }
 
-    files::write_private(&options.file, backup.encode()?.as_bytes())?;
+    let fingerprint = backup.ca()?.fingerprint();
+    backup_file::save(&options.file, backup.encode()?.as_bytes(), |earlier| {
+        Backup::decode(earlier).is_ok_and(|earlier| earlier.ca().is_ok_and(|ca| ca.fingerprint() == fingerprint))
+    })?;
 
     let has_settings = backup.member()?.is_some();
     if context.output.is_document() {
         let document = json!({
             "cluster": backup.cluster, "meshId": backup.mesh_id, "createdAt": backup.created_at,
-            "fingerprint": backup.ca()?.fingerprint(), "secrets": backup.secret_names(), "hasSettings": has_settings,
+            "fingerprint": fingerprint, "secrets": backup.secret_names(), "hasSettings": has_settings,
         });
         output::document(context.output, &document)?;
     }

@@ -8,11 +8,11 @@ use api::hub::BackupRequest;
 use hint::Hint;
 use hub_state::backup::{Backup, Metadata};
 use hub_state::{Key, Kind, State};
-use identity::files;
 use mesh::CollectTree as _;
 use serde_json::json;
 
 use super::members;
+use crate::backup_file;
 use crate::cli::TakeBackup;
 use crate::context::Context;
 use crate::failure::{describe_hub_error, unreadable_file};
@@ -43,11 +43,20 @@ pub(super) async fn take(context: &Context, options: TakeBackup) -> Result<u8> {
     }
     let file = download(&Admin::new(context)?, BackupRequest { stale: options.stale }).await?;
     let backup = Backup::decode(&file, identity::sha256).context("the hub sent an invalid backup")?;
-    files::write_private(&options.file, &file)?;
+    backup_file::save(&options.file, &file, |earlier| {
+        Backup::decode(earlier, identity::sha256).is_ok_and(|earlier| supersedes(&backup.state, &earlier.state))
+    })?;
+
     print(context, &backup)?;
     note(&format!("wrote {}, {} bytes", options.file.display(), file.len()));
     note("the backup contains no keys: a restore also needs a copy of the directory with operator.json and ca/");
     Ok(0)
+}
+
+/// Whether `earlier` is the same history at the same or an earlier point. A restored hub, and one that has started empty,
+/// have a new history.
+fn supersedes(state: &State, earlier: &State) -> bool {
+    state.history_id().is_some() && state.history_id() == earlier.history_id() && state.revision() >= earlier.revision()
 }
 
 pub(super) fn verify(context: &Context, path: &Path) -> Result<u8> {

@@ -54,6 +54,8 @@ async fn a_survivor_gives_a_new_hub_whose_nodes_are_restored_only_once() {
     assert_says(&hub.fails("hub backup saved").await, "--stale");
     assert!(!hub.path("saved").exists());
     assert_eq!(hub.json("hub backup saved --stale").await["source"], "stale");
+    hub.json("hub backup saved --stale").await;
+    assert!(!hub.path("saved.kept-1").exists(), "a backup of the same history is replaced");
     assert_says(&hub.fails("hub restore saved --dir new").await, "node 3 is still running");
     hub.kill("hub-3").await;
     assert_says(&hub.fails("hub restore saved").await, "hub-1 contains data");
@@ -100,6 +102,10 @@ async fn a_node_stops_for_good_when_its_learner_has_become_the_hub() {
     hub.start("new/hub-2");
     hub.until_healthy().await;
     assert_says(&hub.refuses_to_start("hub-1").await, "a hub that has been replaced");
+
+    let earlier = std::fs::read(hub.path("saved")).unwrap();
+    hub.json("hub backup saved").await;
+    assert_eq!(std::fs::read(hub.path("saved.kept-1")).unwrap(), earlier, "the backup of another history stays");
 
     hub.kill("new/hub-2").await;
     assert_says(&hub.refuses_to_start("hub-1").await, "a hub that has been replaced");
