@@ -28,6 +28,7 @@ const EXCEPTIONS: &[&str] = &[
     "gateway/src/tunnel/quic.rs",
     "hub/src/restore.rs",
     "hub/src/storage/",
+    "hubctl/src/backup_file.rs",
     "hubctl/src/commands/dashboard/assets.rs",
     "hubctl/src/commands/fleet/acknowledge.rs",
     "hubctl/src/commands/fleet/call.rs",
