@@ -111,7 +111,8 @@ fn a_narrower_policy_about_something_else_lifts_no_restriction() {
         let files = read(Files::default(), &documents);
         assert!(!has_error(&files), "{:?}", files.status());
 
-        let (after, text) = (allowed(&files), documents.join("---\n"));
+        let after = allowed(&files);
+        let text = documents.join("---\n");
         assert_grants_nothing(&before, &after, &text);
         assert_stays_in_its_namespace(&before, &after, &narrower, &text);
     });

@@ -151,7 +151,9 @@ impl Mistake {
 
 impl Typo {
     fn apply(self, word: &str, position: usize) -> String {
-        let (before, letter, after) = (&word[..position], &word[position..=position], &word[position + 1..]);
+        let before = &word[..position];
+        let letter = &word[position..=position];
+        let after = &word[position + 1..];
         match self {
             Self::Dropped => format!("{before}{after}"),
             Self::Doubled => format!("{before}{letter}{letter}{after}"),

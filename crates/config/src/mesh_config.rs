@@ -65,7 +65,8 @@ pub fn validate(manifest: &Manifest, origin: &str) -> Result<(), ManifestErrors>
     read_config_map(map, &mut reader);
 
     let error = |Finding { object, path, message, hint, .. }| {
-        let (origin, object) = (origin.to_owned(), object.to_string());
+        let origin = origin.to_owned();
+        let object = object.to_string();
         ManifestError { origin, document: 0, line: 0, object, path, message, hint }
     };
     let errors = Vec::from_iter(reader.errors.into_iter().map(error));

@@ -95,7 +95,8 @@ fn a_node_without_the_key_warns_until_it_gets_it() {
 #[test]
 fn a_node_renews_with_a_mounted_key_and_ignores_that_of_another_root() {
     let fixture = Fixture::new();
-    let (tls, other) = (fixture.place.path().join("tls"), Fixture::new().directory.issuer());
+    let tls = fixture.place.path().join("tls");
+    let other = Fixture::new().directory.issuer();
     std::fs::remove_file(tls.join("hub-ca.key")).unwrap();
     std::fs::create_dir(tls.join("root")).unwrap();
     let mount = |root: Root| std::fs::write(tls.join("root/hub-ca.key"), root.key_pem()).unwrap();

@@ -135,7 +135,8 @@ async fn the_unused_token_of_a_revoked_credential_admits_nobody() {
         let hub = Hub::start(Setup { level, ..Setup::default() }).await;
         let leaving = hub.operator.create_named("leaving", "admin", HOUR).await.unwrap().client().unwrap();
         let request = pb::CreateTokenRequest { cluster: "north".to_owned(), ..Default::default() };
-        let (withdrawn, other) = (leaving.create_token(request).await.unwrap(), hub.token("south").await);
+        let withdrawn = leaving.create_token(request).await.unwrap();
+        let other = hub.token("south").await;
 
         leaving.revoke_credential("leaving").await.unwrap();
 

@@ -43,7 +43,8 @@ async fn limit_exports(hub: &Hub, member: &str, may_export: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_in_use_can_only_be_shared_and_its_first_exporter_keeps_it() {
     let hub = start(1).await;
-    let (first, second) = (hub.join("first").await, hub.join("second").await);
+    let first = hub.join("first").await;
+    let second = hub.join("second").await;
     assert_eq!(check(&first, true).await, pb::CheckExportResponse { refusal: None, is_published: false });
     first.write("1", vec![demand(&first, DB, 1)]).await.unwrap();
 
@@ -107,7 +108,8 @@ async fn exactly_one_of_the_members_that_race_for_a_name_gets_it() {
 async fn a_token_that_needs_a_scope_gets_one_from_the_request_or_the_name() {
     let hub = start(1).await;
     let create = async |cluster: &str, scope: Option<&Scope>| {
-        let (cluster, scope) = (cluster.to_owned(), scope.map(Into::into));
+        let cluster = cluster.to_owned();
+        let scope = scope.map(Into::into);
         let request = pb::CreateTokenRequest { cluster, scope, needs_scope: true, ..Default::default() };
         hub.client.create_token(request).await.map(drop).map_err(|error| error.code())
     };

@@ -29,7 +29,8 @@ pub(super) async fn revoke(context: &Context, options: Revoke) -> Result<u8> {
     let RevocationTarget { subject, directories } = &options.target;
     let members = Members::find(context, &directories.data, subject).await?;
     let subject = subject::parse(subject, &members).await?;
-    let (hub, evicted) = (Hub::of(context, &members), to_evict(&options, &subject)?);
+    let hub = Hub::of(context, &members);
+    let evicted = to_evict(&options, &subject)?;
     if evicted.is_none() {
         members.require_some()?;
     }

@@ -72,7 +72,8 @@ async fn create(context: &Context, options: CreateToken) -> Result<u8> {
             description: "on the machine; add --systemd to start it at each boot".to_owned(),
         },
         false => {
-            let (contexts, recorded) = (contexts(), recorded::context_of(cluster.as_str()));
+            let contexts = contexts();
+            let recorded = recorded::context_of(cluster.as_str());
             let known = context_of_cluster(cluster.as_str(), recorded.as_deref(), &contexts);
             join_target(kubernetes_hub(context, &operator), known, &cluster)
         }

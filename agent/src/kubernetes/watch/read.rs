@@ -73,7 +73,8 @@ pub(super) fn node(node: &impl Resource) -> Content {
 pub(super) fn custom(kind: Kind, object: DynamicObject) -> Read {
     let mut value = object.data;
     let was_in_force = lost::was_in_force(&value["status"]);
-    let (uid, outline) = (object.metadata.uid.clone(), Box::new(Outline::of(kind, &value["spec"])));
+    let uid = object.metadata.uid.clone();
+    let outline = Box::new(Outline::of(kind, &value["spec"]));
     let metadata = serde_json::to_value(metadata(object.metadata)).map_err(|error| error.to_string())?;
     if let Value::Object(members) = &mut value {
         members.insert("metadata".to_owned(), metadata);

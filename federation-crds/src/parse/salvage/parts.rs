@@ -29,7 +29,8 @@ impl Part {
 pub(super) fn parts(scanned: &Scanned<'_>) -> Vec<Part> {
     let holders = holders(scanned);
 
-    let (mut parts, mut part) = (Vec::new(), Part::default());
+    let mut parts = Vec::new();
+    let mut part = Part::default();
     for (index, entry) in scanned.entries.iter().enumerate() {
         let is_top_level = holders.contains(&entry.parent);
         let field = FIELDS.into_iter().find(|key| is_top_level && scanned.is(index, key));

@@ -27,7 +27,8 @@ struct Origins<'a> {
 
 impl<'a> Origins<'a> {
     fn of(state: &'a State) -> Self {
-        let (mut origins, mut revoked_later) = (Self::default(), BTreeSet::new());
+        let mut origins = Self::default();
+        let mut revoked_later = BTreeSet::new();
 
         for entry in state.audit() {
             if let Some(credential) = audit::revoked_credential(entry) {

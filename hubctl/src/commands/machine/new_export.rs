@@ -79,7 +79,8 @@ impl<'a> NewExport<'a> {
     }
 
     fn undecided(&self, error: &HubError) -> anyhow::Error {
-        let (target, cause) = (self.target, cause(error));
+        let target = self.target;
+        let cause = cause(error);
         let what =
             format!("{target} is not exported, because the hub has not confirmed that the name is free: {cause}");
         Hint::error(what, "check that the hub is reachable and not older than hubctl, or pass --shared")

@@ -108,7 +108,8 @@ fn files_in(archive: &Path) -> BTreeMap<String, String> {
 
     let mut files = BTreeMap::new();
     for entry in archive.entries().expect("entries") {
-        let (mut entry, mut text) = (entry.expect("an entry"), String::new());
+        let mut entry = entry.expect("an entry");
+        let mut text = String::new();
         entry.read_to_string(&mut text).expect("text");
         files.insert(entry.path().expect("a path").display().to_string(), text);
     }

@@ -107,7 +107,8 @@ async fn a_restriction_that_was_never_valid_has_a_substitute_until_it_is_fixed_o
 async fn the_last_valid_mesh_config_survives_a_restart() {
     const MAPS: &str = "/api/v1/configmaps";
     let mesh_config = |uid: &str, text: &str| json!({"metadata": {"name": "istio", "namespace": "istio-system", "uid": uid}, "data": {"mesh": text}});
-    let (server, state) = (ApiServer::default(), tempfile::tempdir().expect("a directory"));
+    let server = ApiServer::default();
+    let state = tempfile::tempdir().expect("a directory");
     server.set(MAPS, mesh_config("1", "rootNamespace: root"));
     let (mut first, mut record) = agent(&server, state.path());
     let valid = first.until_names(&["ConfigMap istio-system/istio"]).await.inventory.clone();
