@@ -52,6 +52,7 @@ pub use parse::{
 };
 pub use parsed::{OptionalField, Parsed, Syntax, texts};
 pub use patterns::{CostlyPattern, costly_pattern};
+pub use schema::respell::respell_keys;
 pub use suggest::nearest;
 pub use unsupported_kinds::advice as advice_for_kind;
 pub use validate::{can_match_workload, external_host_name, restricting_principal, validate, validate_manifest_set};

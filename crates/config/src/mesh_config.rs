@@ -32,7 +32,7 @@ pub use federation::{BundleEndpoint, BundleSource, EndpointProfile, Federation, 
 pub use location::ROOT_NAMESPACE;
 pub use scoping::{ExportDefaults, NamespaceSelector};
 pub use settings::MeshConfig;
-pub(crate) use slips::slips;
+pub(crate) use slips::{Meant, Slip, slips};
 pub use telemetry_settings::MeshTelemetry;
 pub(crate) use telemetry_settings::{DEFAULT_LOG_PROVIDER, LogFile, Provider, custom_tag, unsupported_operators};
 

@@ -25,9 +25,9 @@ pub(crate) fn respell(schema: &Value, value: &mut Value) {
     }
 }
 
-/// The same for the keys of one object. A field that is present along with its typo becomes [`unreadable`], because the
-/// typo may have been meant to add to it.
-pub(crate) fn respell_keys(known: &[&str], members: &mut Map<String, Value>) {
+/// Renames each key of one object that can only be a typo of one `known` field. A field that is present along with its typo
+/// gets a value that no field accepts, because the typo may have been meant to add to it.
+pub fn respell_keys(known: &[&str], members: &mut Map<String, Value>) {
     let unknown = Vec::from_iter(members.keys().filter(|name| !known.contains(&name.as_str())).cloned());
     for name in unknown {
         let similar = Vec::from_iter(known.iter().copied().filter(|field| nearest(&name, [*field]).is_some()));

@@ -37,6 +37,15 @@ impl FieldReader {
         self.findings.push(finding(path, codes::MESH_CONFIG, message, hint));
     }
 
+    /// Reports the field `name`, which a version of Istio may accept in addition to the `known` ones.
+    pub(super) fn unknown(&mut self, path: &str, name: &str, known: &[&str]) {
+        let hint = match federation_crds::nearest(name, known.iter().copied()) {
+            Some(meant) => format!("did you mean {meant}?"),
+            None => format!("valid fields: {}", known.join(", ")),
+        };
+        self.unsupported(path, "unknown field", &hint);
+    }
+
     /// Reports the unknown members of an object that has only the `known` ones. A typo of the first of them is invalid
     /// if that field is missing, because the default would take the place of its value.
     pub(super) fn only_members(&mut self, path: &str, value: &Value, known: &[&str]) {
@@ -49,7 +58,7 @@ impl FieldReader {
                 Some(meant) => {
                     self.invalid(&format!("{path}.{name}"), "unknown field", &format!("did you mean {meant}?"))
                 }
-                None => self.unsupported(&format!("{path}.{name}"), "unknown field", &hint),
+                None => self.unknown(&format!("{path}.{name}"), name, known),
             }
         }
     }

@@ -93,12 +93,20 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
     ),
 ];
 
+/// The name of every top-level field that is known.
+pub(super) fn names() -> impl Iterator<Item = &'static str> {
+    SUPPORTED_FIELDS.iter().chain(IGNORED_FIELDS.iter().flat_map(|(names, _)| *names)).copied()
+}
+
 /// Reads all of them.
 pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader: &mut FieldReader) {
-    let slips = super::slips(members);
-    for slip in &slips {
+    // A slip is reported once, and not again as an unknown field.
+    let mut members = members.clone();
+    for slip in super::slips(&members) {
         reader.invalid(&format!("data.mesh.{}", slip.path.join(".")), slip.message, &slip.hint);
+        slip.take_from(&mut members);
     }
+    let members = &members;
 
     // Templates leave keys without a value, which Istio takes for absent.
     for (name, value) in members.iter().filter(|(_, value)| !value.is_null()) {
@@ -138,7 +146,6 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "isthmus" => super::isthmus::read(config, value, &path, reader),
             // They are read below, after the providers.
             "accessLogFile" | "accessLogFormat" | "accessLogEncoding" | "defaultProviders" | "enableTracing" => {}
-            _ if slips.iter().any(|slip| slip.path == [name.as_str()]) => {}
             _ => unsupported(name, &path, reader),
         }
     }
@@ -149,7 +156,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
 fn unsupported(name: &str, path: &str, reader: &mut FieldReader) {
     match IGNORED_FIELDS.iter().find(|(names, _)| names.contains(&name)) {
         Some((_, hint)) => reader.without_effect(path, hint),
-        None => reader.unsupported(path, "unknown field", &format!("valid fields: {}", SUPPORTED_FIELDS.join(", "))),
+        None => reader.unknown(path, name, SUPPORTED_FIELDS),
     }
 }
 

@@ -56,7 +56,7 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             "istioGatewayClass" => config.serves_istio_class = is_on(value, ["serve", "ignore"], &path, reader),
             "federatedTrustDomains" => super::trust_domains::read_spire(&mut config.federation, value, &path, reader),
             "bundleEndpoint" => config.federation.endpoint = reader.typed(&path, value),
-            _ => reader.unsupported(&path, "unknown field", &hint),
+            _ => reader.unknown(&path, name, &FIELDS),
         }
     }
 }

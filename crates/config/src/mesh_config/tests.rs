@@ -24,6 +24,19 @@ fn settings_of_istio_1_32_without_effect_are_warnings() {
 }
 
 #[test]
+fn no_known_field_and_no_key_of_the_user_is_a_slip() {
+    let mut members = Map::from_iter(fields::names().map(|name| (name.to_owned(), Value::Null)));
+    members.remove("mode");
+    members["defaultConfig"] = serde_json::json!({
+        "proxyMetadata": {"A B": "c"},
+        "tracing": {"customTags": {"trustDomain": {"literal": {"value": "a"}}}},
+    });
+    members["isthmus"] = serde_json::json!({"federatedTrustDomains": [{"trustDomain": "a.test"}]});
+
+    assert_eq!(Vec::from_iter(slips(&members).into_iter().map(|slip| slip.path)), Vec::<Vec<String>>::new());
+}
+
+#[test]
 fn unknown_hosts_get_no_plain_text_where_istio_would_originate_tls() {
     for (tls, expected, field, code) in
         [("", UnknownHosts::Allow, "mode", "ISM0001"), ("tls: {mode: SIMPLE}", UnknownHosts::Refuse, "tls", "ISM0007")]

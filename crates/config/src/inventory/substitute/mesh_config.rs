@@ -52,9 +52,8 @@ fn of_text(text: &str) -> Map<String, Value> {
     let has_syntax_error = parsed.is_none();
     let mut members = parsed.unwrap_or_default();
 
-    let slips = mesh_config::slips(&members);
-    members.retain(|name, _| !slips.iter().any(|slip| slip.path == [name.as_str()]));
-    let has_slip = |name: &str| slips.iter().any(|slip| slip.field == name);
+    let slips = repair::slips(&mut members);
+    let has_slip = |name: &str| slips.iter().any(|slip| slip.field() == name);
 
     // Each foreign trust domain has a `trustDomain` too.
     let read = |name: &str| read_field(text, name, "federatedTrustDomains");

@@ -164,6 +164,42 @@ fn a_slip_in_mesh_config_keeps_registry_only() {
 }
 
 #[test]
+fn a_misspelled_or_misplaced_restriction_of_mesh_config_applies_as_it_was_meant() {
+    let strict = "outboundTrafficPolicy: {mode: REGISTRY_ONLY}";
+    let hops = "defaultConfig: {gatewayTopology: {numTrustedProxies: 2}}";
+    for (written, meant) in [
+        ("outboundTrafficPolcy: {mode: REGISTRY_ONLY}", strict),
+        ("outbound_traffic_policy: {mod: REGISTRY_ONLY}", strict),
+        ("meshConfig: {outboundTrafficPolicy: {mode: REGISTRY_ONLY}}", strict),
+        ("defaultConfig: {outboundTrafficPolicy: {mode: REGISTRY_ONLY}}", strict),
+        ("outboundTrafficPolicy: {mode: ALLOW_ANY}\noutboundTrafficPolcy: {mode: REGISTRY_ONLY}", strict),
+        ("outboundTrafficPolcy: {mode: ALLOW_ANY}", ""),
+        ("rootNamspace: policies", "rootNamespace: policies"),
+        ("trustDomainAlias: [a.test]", "trustDomainAliases: [a.test]"),
+        ("defaultServicesExportTo: [shop]", "defaultServiceExportTo: [shop]"),
+        ("pathNormalisation: {normalisation: MERGE_SLASHES}", "pathNormalization: {normalization: MERGE_SLASHES}"),
+        ("discoverySelector: [{matchLabel: {a: b}}]", "discoverySelectors: [{matchLabels: {a: b}}]"),
+        (
+            "serviceEntryVisibility: {applyToSidecar: true, defaultVisibility: NAMESPACE}",
+            "serviceEntryVisibility: {applyToSidecars: true, defaultVisibility: NAMESPACE}",
+        ),
+        ("defaultConfg: {gatewayTopolgy: {numTrustedProxy: 2}}", hops),
+        ("defaultConfig: {numTrustedProxies: 2}", hops),
+        ("gatewayTopology: {numTrustedProxies: 2}", hops),
+    ] {
+        let metadata = json!({"name": "istio", "namespace": "istio-system"});
+        let intact = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"mesh": meant}});
+        let intact = crate::read_manifests(&intact.to_string(), "a.yaml", Purpose::Admit).into_manifests().unwrap();
+
+        assert_eq!(
+            substituted_settings(written),
+            crate::mesh_config::MeshConfig::read(&intact, &mut Vec::new()),
+            "{written}"
+        );
+    }
+}
+
+#[test]
 fn a_field_that_has_left_the_text_of_mesh_config_still_restricts() {
     let head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\ndata:\n  mesh: |\n";
     for before in ["", "    accessLogEncoding: JSON\n"] {
