@@ -8,7 +8,7 @@ mod served;
 mod text;
 mod values;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -55,6 +55,21 @@ pub struct Reading {
 }
 
 impl Reading {
+    /// Rejects the AuthorizationPolicies that break an admission rule, unless `is_stored` says that they were let in before.
+    /// Such a policy does not restrict what it was meant to, and no webhook stands between a directory and its agent.
+    #[must_use]
+    pub fn with_new_policies_admitted(mut self, is_stored: impl Fn(&Manifest) -> bool) -> Self {
+        let warned = BTreeSet::from_iter(self.warnings.iter().map(|warning| warning.object.as_str()));
+        let breaks_rule =
+            |it: &Manifest| it.kind() == Kind::AuthorizationPolicy && warned.contains(&*it.key().to_string());
+        let policies = Vec::from_iter(self.manifests.extract_if(.., |it| breaks_rule(it) && !is_stored(it)));
+
+        let names = BTreeSet::from_iter(policies.iter().map(|policy| policy.key().to_string()));
+        self.errors.extend(self.warnings.extract_if(.., |warning| names.contains(&warning.object)));
+        self.rejected.extend(policies.iter().filter_map(Rejected::of_manifest));
+        self
+    }
+
     /// All manifests, or none if there is an error.
     pub fn into_manifests(self) -> Result<Vec<Manifest>, ManifestErrors> {
         if self.errors.is_empty() { Ok(self.manifests) } else { Err(ManifestErrors(self.errors)) }

@@ -146,7 +146,8 @@ pub(crate) fn of_directory(mesh: MeshInfo, directory: &Path, newer: &[Manifest])
         let Ok(bytes) = std::fs::read(&path) else { continue };
         let origin = path.display().to_string();
         let read = match decode(&bytes, &origin) {
-            Ok(text) => read_manifests(&text, &origin, Purpose::Run),
+            // Only the agent knows which policies it has let in before.
+            Ok(text) => read_manifests(&text, &origin, Purpose::Run).with_new_policies_admitted(|_| false),
             Err(errors) => Reading { errors: errors.0, ..Reading::default() },
         };
 

@@ -55,7 +55,14 @@ impl SourceFile {
     /// Takes over new content. Its valid objects apply. While it has errors, every other object keeps its last valid
     /// version, even one that seems to be deleted, because the error may be what hides it.
     pub(super) fn followed_by(self, name: &str, content: Vec<u8>) -> Self {
+        let previous: BTreeMap<_, _> =
+            self.in_effect.iter().flat_map(|it| &it.manifests).map(|it| (it.key(), it)).collect_tree();
         let (text, read) = read(name, &content);
+        let read = read.with_new_policies_admitted(|policy| previous.get(&policy.key()) == Some(&policy));
+        for warning in &read.warnings {
+            tracing::warn!(%warning, "an object violates an admission rule but is still applied");
+        }
+
         let last_read = Some(content);
         if read.errors.is_empty() {
             let in_effect = Some(InEffect { text, manifests: read.manifests, lost: Vec::new() });
@@ -66,8 +73,7 @@ impl SourceFile {
         tracing::error!(file = name, %error, "rejected objects of a manifest file; their last valid versions stay in effect");
 
         let valid: BTreeMap<_, _> = read.manifests.iter().map(|it| (it.key(), it)).collect_tree();
-        let previous = self.in_effect.iter().flat_map(|it| &it.manifests);
-        let kept = Vec::from_iter(previous.filter(|it| !valid.contains_key(&it.key())).cloned());
+        let kept = Vec::from_iter(previous.into_values().filter(|it| !valid.contains_key(&it.key())).cloned());
         let never_valid = without_versions_of(&kept, read.rejected);
 
         let in_effect = InEffect::after(self.in_effect, [read.manifests, kept].concat());
@@ -128,9 +134,6 @@ fn read(name: &str, content: &[u8]) -> (String, Reading) {
     };
 
     let read = read_manifests(&text, name, Purpose::Run);
-    for warning in &read.warnings {
-        tracing::warn!(%warning, "an object violates an admission rule but is still applied");
-    }
     if !read.others.is_empty() {
         tracing::info!(file = name, objects = read.others.len(), "skipped objects that do not configure the mesh");
     }

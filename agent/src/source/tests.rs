@@ -116,16 +116,43 @@ fn what_was_good_before_a_restart_stays_in_force() {
     assert_eq!(restarted.manifests(), files.manifests());
 }
 
+/// A DENY policy with a rule that breaks an admission rule, and so misses the requests that it was meant for.
+fn useless_denials() -> [String; 2] {
+    let rules = ["to: [{operation: {paths: [/admin, '/{id}']}}]", "from: [{source: {principals: [batch]}}]"];
+    rules.map(|rule| UNREADABLE.replace("later: 1, other: 2", rule))
+}
+
 #[test]
 fn an_upgrade_takes_away_nothing_that_a_release_accepted() {
-    let text = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: a}\n\
-                spec: {action: DENY, rules: [{to: [{operation: {paths: [/admin, '/{id}']}}]}]}\n---\n";
-    let text = format!("{text}{SERVICE}");
-    assert!(federation_crds::parse_manifests(&text, "a.yaml").is_err());
-    let mut found = Files::default();
-    found.handle_scan(scan_of(&[("a.yaml", &text)]));
-    assert_eq!(found.manifests().len(), 2);
-    assert_eq!(Files::restore(found.texts()).manifests(), found.manifests());
+    for policy in useless_denials() {
+        assert!(federation_crds::parse_manifests(&policy, "a.yaml").is_err());
+        let mut files = Files::restore([("a.yaml".to_owned(), policy.clone())].into());
+
+        for text in [policy.clone(), format!("{policy}---\n{SERVICE}")] {
+            files.handle_scan(scan_of(&[("a.yaml", &text)]));
+            assert!(in_effect(&files).contains(&"a".to_owned()) && !files.status()[0].is_rejected, "{text}");
+            files = Files::restore(files.texts());
+        }
+    }
+}
+
+#[test]
+fn a_new_or_edited_policy_must_pass_the_admission_rules() {
+    let valid = UNREADABLE.replace("later: 1, other: 2", "to: [{operation: {methods: [POST]}}]");
+    for policy in useless_denials() {
+        let mut files = Files::default();
+        for _ in ["read", "restarted"] {
+            files.handle_scan(scan_of(&[("a.yaml", &format!("{policy}---\n{SERVICE}"))]));
+            assert_eq!(in_effect(&files), ["web", "a*"]);
+            assert_eq!(files.substitutes()[0].to_json().expect("JSON")["spec"]["rules"], serde_json::json!([{}]));
+            files = Files::restore(files.texts());
+        }
+
+        files.handle_scan(scan_of(&[("a.yaml", &valid)]));
+        let before = files.manifests();
+        files.handle_scan(scan_of(&[("a.yaml", &policy)]));
+        assert!(files.manifests() == before && files.status()[0].is_rejected);
+    }
 }
 
 #[test]

@@ -4,6 +4,9 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use serde_json::{Value, json};
 
+/// The principal of the template that denies one client.
+const DENIED_PRINCIPAL: &str = "cluster.local/ns/shop/sa/web";
+
 /// One mistake, for any object.
 #[derive(Debug, Clone)]
 pub(crate) enum Mistake {
@@ -28,7 +31,11 @@ pub(crate) enum Mistake {
         comma: Index,
         is_indented: bool,
     },
-    /// A missing space or lost indentation in MeshConfig. Other objects get a broken line.
+    /// A restricting principal is only the name of its service account. Other objects get a broken line.
+    BarePrincipal {
+        line: Index,
+    },
+    /// A missing space or wrong indentation in MeshConfig. Other objects get a broken line.
     Slip {
         form: Index,
     },
@@ -56,6 +63,7 @@ pub(crate) fn mistakes() -> impl Strategy<Value = Mistake> {
         1 => any::<Index>().prop_map(|line| Mistake::BrokenLine { line }),
         1 => any::<Index>().prop_map(|line| Mistake::BrokenLineWithDecoys { line }),
         1 => any::<(Index, bool)>().prop_map(|(comma, is_indented)| Mistake::BrokenList { comma, is_indented }),
+        1 => any::<Index>().prop_map(|line| Mistake::BarePrincipal { line }),
         1 => any::<Index>().prop_map(|form| Mistake::Slip { form }),
     ]
 }
@@ -77,8 +85,8 @@ impl Mistake {
 
         match self {
             Self::MisspelledKey { key, position, typo } => {
-                // Any name is a valid label, and unknown fields of MeshConfig only cause a finding.
-                let is_field = |pointer: &&String| !pointer.ends_with("/app") && !pointer.starts_with("/data/mesh/");
+                // Any name is a valid label, and a typo of a MeshConfig field that restricts nothing only causes a finding.
+                let is_field = |pointer: &&String| !pointer.ends_with("/app") && !pointer.ends_with("/enableAutoMtls");
                 let keys =
                     fields.iter().filter(|it| !it.ends_with(|last: char| last.is_ascii_digit())).filter(is_field);
                 let (parent, name) = key.get(&Vec::from_iter(keys)).rsplit_once('/').unwrap();
@@ -135,11 +143,19 @@ impl Mistake {
                 others.remove("outboundTrafficPolicy");
                 let others = String::from_iter(others.iter().map(|(name, value)| format!("{name}: {value}\n")));
 
-                let slip = form.get(&[":{mode: REGISTRY_ONLY}", ": {mode:REGISTRY_ONLY}", ":\nmode: REGISTRY_ONLY"]);
-                object["data"]["mesh"] = format!("{others}outboundTrafficPolicy{slip}\n").into();
+                let slip = form.get(&[
+                    "outboundTrafficPolicy:{mode: REGISTRY_ONLY}",
+                    "outboundTrafficPolicy: {mode:REGISTRY_ONLY}",
+                    "outboundTrafficPolicy:\nmode: REGISTRY_ONLY",
+                    "defaultConfig:\n  outboundTrafficPolicy:\n    mode: REGISTRY_ONLY",
+                ]);
+                object["data"]["mesh"] = format!("{others}{slip}\n").into();
                 Damage { text: yaml(&object), hides_namespace: false }
             }
-            Self::BrokenLine { line } | Self::Slip { form: line } => {
+            Self::BarePrincipal { .. } if yaml(intact).contains(DENIED_PRINCIPAL) => {
+                Damage { text: yaml(intact).replace(DENIED_PRINCIPAL, "web"), hides_namespace: false }
+            }
+            Self::BrokenLine { line } | Self::BarePrincipal { line } | Self::Slip { form: line } => {
                 let text = yaml(intact);
                 let mut lines = Vec::from_iter(text.lines());
                 lines.insert(line.index(lines.len() + 1), "]: {[");

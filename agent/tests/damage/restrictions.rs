@@ -12,7 +12,7 @@ pub(crate) const ROOT: &str = "istio-system";
 
 const NAMESPACES: [&str; 3] = ["shop", "default", ROOT];
 
-const TEMPLATES: [(Kind, &str); 16] = [
+const TEMPLATES: [(Kind, &str); 17] = [
     (Kind::AuthorizationPolicy, "rules: [{from: [{source: {principals: [east.demo/ns/shop/sa/web]}}]}]"),
     (Kind::AuthorizationPolicy, "action: ALLOW, rules: [{to: [{operation: {methods: [GET], notPaths: [/admin]}}]}]"),
     (Kind::AuthorizationPolicy, "action: DENY, rules: [{to: [{operation: {paths: [/admin], ports: ['8080']}}]}]"),
@@ -20,6 +20,10 @@ const TEMPLATES: [(Kind, &str); 16] = [
         Kind::AuthorizationPolicy,
         "action: DENY, rules: [{from: [{source: {namespaces: [blog]}}, {source: {notPrincipals: ['*']}}]}, \
          {to: [{operation: {methods: [POST]}}], when: [{key: source.namespace, notValues: [shop]}]}]",
+    ),
+    (
+        Kind::AuthorizationPolicy,
+        "action: DENY, rules: [{from: [{source: {principals: [cluster.local/ns/shop/sa/web]}}]}]",
     ),
     (Kind::AuthorizationPolicy, "action: CUSTOM, provider: {name: login}, rules: [{to: [{operation: {paths: [/]}}]}]"),
     (Kind::PeerAuthentication, "mtls: {mode: STRICT}"),

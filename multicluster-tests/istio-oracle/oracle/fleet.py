@@ -14,8 +14,8 @@ from .processes import CommandFailed, run
 from .situation import Situation
 from .traffic import Traffic
 
-# The error for a principal that Istio accepts although it matches nothing. The agent still applies such a policy if it is
-# stored, so the replay stores it.
+# The error for a principal that Istio accepts although it matches nothing. The replay writes such a policy into the
+# agent's directory, to compare what takes its place.
 USELESS_PRINCIPAL = "so it restricts nothing"
 
 

@@ -1,6 +1,6 @@
 //! What the rules for each kind return, and how they tell what is readable.
 
-use federation_crds::{Kind, parse_served};
+use federation_crds::{Kind, admit_served};
 use serde_json::{Value, json};
 
 /// A substitute before it has a name.
@@ -17,5 +17,5 @@ pub(super) struct Draft {
 pub(super) fn is_valid(kind: Kind, spec: Value) -> bool {
     let mut object = json!({"metadata": {"name": "part"}});
     object["spec"] = spec;
-    parse_served(kind, object, "").is_ok()
+    admit_served(kind, object, "").is_ok()
 }
