@@ -1,0 +1,24 @@
+kept: Principals that no client can have
+requests:
+- {situation: principals-deny, request: 29, isthmus: {status: 403, backends: null}} # web http://one/ x-rule: 7; Istio: 200 v1:8080
+- {situation: principals-deny, request: 30, isthmus: {status: 403, backends: null}} # other http://one.shop/ x-rule: 7; Istio: 200 v1:8080
+- {situation: principals-deny, request: 31, isthmus: {status: 403, backends: null}} # plain http://one.shop/ x-rule: 7; Istio: 200 v1:8080
+- {situation: principals-deny, request: 32, isthmus: {status: 403, backends: null}} # out2 http://a.site.test/ x-rule: 7; Istio: 200 v1:8080
+- {situation: principals-deny, request: 33, isthmus: {status: 403, backends: null}} # web http://one/ x-rule: 8; Istio: 200 v1:8080
+- {situation: principals-deny, request: 34, isthmus: {status: 403, backends: null}} # other http://one.shop/ x-rule: 8; Istio: 200 v1:8080
+- {situation: principals-deny, request: 35, isthmus: {status: 403, backends: null}} # plain http://one.shop/ x-rule: 8; Istio: 200 v1:8080
+- {situation: principals-deny, request: 36, isthmus: {status: 403, backends: null}} # out2 http://a.site.test/ x-rule: 8; Istio: 200 v1:8080
+- {situation: principals-deny, request: 37, isthmus: {status: 403, backends: null}} # web http://one/ x-rule: 9; Istio: 200 v1:8080
+- {situation: principals-deny, request: 38, isthmus: {status: 403, backends: null}} # other http://one.shop/ x-rule: 9; Istio: 200 v1:8080
+- {situation: principals-deny, request: 39, isthmus: {status: 403, backends: null}} # plain http://one.shop/ x-rule: 9; Istio: 200 v1:8080
+- {situation: principals-deny, request: 40, isthmus: {status: 403, backends: null}} # out2 http://a.site.test/ x-rule: 9; Istio: 200 v1:8080
+- {situation: principals-deny, request: 57, isthmus: {status: 403, backends: null}} # web http://one/ x-rule: 14; Istio: 200 v1:8080
+- {situation: principals-deny, request: 58, isthmus: {status: 403, backends: null}} # other http://one.shop/ x-rule: 14; Istio: 200 v1:8080
+- {situation: principals-deny, request: 59, isthmus: {status: 403, backends: null}} # plain http://one.shop/ x-rule: 14; Istio: 200 v1:8080
+- {situation: principals-deny, request: 60, isthmus: {status: 403, backends: null}} # out2 http://a.site.test/ x-rule: 14; Istio: 200 v1:8080
+- {situation: gateway-client-certificate-deny, request: 4, isthmus: {status: 403, backends: null}} # out2 https://a.site.test/ x-rule: 1; Istio: 200 v1:8080
+- {situation: gateway-client-certificate-deny, request: 5, isthmus: {status: 403, backends: null}} # out2 https://a.site.test/ x-rule: 1; Istio: 200 v1:8080
+- {situation: gateway-client-certificate-deny, request: 6, isthmus: {status: 403, backends: null}} # out2 https://a.site.test/ x-rule: 1; Istio: 200 v1:8080
+- {situation: seed-1113, request: 10, isthmus: {status: 403, backends: null}} # out2 http://a.site.test/a; Istio: 503
+- {situation: teams-deny-wildcard, request: 3, isthmus: {status: 403, backends: null}} # web http://one.shop/a/b/ x-rule: 1; Istio: 200 v1:8080
+- {situation: teams-deny-wildcard, request: 4, isthmus: {status: 403, backends: null}} # other http://one.shop/a/b/ x-rule: 1; Istio: 200 v1:8080
