@@ -256,6 +256,23 @@ fn objects_of_one_namespace_never_change_the_policy_identity_or_mtls_of_another(
     });
 }
 
+#[test]
+fn an_entry_for_the_host_of_a_virtual_service_does_not_move_the_key_server_of_its_namespace() {
+    let entry = |key, hosts| {
+        let ports = "ports: [{number: 80, name: http, protocol: HTTP}], endpoints: [{address: 10.0.0.1}]";
+        object("ServiceEntry", key, &format!("spec: {{hosts: [{hosts}], resolution: STATIC, {ports}}}"))
+    };
+    let bank = vec![
+        object("RequestAuthentication", "bank/a", "spec: {jwtRules: [{issuer: a, jwksUri: 'http://b.bank/keys'}]}"),
+        object("VirtualService", "bank/a", "spec: {hosts: [b.bank], http: [{route: [{destination: {host: a}}]}]}"),
+        entry("bank/a", "'*.local'"),
+    ];
+
+    let alone = of_bank(&inventory(&bank, &pods(false)));
+    let beside_shop = of_bank(&inventory(&[bank, vec![entry("shop/a", "b.bank")]].concat(), &pods(false)));
+    assert_eq!(beside_shop, alone);
+}
+
 /// Objects are damaged at random. Those that validation still accepts must compile and analyze, and affect nobody else.
 #[test]
 fn no_object_makes_compilation_fail_for_others() {

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::context::{CallScope, Context};
 use super::decision::{RouteDecision, RouteOutcome};
 use super::entries::NamedBy;
+use super::entry_names::has_only_routes;
 use super::lookup::{self, LookupResult};
 use super::passthrough::passthrough;
 use super::tier::{Target, Tier};
@@ -129,7 +130,8 @@ fn discovered_target(
     let of = |namespace: &str| -> Vec<&Service> {
         index::entries_for(view, name).filter(covers).filter(|it| it.name.namespace().as_str() == namespace).collect()
     };
-    let entries: Vec<&Service> = trusted.iter().flat_map(|namespace| of(namespace)).collect();
+    // Whether a VirtualService's host reads as a Service's name depends on the ServiceEntries of all namespaces.
+    let entries = Vec::from_iter(trusted.iter().flat_map(|namespace| of(namespace)).filter(|it| !has_only_routes(it)));
     let has_entry = entries.iter().any(|entry| entry.name.name() != "*");
     match request.host {
         Host::External(_) => {}
