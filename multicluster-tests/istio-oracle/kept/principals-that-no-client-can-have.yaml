@@ -19,6 +19,5 @@ requests:
 - {situation: gateway-client-certificate-deny, request: 4, isthmus: {status: 403, backends: null}} # out2 https://a.site.test/ x-rule: 1; Istio: 200 v1:8080
 - {situation: gateway-client-certificate-deny, request: 5, isthmus: {status: 403, backends: null}} # out2 https://a.site.test/ x-rule: 1; Istio: 200 v1:8080
 - {situation: gateway-client-certificate-deny, request: 6, isthmus: {status: 403, backends: null}} # out2 https://a.site.test/ x-rule: 1; Istio: 200 v1:8080
-- {situation: seed-1113, request: 10, isthmus: {status: 403, backends: null}} # out2 http://a.site.test/a; Istio: 503
 - {situation: teams-deny-wildcard, request: 3, isthmus: {status: 403, backends: null}} # web http://one.shop/a/b/ x-rule: 1; Istio: 200 v1:8080
 - {situation: teams-deny-wildcard, request: 4, isthmus: {status: 403, backends: null}} # other http://one.shop/a/b/ x-rule: 1; Istio: 200 v1:8080

@@ -9,6 +9,7 @@ from . import HOME, Json
 from .yaml_files import documents, mapping
 
 ROOT_NAMESPACE = "istio-system"
+INGRESS_HOST = 10
 FIRST_WORKLOAD_HOST = 20
 
 

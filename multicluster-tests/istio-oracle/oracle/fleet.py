@@ -53,7 +53,7 @@ class Fleet:
         return seen
 
     def _forget_state(self, situation: Situation) -> None:
-        """Restarts the sidecars whose state would outlast a situation."""
+        """Restarts the proxies whose state would outlast a situation."""
         objects = json.dumps(situation.objects)
         clients: set[str] = set()
         if "outlierDetection" in objects:
@@ -61,10 +61,16 @@ class Fleet:
         # STRICT closes a new plain connection, but responds with 403 on a pooled one.
         if "STRICT" in objects and ('"Sidecar"' in objects or "DISABLE" in objects):
             clients |= {request.by for request in situation.requests}
+            # A gateway is the client of the pods behind it.
+            if any(request.to.startswith(f"NET.{cluster.INGRESS_HOST}:") for request in situation.requests):
+                self._restart("east/istio-ingressgateway")
         for pod in self.pods:
             if pod.proxy and pod.name in clients:
-                run(*self.command, "kill", f"east/{pod.name}-1/sidecar")
-                run(*self.command, "start", f"east/{pod.name}-1/sidecar")
+                self._restart(f"east/{pod.name}-1/sidecar")
+
+    def _restart(self, process: str) -> None:
+        run(*self.command, "kill", process)
+        run(*self.command, "start", process)
 
     def _apply_valid(self, objects: list[Json], seen: Observation) -> list[Json]:
         """Applies the valid objects, and returns their manifests."""

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::LazyLock;
 
-use config::{Compiler, GATEWAY_ROLE_LABEL, Input, Inventory, LocalCluster};
+use config::{Compiler, GATEWAY_ROLE_LABEL, Input, Inventory, LocalCluster, Substitute};
 use federation_crds::{Manifest, Purpose, read_manifests};
 use mesh::model::{SpiffeId, View};
 use serde_json::{Value, json};
@@ -125,8 +125,13 @@ fn manifest(object: &Value) -> Value {
 
 /// Adds objects, and the EndpointSlice of each Service.
 fn add(inventory: &mut Inventory, text: &str) {
-    let read = read_manifests(text, "recording", Purpose::Run).into_manifests();
-    for manifest in read.unwrap_or_else(|errors| panic!("{errors}\n{text}")) {
+    let read = read_manifests(text, "recording", Purpose::Run);
+    assert!(read.errors.is_empty(), "{:?}\n{text}", read.errors);
+
+    // As the agent of a fleet reads its directory.
+    let read = read.with_new_policies_admitted(|_| false);
+    inventory.manifests.extend(read.rejected.iter().filter_map(Substitute::of).map(|it| it.manifest));
+    for manifest in read.manifests {
         if let Manifest::Service(service) = &manifest {
             let slice = slice(&serde_json::to_value(service).unwrap(), inventory);
             add(inventory, &slice.to_string());
