@@ -14,7 +14,7 @@ use std::path::Path;
 
 pub use edge::{EDGES_MAX, EdgePort, EdgeRole, EdgeSpec};
 pub use spec::{
-    ClusterSpec, Dialling, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadKind,
+    ClusterSpec, Dialling, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, Values, WorkloadKind,
     WorkloadSpec,
 };
 pub use wan::Problem;

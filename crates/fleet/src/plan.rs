@@ -16,8 +16,8 @@ use settings::{ClusterConfig, Overrides};
 use wan::WanSpec;
 
 use crate::file::{
-    ClusterSpec, Dialling, EdgePort, EdgeRole, EdgeSpec, Export, FleetFile, PortProtocol, PortSpec, WorkloadKind,
-    WorkloadSpec,
+    ClusterSpec, Dialling, EdgePort, EdgeRole, EdgeSpec, Export, FleetFile, PortProtocol, PortSpec, Values,
+    WorkloadKind, WorkloadSpec,
 };
 use crate::network;
 use crate::network_mode::NetworkMode;
@@ -69,6 +69,9 @@ pub struct Plan {
     /// Keys for the configuration files of the hub's nodes.
     #[serde(default, skip_serializing_if = "Overrides::is_empty")]
     pub hub_config: Overrides<Hub>,
+    /// The hub's values, on kind.
+    #[serde(default, skip_serializing_if = "Values::is_empty")]
+    pub hub_values: Values,
     /// The member clusters of the mesh.
     pub clusters: Vec<ClusterPlan>,
     /// Emulated links between networks.
@@ -108,6 +111,9 @@ pub struct ClusterPlan {
     /// Keys for the configuration files of its components.
     #[serde(default, skip_serializing_if = "ClusterConfig::is_empty")]
     pub config: ClusterConfig,
+    /// Its values, on kind.
+    #[serde(default, skip_serializing_if = "Values::is_empty")]
+    pub values: Values,
     /// The ingress and egress gateways.
     #[serde(default)]
     pub edges: Vec<EdgePlan>,
@@ -233,6 +239,7 @@ impl Plan {
             block,
             hub: (1..=file.hub_nodes).map(node).collect(),
             hub_config: file.hub_config.clone(),
+            hub_values: file.hub_values.clone(),
             clusters: (1..).zip(&file.clusters).map(|(k, spec)| cluster(file, block, k, spec)).collect(),
             wan: file.wan.clone(),
         }
@@ -365,6 +372,7 @@ fn cluster(file: &FleetFile, block: u8, k: u64, spec: &ClusterSpec) -> ClusterPl
         sidecar_lanes: spec.sidecar_lanes,
         dialling: spec.dialling.clone(),
         config: spec.config.clone(),
+        values: spec.values.clone(),
         edges: (10..).zip(&spec.edges).map(|(last, spec)| edge(spec, ip(last))).collect(),
         dns: ip(9),
         dns_port: match file.ground {

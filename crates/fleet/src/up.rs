@@ -70,6 +70,7 @@ pub async fn up(request: UpRequest, progress: Progress<'_>) -> Result<Fleet> {
     request.file.ground.check()?;
     check_wan(&request)?;
     check_annotations(&request)?;
+    check_values(&request.file)?;
     clear_leftovers(&request, progress).await?;
     let fleet = create(&request)?;
     let outcome = match request.file.ground {
@@ -166,6 +167,16 @@ fn check_annotations(request: &UpRequest) -> Result<()> {
             Err(Hint::error(message, "use --ground netns, or remove it"))
         }
     }
+}
+
+/// Values describe Kubernetes objects, which only clusters of kind have.
+fn check_values(file: &FleetFile) -> Result<()> {
+    let has_values = !file.hub_values.is_empty() || file.clusters.iter().any(|cluster| !cluster.values.is_empty());
+    if has_values && file.ground != NetworkMode::Kind {
+        let message = format!("values: they have no effect with `ground: {}`", file.ground.as_str());
+        return Err(Hint::error(message, "use --ground kind, or remove the section"));
+    }
+    Ok(())
 }
 
 /// Emulated links need network namespaces and their executable.

@@ -17,6 +17,9 @@ pub const GATEWAYS_MAX: u64 = 7;
 /// The most pods per cluster: `.20` to `.250`.
 pub const PODS_MAX: usize = 230;
 
+/// A file for `--values`, which `hubctl` checks when it installs.
+pub type Values = serde_json::Map<String, serde_json::Value>;
+
 /// A validated fleet file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FleetFile {
@@ -31,6 +34,9 @@ pub struct FleetFile {
     /// Keys for the configuration files of the hub's nodes.
     #[serde(default, skip_serializing_if = "Overrides::is_empty")]
     pub hub_config: Overrides<Hub>,
+    /// The hub's values, on kind.
+    #[serde(default, skip_serializing_if = "Values::is_empty")]
+    pub hub_values: Values,
     /// The member clusters.
     pub clusters: Vec<ClusterSpec>,
     /// Emulated links, each between two clusters or a cluster and `hub`; all others are direct. Not on `loopback`.
@@ -56,6 +62,9 @@ pub struct ClusterSpec {
     /// Keys for the configuration files of its components.
     #[serde(default, skip_serializing_if = "ClusterConfig::is_empty")]
     pub config: ClusterConfig,
+    /// Its values, on kind.
+    #[serde(default, skip_serializing_if = "Values::is_empty")]
+    pub values: Values,
     /// Ingress and egress gateways.
     pub edges: Vec<EdgeSpec>,
     /// The workloads that run in the cluster.

@@ -15,7 +15,7 @@ use super::read::{Reader, name, report, text};
 use crate::network_mode::NetworkMode;
 
 use super::spec::{
-    ClusterSpec, Dialling, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadKind,
+    ClusterSpec, Dialling, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, Values, WorkloadKind,
     WorkloadSpec,
 };
 use super::wans;
@@ -40,6 +40,7 @@ pub(super) fn fleet(value: &Value, problems: &mut Problems) -> Option<FleetFile>
     let hub_nodes = hub(&reader, problems);
     let hub_config =
         config("hub", &value["hub"], |it: &Overrides<Hub>| it.check().map_err(|it| it.below("config")), problems);
+    let hub_values = values("hub", &value["hub"], problems);
     let listed = reader.list("clusters", problems);
     if listed.is_empty() {
         reader.missing("clusters", "list at least one cluster, for example `- name: east`", problems);
@@ -47,7 +48,7 @@ pub(super) fn fleet(value: &Value, problems: &mut Problems) -> Option<FleetFile>
     let clusters: Vec<_> = listed.iter().filter_map(|(path, value)| cluster(path, value, problems)).collect();
     across_clusters(&clusters, problems);
     let wan = wans::read(&reader, &clusters, problems);
-    Some(FleetFile { name: fleet_name?, mesh: mesh?, ground, hub_nodes, hub_config, clusters, wan })
+    Some(FleetFile { name: fleet_name?, mesh: mesh?, ground, hub_nodes, hub_config, hub_values, clusters, wan })
 }
 
 fn ground(reader: &Reader<'_>, problems: &mut Problems) -> NetworkMode {
@@ -61,7 +62,7 @@ fn ground(reader: &Reader<'_>, problems: &mut Problems) -> NetworkMode {
 
 fn hub(reader: &Reader<'_>, problems: &mut Problems) -> u64 {
     let Some(value) = reader.get("hub") else { return 3 };
-    let Some(hub) = Reader::open(&reader.at("hub"), value, &["nodes", "config"], problems) else { return 3 };
+    let Some(hub) = Reader::open(&reader.at("hub"), value, &["nodes", "config", "values"], problems) else { return 3 };
     let nodes = hub.number("nodes", (1, 5), problems).unwrap_or(3);
     if nodes % 2 == 0 {
         let hint = "use 1, 3 or 5: an even number of voters tolerates no more failures than the next lower odd number"
@@ -81,6 +82,7 @@ fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<Cluster
         "relays",
         "relayFor",
         "config",
+        "values",
         "ingress",
         "egress",
         "workloads",
@@ -106,8 +108,9 @@ fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<Cluster
     let splice_with = listed.iter().filter_map(cluster_name).collect();
     let sidecar_lanes = reader.flag("sidecarLanes", problems);
     let config = config(path, value, ClusterConfig::check, problems);
+    let values = values(path, value, problems);
     let dialling = dialling(&reader, problems);
-    Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, dialling, config, edges, workloads })
+    Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, dialling, config, values, edges, workloads })
 }
 
 fn dialling(reader: &Reader<'_>, problems: &mut Problems) -> Dialling {
@@ -135,6 +138,15 @@ fn config<T: DeserializeOwned + Default>(
         report(problems, &field, why, hint);
         T::default()
     })
+}
+
+/// The section `values` of the hub or a cluster.
+fn values(path: &str, parent: &Value, problems: &mut Problems) -> Values {
+    let read = serde_json::from_value::<Option<Values>>(parent["values"].clone()).unwrap_or_else(|error| {
+        report(problems, &format!("{path}.values"), error.to_string(), "see docs/install/settings.md".to_owned());
+        None
+    });
+    read.unwrap_or_default()
 }
 
 const WORKLOAD_FIELDS: [&str; 14] = [

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use futures_util::future::join_all;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::process::Command;
 use tokio::time::Instant;
 
@@ -14,6 +14,7 @@ use super::objects::CONTROL_PLANE;
 use super::options::{IMAGE, IpFamily, KindOptions};
 use super::tool::run;
 use super::{network, objects};
+use crate::file::Values;
 use crate::handle::Fleet;
 use crate::plan::{ClusterPlan, ProcessKind};
 use crate::process::{make_parent, write_atomic};
@@ -105,9 +106,7 @@ pub async fn create_cluster(fleet: &Fleet, plan: &ClusterPlan, options: &KindOpt
 async fn install_hub(fleet: &Fleet, cluster: &KindCluster) -> Result<()> {
     let mut install = hubctl(fleet)?;
     install.args(["install", "hub", "--context", &cluster.context, "--mesh-id", fleet.plan().mesh.as_str()]);
-    if !fleet.plan().hub_config.is_empty() {
-        install.arg(values_flag(fleet, "hub", &fleet.plan().hub_config)?);
-    }
+    install.args(values_flags(fleet, "hub", json!({"config": fleet.plan().hub_config}), &fleet.plan().hub_values)?);
     run(install.args(["--voters", &fleet.plan().hub.len().to_string()]), "").await?;
     // To where fleets of every ground have their operator's credential.
     let root = fleet.layout.root();
@@ -121,23 +120,34 @@ async fn install_hub(fleet: &Fleet, cluster: &KindCluster) -> Result<()> {
 /// Makes a cluster a member, with the line that `hubctl token create` prints.
 pub async fn join(fleet: &Fleet, plan: &ClusterPlan) -> Result<()> {
     let line = run(hubctl(fleet)?.args(["token", "create", "--cluster", plan.name.as_str()]), "").await?;
-    let mut gateways = vec![format!("--gateways={}", plan.gateways.len())];
-    gateways.extend(plan.splice_with.iter().map(|cluster| format!("--gateway-splice-with={cluster}")));
-    gateways.extend(plan.sidecar_lanes.map(|is_on| format!("--gateway-sidecar-lanes={is_on}")));
-    gateways.extend(plan.dialling.outbound_only.then(|| "--outbound-only".to_owned()));
-    gateways.extend(plan.dialling.relays.iter().map(|cluster| format!("--relay={cluster}")));
-    gateways.extend(plan.dialling.relay_for.iter().map(|cluster| format!("--relay-for={cluster}")));
-    if !plan.config.is_empty() {
-        gateways.push(values_flag(fleet, plan.name.as_str(), &plan.config)?);
-    }
-    run(hubctl(fleet)?.args(line.split_whitespace().skip(1)).args(gateways), "").await.map(drop)
+    let flags = values_flags(fleet, plan.name.as_str(), values_of(plan), &plan.values)?;
+    run(hubctl(fleet)?.args(line.split_whitespace().skip(1)).args(flags), "").await.map(drop)
 }
 
-/// Writes a values file with the section `config`, and returns the flag that names it.
-fn values_flag(fleet: &Fleet, name: &str, config: &impl serde::Serialize) -> Result<String> {
-    let path = fleet.layout.root().join(format!("{name}-values.json"));
-    write_atomic(&path, json!({"config": config}).to_string().as_bytes())?;
-    Ok(format!("--values={}", path.display()))
+/// What the keys that a cluster has on every ground are called in the values.
+fn values_of(plan: &ClusterPlan) -> Value {
+    json!({
+        "gateways": {
+            "replicas": plan.gateways.len(),
+            "outboundOnly": plan.dialling.outbound_only,
+            "spliceWith": plan.splice_with,
+            "sidecarLanes": plan.sidecar_lanes,
+        },
+        "relays": plan.dialling.relays,
+        "relayFor": plan.dialling.relay_for,
+        "config": plan.config,
+    })
+}
+
+/// Writes two files of values, and returns the flags that name them. Those that the fleet file lists come last, and win.
+fn values_flags(fleet: &Fleet, name: &str, derived: Value, listed: &Values) -> Result<Vec<String>> {
+    let mut flags = Vec::new();
+    for (origin, values) in [("derived", derived), ("listed", json!(listed))] {
+        let path = fleet.layout.root().join(format!("{name}-{origin}-values.json"));
+        write_atomic(&path, values.to_string().as_bytes())?;
+        flags.push(format!("--values={}", path.display()));
+    }
+    Ok(flags)
 }
 
 /// Applies the workloads of a member, and waits until they are ready.
